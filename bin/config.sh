@@ -62,6 +62,11 @@ find_binary() {
   export MASTERD_BIN
 }
 
+run_masterd() { # ARGUMENT...
+  find_binary
+  exec "${MASTERD_BIN}" "$@"
+}
+
 # Scripts that are called by this one inherit the settings in MASTERD_SCRIPT_ENV, which saves calls of the binary.
 load_settings() {
   local name value header="home"$'\t'"${home}"$'\n'

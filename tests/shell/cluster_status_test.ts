@@ -31,7 +31,7 @@ Deno.test("cluster-status.sh takes the configuration directory from the environm
   await using installation = await Installation.create();
   const program = installation.path("program");
   await writeFile(program, PROGRAM, { mode: 0o755 });
-  await installation.answer({ "script-env": lines("ha\tnone") }, "other");
+  await installation.configure({ "flink-conf.yaml": "" }, "other");
   const environment = { MASTERD_BIN: program, FLINK_CONF_DIR: installation.path("other") };
   const outcome = await installation.run("cluster-status.sh", [], { environment });
   assert.deepEqual(outcome.lines, ["--configDir", installation.path("other")]);

@@ -1,6 +1,6 @@
 import { cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 
@@ -30,7 +30,7 @@ export interface Instance {
   watch: number | undefined;
 }
 
-/** The real scripts in a temporary installation with a fake binary. */
+/** The real scripts in a temporary installation whose binary has fake daemons. */
 export class Installation implements AsyncDisposable {
   readonly #parent: string;
 
@@ -42,18 +42,11 @@ export class Installation implements AsyncDisposable {
     const parent = await realpath(await mkdtemp(join(tmpdir(), "masterd-shell-")));
     const installation = new Installation(parent, join(parent, name));
     await cp(join(repository, "bin"), join(installation.home, "bin"), { recursive: true });
-    await cp(join(fixtures, "masterd"), join(installation.home, "masterd"));
-    await installation.answer({
-      "script-env": lines(
-        "ha\tzookeeper",
-        `pid_dir\t${installation.path("run")}`,
-        `log_dir\t${installation.path("log")}`,
-        "log_max\t2",
-        "quorum_peers\t1",
-        "version\t1.0.0",
-      ),
-      masters: lines("localhost\t8081\tlocal\t-\t-", "localhost\t8082\tlocal\t-\t-"),
-      workers: lines("localhost\tlocal\t-\t-"),
+    await writeFile(installation.path("masterd"), await fakeBinary(), { mode: 0o755 });
+    await installation.configure({
+      "flink-conf.yaml": flinkConf(),
+      masters: lines("localhost:8081", "localhost:8082"),
+      workers: lines("localhost"),
     });
     return installation;
   }
@@ -62,12 +55,20 @@ export class Installation implements AsyncDisposable {
     return join(this.home, ...names);
   }
 
-  /** Sets the output of the fake binary's commands; null makes a command fail. */
-  async answer(answers: Record<string, string | null>, confDir = "conf"): Promise<void> {
-    await mkdir(this.path(confDir, "answers"), { recursive: true });
-    for (const [name, text] of Object.entries(answers)) {
-      const file = this.path(confDir, "answers", name);
+  /** Writes configuration files; null deletes a file. */
+  async configure(files: Record<string, string | null>, confDir = "conf"): Promise<void> {
+    await mkdir(this.path(confDir), { recursive: true });
+    for (const [name, text] of Object.entries(files)) {
+      const file = this.path(confDir, name);
       await (text === null ? rm(file, { force: true }) : writeFile(file, text));
+    }
+  }
+
+  /** Replaces the output of commands of the binary; null makes a command fail. */
+  async answer(answers: Record<string, string | null>, confDir = "conf"): Promise<void> {
+    for (const [name, text] of Object.entries(answers)) {
+      const files = { [name]: text, [`${name}.fails`]: text === null ? "" : null };
+      await this.configure(files, join(confDir, "answers"));
     }
   }
 
@@ -122,6 +123,36 @@ export class Installation implements AsyncDisposable {
       if (command.includes(this.home) && command.includes(program)) await crash(Number(name));
     }
   }
+}
+
+/** The flink-conf.yaml of a new installation, with changes. No server listens at its quorum. */
+export function flinkConf(changes: Record<string, string> = {}): string {
+  const settings = {
+    "high-availability": "zookeeper",
+    "high-availability.zookeeper.quorum": "localhost:1",
+    "high-availability.storageDir": "state/recovery",
+    "env.log.max": "2",
+    ...changes,
+  };
+  return lines(...Object.entries(settings).map(([key, value]) => `${key}: ${value}`));
+}
+
+/** Contains the command line of tools/masterd.sh, because the scripts run without this environment. */
+async function fakeBinary(): Promise<string> {
+  const words = [
+    "env",
+    `DENO_DIR=${Deno.env.get("DENO_DIR") ?? join(repository, ".cache", "deno")}`,
+    "DENO_NO_UPDATE_CHECK=1",
+    "DENO_TLS_CA_STORE=system,mozilla",
+    Deno.execPath(),
+    "run",
+    "--quiet",
+    "--no-prompt",
+    ...(await run(join(repository, "tools", "permissions.sh"))).lines,
+    resolve(repository, Deno.env.get("MASTERD_MAIN") ?? "main.ts"),
+  ].map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+  const script = await readFile(join(fixtures, "masterd"), "utf8");
+  return script.replace("real_program=()", () => `real_program=(${words.join(" ")})`);
 }
 
 /** Runs a command with only the environment of a login shell. */
