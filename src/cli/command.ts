@@ -11,6 +11,8 @@ export interface Command {
   summary: string;
   /** Only masterd runs this command, so it is neither listed nor suggested. */
   isInternal?: true;
+  /** The usage line of the script in bin that runs this command. Like Flink's scripts, it exits with 1 after printing it. */
+  scriptUsage?: string;
   /** Additional lines of the help text. */
   notes?: readonly string[];
   /** If it is not set, the command has only options. */

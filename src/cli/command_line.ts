@@ -1,8 +1,9 @@
 import { ConfigError, formatProblem } from "../config/config_error.ts";
+import { OperationError } from "../hosts/errors.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";
 import { JSON_OUTPUT } from "./common_options.ts";
-import { EXIT_OK, exitCodeOf } from "./exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, exitCodeOf } from "./exit_code.ts";
 import { errorMessage, UsageError } from "./errors.ts";
 import { commandHelp, generalHelp, groupHelp } from "./help.ts";
 import { parseOptions } from "./options.ts";
@@ -85,13 +86,20 @@ async function runCommand(
   args: readonly string[],
   context: CommandContext,
 ): Promise<number> {
-  const options = parseOptions(args, command.options, command.operands);
-  if (options.flag("help")) {
-    context.print(commandHelp(name, command, styleFor(context)));
-    return EXIT_OK;
+  try {
+    const options = parseOptions(args, command.options, command.operands);
+    if (options.flag("help")) {
+      context.print(commandHelp(name, command, styleFor(context)));
+      return EXIT_OK;
+    }
+    const action = await command.load();
+    return await action(options, context);
+  } catch (error) {
+    if (!(error instanceof UsageError) || command.scriptUsage === undefined) throw error;
+    context.printError(`Usage: ${command.scriptUsage}`);
+    context.printError(error.message);
+    return EXIT_FAILED;
   }
-  const action = await command.load();
-  return await action(options, context);
 }
 
 function findCommand<T extends Command | CommandGroup>(
@@ -112,6 +120,7 @@ function findCommand<T extends Command | CommandGroup>(
 
 function errorLines(error: unknown): string[] {
   if (error instanceof ConfigError) return error.problems.map(formatProblem);
+  if (error instanceof OperationError) return [`[ERROR] ${error.message}`];
   const lines = [`masterd: ${errorMessage(error)}`];
   // An unexpected error is a bug in masterd, and the stack trace shows where.
   if (exitCodeOf(error) === 2 && error instanceof Error && error.stack) lines.push(error.stack);

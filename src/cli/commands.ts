@@ -4,6 +4,7 @@ import { DAEMON_COMMANDS } from "./daemon_commands.ts";
 import { EVENT_COMMANDS } from "./event_commands.ts";
 import { OPERATOR_COMMANDS } from "./operator_commands.ts";
 import { HELP_COMMANDS } from "./help_commands.ts";
+import { HOST_COMMANDS } from "./host_commands.ts";
 import { SCRIPT_COMMANDS } from "./script_commands.ts";
 import { STATE_COMMANDS } from "./state_commands.ts";
 import { SURVEY_COMMANDS } from "./survey_commands.ts";
@@ -12,6 +13,7 @@ import { SURVEY_COMMANDS } from "./survey_commands.ts";
 export const COMMANDS: CommandTable = {
   ...DAEMON_COMMANDS,
   ...CLUSTER_COMMANDS,
+  ...HOST_COMMANDS,
   ...EVENT_COMMANDS,
   ...OPERATOR_COMMANDS,
   "state": {

@@ -1,6 +1,7 @@
 import { ConfigError } from "../config/config_error.ts";
 import { StartError } from "../daemon/start_error.ts";
 import { TokenError } from "../daemon/tokens.ts";
+import { OperationError } from "../hosts/errors.ts";
 import {
   CorruptDataError,
   DataDirectoryError,
@@ -38,6 +39,7 @@ export const EXIT_CONFIGURATION = 78;
 export function exitCodeOf(error: unknown): number {
   if (error instanceof UsageError) return EXIT_USAGE;
   if (error instanceof ConfigError) return EXIT_CONFIGURATION;
+  if (error instanceof OperationError) return error.exitCode;
   if (error instanceof StartError || error instanceof LocalFileError) return EXIT_FAILED;
   if (error instanceof CommandTimeoutError) return EXIT_TRY_AGAIN;
   if (error instanceof TokenError) return EXIT_DENIED;

@@ -70,8 +70,9 @@ export const FIRST_STEPS: readonly Example[] = [
 ];
 
 /** An option in the help text: `-c, --config-dir DIR`. */
-export function optionUsage(long: string, { short, placeholder, kind }: OptionSpec): string {
-  const value = kind === "flag" ? "" : ` ${placeholder ?? "VALUE"}`;
+export function optionUsage(long: string, spec: OptionSpec): string {
+  const { short, placeholder = "VALUE", kind, impliedValue } = spec;
+  const value = kind === "flag" ? "" : impliedValue ? `[=${placeholder}]` : ` ${placeholder}`;
   return `${short ? `-${short}, ` : "    "}--${long}${value}`;
 }
 

@@ -18,6 +18,8 @@ export interface OptionSpec {
   aliases?: readonly string[];
   /** The value in the help text: `HOST`. */
   placeholder?: string;
+  /** The value of the option if it has no `=VALUE`. */
+  impliedValue?: string;
   values?: ValueKind;
   summary: string;
 }
@@ -115,18 +117,21 @@ export function parseOptions(
     Object.entries(specs).filter(([, spec]) => spec.kind === kind).map(([name]) => name);
   const { ownArgs, rest } = splitRest(args, namesOf("rest")[0]);
   const operands: string[] = [];
-  const parsed = parseArgs(ownArgs.flatMap((arg) => splitShortList(arg, specs)), {
-    boolean: namesOf("flag"),
-    string: [...namesOf("text"), ...namesOf("list")],
-    collect: namesOf("list"),
-    alias: aliasesOf(specs),
-    "--": true,
-    unknown: (arg, key) => {
-      if (key !== undefined) rejectOption(arg, key, specs);
-      operands.push(arg);
-      return false;
+  const parsed = parseArgs(
+    ownArgs.flatMap((arg) => splitShortList(withImpliedValue(arg, specs), specs)),
+    {
+      boolean: namesOf("flag"),
+      string: [...namesOf("text"), ...namesOf("list")],
+      collect: namesOf("list"),
+      alias: aliasesOf(specs),
+      "--": true,
+      unknown: (arg, key) => {
+        if (key !== undefined) rejectOption(arg, key, specs);
+        operands.push(arg);
+        return false;
+      },
     },
-  });
+  );
   operands.push(...parsed["--"] ?? []);
   const values = new Map([
     ...Object.keys(specs).flatMap((name) => given(name, specs, parsed)),
@@ -160,6 +165,11 @@ function aliasesOf(specs: OptionSpecs): Record<string, string[]> {
       [name, short ? [short, ...aliases] : [...aliases]] as const
     ),
   );
+}
+
+function withImpliedValue(arg: string, specs: OptionSpecs): string {
+  const value = arg.startsWith("--") ? specs[arg.slice(2)]?.impliedValue : undefined;
+  return value === undefined ? arg : `${arg}=${value}`;
 }
 
 // Flink's users write `-Dkey=value`, but parseArgs() would omit the key.

@@ -1,4 +1,4 @@
-import type { Screen } from "./byte_streams.ts";
+import type { Screen, Terminal } from "./byte_streams.ts";
 
 const ENTER = "\x1b[?1049h\x1b[?25l";
 const LEAVE = "\x1b[?25h\x1b[?1049l";
@@ -29,6 +29,29 @@ export class LiveScreen implements Disposable {
 
   [Symbol.dispose](): void {
     this.#screen.write(LEAVE);
+  }
+}
+
+/** A line on a terminal that is overwritten. Disposing it removes the line. */
+export class ProgressLine implements Disposable {
+  readonly #terminal: Terminal | undefined;
+  #shown = "";
+
+  constructor(terminal: Terminal | undefined) {
+    this.#terminal = terminal;
+  }
+
+  /** Shortens `text` so that `suffix` fits behind it. */
+  show(text: string, suffix = ""): void {
+    if (this.#terminal === undefined) return;
+    const room = (this.#terminal.columns || DEFAULT_SIZE.columns) - suffix.length - 1;
+    const line = cut(text, room) + suffix;
+    if (line !== this.#shown) this.#terminal.write(`\r\x1b[2K${line}`);
+    this.#shown = line;
+  }
+
+  [Symbol.dispose](): void {
+    this.show("");
   }
 }
 

@@ -274,3 +274,11 @@ export function isConnected({ connection: { kind } }: Pick<MasterStatus, "connec
 export function nameOf({ host, port }: Pick<MasterSnapshot, "host" | "port">): string {
   return port === undefined ? host : formatHostPort({ host, port });
 }
+
+/** The roles that decide in which order masters are stopped and restarted. */
+export type MasterRole = "leader" | "standby" | "unreachable" | "other";
+
+export function masterRole(answer: MasterAnswer): MasterRole {
+  const role = answer.kind === "master" ? answer.status.role : answer.kind;
+  return role === "leader" || role === "standby" || role === "unreachable" ? role : "other";
+}

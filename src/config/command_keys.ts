@@ -160,6 +160,13 @@ export const COMMAND_KEYS = {
     description: "Size at which the log file with a command's output is rotated.",
     parse: (text) => parseMemorySize(text, { minBytes: 1024 }),
   }),
+  managed: defaulted({
+    name: "masterd.cluster.managed",
+    default: "false",
+    description:
+      "Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and stop-cluster.sh stops them.",
+    parse: parseBoolean,
+  }),
   drillAllowed: defaulted({
     name: "masterd.drill.allowed",
     default: "false",

@@ -51,6 +51,8 @@ export interface Configuration {
   readonly state: StateConfiguration;
   /** File with the token for requests between nodes. If it is not set, they contain no token. */
   readonly tokenFile?: string;
+  /** Whether start and stop of the cluster include ZooKeeper and the installation on new hosts. */
+  readonly isManaged: boolean;
   /** Whether `masterd drill` may cause failovers. */
   readonly isDrillAllowed: boolean;
   readonly env: EnvConfiguration;

@@ -40,6 +40,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     shutdownTimeoutMs,
     ...resolveState(resolver, highAvailability),
     tokenFile: resolver.get(KEYS.tokenFile),
+    isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
     env: resolveEnv(resolver),
   };

@@ -32,7 +32,8 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "cluster": [...BELOW_DAEMON, "daemon"],
   "master": [...BELOW_DAEMON, "daemon", "cluster"],
   "worker": [...BELOW_DAEMON, "daemon"],
-  "cli": [...BELOW_DAEMON, "daemon", "cluster", "master", "worker"],
+  "hosts": [...BELOW_DAEMON, "daemon", "cluster"],
+  "cli": [...BELOW_DAEMON, "daemon", "cluster", "hosts", "master", "worker"],
   "main.ts": ["cli"],
 };
 

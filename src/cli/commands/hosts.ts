@@ -1,44 +1,34 @@
 import { formatProblem } from "../../config/config_error.ts";
-import { loadMasters, loadWorkers, loadZooCfg } from "../../config/conf_file.ts";
-import type { Login } from "../../config/login.ts";
-import { loadLogins } from "../../config/logins.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
-import { currentUser, localHostTest } from "../../daemon/local_host.ts";
 import { missingCommand } from "../../daemon/missing_command.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
 import { checkProtection } from "../../daemon/preflight/protection.ts";
+import {
+  configuredServers,
+  configuredWorkers,
+  type Host,
+  listedMasters,
+} from "../../hosts/host.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";
 import type { CommandContext } from "../command_context.ts";
 
-type Entry = Login & { readonly host: string };
-
 /** Prints each master: host, web UI port, `local` or `remote`, ssh user and ssh port. */
 export async function masters(options: Options, context: CommandContext): Promise<number> {
   const loaded = await loadFor(options, context);
-  const { rest } = loaded.configuration;
-  // The scripts run this command first, so an error that prevents all masters from leading is reported early.
   requireLease(loaded);
-  const { confDir } = findDirectories(options, context);
-  const entries = await loadMasters(confDir, { defaultPort: rest.port });
-  const reach = await reachOf(entries);
-  return print(
-    entries.map((entry) => {
-      const { host, webuiPort = rest.port } = entry;
-      return { host, webuiPort, ...reach(entry) };
-    }),
-    options,
-    context,
-  );
+  const rows = (await listedMasters(loaded.configuration))
+    .map(({ host, port }) => ({ host: host.name, webuiPort: port, ...reach(host) }));
+  return print(rows, options, context);
 }
 
 /** Prints each worker: host, `local` or `remote`, ssh user and ssh port. */
 export async function workers(options: Options, context: CommandContext): Promise<number> {
   if (options.flag("report")) await reportConfiguration(options, context);
-  const entries = await loadWorkers(findDirectories(options, context).confDir);
-  const reach = await reachOf(entries);
-  return print(entries.map((entry) => ({ host: entry.host, ...reach(entry) })), options, context);
+  const rows = (await configuredWorkers(findDirectories(options, context)))
+    .map(({ host }) => ({ host: host.name, ...reach(host) }));
+  return print(rows, options, context);
 }
 
 /**
@@ -46,20 +36,16 @@ export async function workers(options: Options, context: CommandContext): Promis
  * come from conf/masters and conf/workers.
  */
 export async function quorumServers(options: Options, context: CommandContext): Promise<number> {
-  const { confDir, homeDir } = findDirectories(options, context);
-  const { servers } = await loadZooCfg(confDir, { homeDir });
-  const loginOf = await loadLogins(confDir);
-  const entries = servers.map(({ id, host }) => ({ id, host, ...loginOf(host) }));
-  const reach = await reachOf(entries);
-  return print(
-    entries.map((entry) => ({ id: entry.id, host: entry.host, ...reach(entry) })),
-    options,
-    context,
-  );
+  const rows = (await configuredServers(findDirectories(options, context)))
+    .map(({ id, host }) => ({ id, host: host.name, ...reach(host) }));
+  return print(rows, options, context);
 }
 
 /** Reports problems on the terminal from which the cluster is started. The daemons write only to their logs. */
-async function reportConfiguration(options: Options, context: CommandContext): Promise<void> {
+export async function reportConfiguration(
+  options: Options,
+  context: CommandContext,
+): Promise<void> {
   const loaded = await loadFor(options, context);
   const zookeeperHome = context.environment.ZOOKEEPER_HOME;
   const { problems, warnings } = await runPreflight(loaded, {
@@ -87,13 +73,6 @@ function print(rows: readonly Fields[], options: Options, context: CommandContex
   return EXIT_OK;
 }
 
-// A daemon of another user on this machine is `remote`, because the scripts start it over ssh, too.
-async function reachOf(entries: readonly Entry[]): Promise<(entry: Entry) => Fields> {
-  const isLocal = localHostTest();
-  const hasLocalUser = entries.some(({ host, user }) => user !== undefined && isLocal(host));
-  const ownUser = hasLocalUser ? await currentUser() : undefined;
-  return ({ host, user, sshPort }) => {
-    const isHere = isLocal(host) && (user === undefined || user === ownUser);
-    return { reach: isHere ? "local" : "remote", user: user ?? null, sshPort: sshPort ?? null };
-  };
+function reach({ isLocal, user, sshPort }: Host): Fields {
+  return { reach: isLocal ? "local" : "remote", user: user ?? null, sshPort: sshPort ?? null };
 }

@@ -3,7 +3,8 @@ import { runTogether } from "../../async/run_together.ts";
 import { loadSshHosts, type SshHost } from "../../config/logins.ts";
 import { parseHost } from "../../config/host_port.ts";
 import { normalHost } from "../../config/locality.ts";
-import { currentUser, localHostTest } from "../../daemon/local_host.ts";
+import { distinctHosts, locateHosts } from "../../hosts/host.ts";
+import { sshSettings } from "../../hosts/ssh.ts";
 import { describeError } from "../../log/logger.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -70,18 +71,14 @@ async function readersFor(
     lines: options.integer("lines", 1_000_000) ?? DEFAULT_LINES,
     isFollowing: options.flag("follow"),
   };
-  const isLocal = localHostTest();
-  const ownUser = await currentUser();
-  const readers = new Map<string, { host: string; read: Reader }>();
-  for (const { host, ...login } of await hostsFor(options, directories.confDir)) {
-    const isHere = isLocal(host) && (login.user === undefined || login.user === ownUser);
-    const read: Reader = isHere
-      ? (access) => readLocalLogs({ host, logDir, selection }, access)
-      : (access) => readRemoteLogs({ host, login, sshOptions, directories }, selection, access);
-    const key = isHere ? "" : host;
-    if (!readers.has(key)) readers.set(key, { host, read });
-  }
-  return [...readers.values()];
+  const ssh = sshSettings(sshOptions, context.environment);
+  const hosts = await locateHosts(await hostsFor(options, directories.confDir));
+  return distinctHosts(hosts).map((host) => ({
+    host: host.name,
+    read: host.isLocal
+      ? (access) => readLocalLogs({ host: host.name, logDir, selection }, access)
+      : (access) => readRemoteLogs({ host, ssh, directories }, selection, access),
+  }));
 }
 
 async function hostsFor(options: Options, confDir: string): Promise<SshHost[]> {

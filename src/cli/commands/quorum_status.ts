@@ -3,6 +3,7 @@ import { ConfigError } from "../../config/config_error.ts";
 import { loadZooCfg } from "../../config/conf_file.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { localHostTest } from "../../daemon/local_host.ts";
+import { stateName } from "../../cluster/ensemble/server_state.ts";
 import { type SurveyedServer, surveyQuorum } from "../../cluster/ensemble/survey.ts";
 import { evaluateQuorum, type QuorumVerdict } from "../../cluster/ensemble/verdict.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -91,10 +92,6 @@ function report(
 function row({ id, host, address, state }: SurveyedServer): string[] {
   const reason = "reason" in state ? `: ${state.reason}` : "";
   return [String(id), host, stateName(state), `${address ?? ""}${reason}`.replace(/^: /, "")];
-}
-
-function stateName(state: SurveyedServer["state"]): string {
-  return state.kind === "serving" ? state.mode : state.kind.replace("-", " ");
 }
 
 function toJson({ servers, verdict }: QuorumStatus): string {

@@ -13,10 +13,11 @@ import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
 import { formatJson, formatRoles, formatTables } from "../status/report.ts";
 import { styleFor } from "../style.ts";
-import { WaitingLine } from "../status/waiting.ts";
+import { ProgressLine } from "../screen.ts";
+import { showWaiting } from "../status/waiting.ts";
 import { watchCluster } from "../status/watching.ts";
 
-const MAX_WAIT_SECONDS = 86_400;
+export const MAX_WAIT_SECONDS = 86_400;
 
 /** Prints the status of the whole cluster. */
 export async function status(options: Options, context: CommandContext): Promise<number> {
@@ -52,8 +53,8 @@ async function collect(
   },
 ): Promise<ClusterStatus> {
   if (waitMs === undefined) return await collectStatus(cluster, { signal });
-  using line = new WaitingLine(context.terminal);
-  const onStatus = (status: ClusterStatus) => line.show(status);
+  using line = new ProgressLine(context.terminal);
+  const onStatus = (status: ClusterStatus) => showWaiting(status, line);
   return await waitUntilHealthy(cluster, { waitMs, onStatus, signal });
 }
 

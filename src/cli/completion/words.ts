@@ -58,10 +58,12 @@ function commandWords(path: string, { options, operands }: Command): CommandWord
   return {
     path,
     commands: [],
-    options: Object.entries(options).map(([name, { short, kind, summary, values }]) => ({
+    options: Object.entries(options).map((
+      [name, { short, kind, summary, values, impliedValue }],
+    ) => ({
       names: [`--${name}`, ...(short === undefined ? [] : [`-${short}`])],
       summary,
-      ...(kind === "flag" ? {} : { value: values ?? "any" }),
+      ...(kind === "flag" || impliedValue ? {} : { value: values ?? "any" }),
       isLast: kind === "rest",
     })),
     operands: operands?.values ?? (operands === undefined ? [] : ["any"]),

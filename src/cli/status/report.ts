@@ -4,6 +4,7 @@ import {
   actingLeader,
   type ClusterSnapshot,
   type MasterAnswer,
+  masterRole,
   type MasterSnapshot,
   publishedLeader,
   withEpoch,
@@ -60,7 +61,7 @@ function masterPaint(masters: readonly MasterSnapshot[], style: Style): Paint {
 export function formatRoles({ snapshot: { masters } }: ClusterStatus): string {
   return masters.flatMap(({ expected, answer }) => {
     if (expected === undefined) return [];
-    return [[expected.host, expected.linePort, scriptRole(answer)].join("\t")];
+    return [[expected.host, expected.linePort, masterRole(answer)].join("\t")];
   }).join("\n");
 }
 
@@ -119,11 +120,6 @@ function remark({ expected, host, port, answer }: MasterSnapshot): string {
 
 function roleOf(answer: MasterAnswer): string {
   return answer.kind === "master" ? answer.status.role ?? "unknown" : answer.kind;
-}
-
-function scriptRole(answer: MasterAnswer): string {
-  const role = roleOf(answer);
-  return ["leader", "standby", "unreachable"].includes(role) ? role : "other";
 }
 
 function workerTable({ hosts, others }: WorkerCount, style: Style): string {

@@ -154,3 +154,8 @@ async function readToEnd(connection: Deno.Conn): Promise<string> {
   }
   throw new Error(`its answer is longer than ${MAX_ANSWER_BYTES} bytes`);
 }
+
+/** `leader`, `follower`, `not serving`, `unreachable` and so on. */
+export function stateName(state: ServerState): string {
+  return state.kind === "serving" ? state.mode : state.kind.replace("-", " ");
+}

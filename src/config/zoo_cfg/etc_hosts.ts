@@ -44,6 +44,13 @@ export function checkEtcHosts(
   });
 }
 
+/** The name of a host with its domain, if /etc/hosts lists it next to the short one. */
+export function fullHostname(text: string, hostname: string): string {
+  const names = lineOf(hostname, parseLines(text))?.names ?? [];
+  return names.find((name) => isSame(name.slice(0, hostname.length + 1), `${hostname}.`)) ??
+    hostname;
+}
+
 function parseLines(text: string): HostsLine[] {
   return text.split(/\r?\n/).flatMap((content, index) => {
     const [address, ...names] = content.split("#", 1)[0]!.trim().split(/\s+/);

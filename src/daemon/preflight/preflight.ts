@@ -14,7 +14,7 @@ import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { checkConnectionLimit, countConnections } from "../../config/zoo_cfg/connection_limit.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
 import { checkLease, checkServerTicks } from "../lease_check.ts";
-import { localHostTest, localIdentity } from "../local_host.ts";
+import { localHostTest, localIdentity, readEtcHosts } from "../local_host.ts";
 import { chooseServer, type ServerKind } from "../zookeeper_server/server_choice.ts";
 import { checkFiles } from "./files.ts";
 import { checkHosts } from "./hosts.ts";
@@ -113,7 +113,7 @@ async function checkZooCfg(
         ...reviewZooCfg(zooCfg),
         ...checkServerTicks(loaded, zooCfg),
         ...checkConnectionLimit(zooCfg, countConnections({ masters, workers })),
-        ...checkEtcHosts(await readEtcHosts(), { ...localIdentity(), zooCfg }),
+        ...checkEtcHosts(readEtcHosts(), { ...localIdentity(), zooCfg }),
       ],
     },
     checkServer(zooCfg, server),
@@ -132,9 +132,4 @@ function checkServer(zooCfg: ZooCfg, server: ServerKind): Findings {
     if (!(error instanceof ConfigError)) throw error;
     return error;
   }
-}
-
-/** Returns an empty text if the file does not exist or cannot be read. */
-async function readEtcHosts(): Promise<string> {
-  return await Deno.readTextFile("/etc/hosts").catch(() => "");
 }

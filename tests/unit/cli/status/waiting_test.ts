@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { WaitingLine } from "../../../../src/cli/status/waiting.ts";
+import { ProgressLine } from "../../../../src/cli/screen.ts";
+import { showWaiting } from "../../../../src/cli/status/waiting.ts";
 import { cluster } from "../../cluster/snapshots.ts";
 
 function waitingLine(columns: number): string[] {
@@ -7,13 +8,13 @@ function waitingLine(columns: number): string[] {
   const write = (text: string) => void written.push(text);
   const problems = [{ kind: "no-leader", message: "no leader is known" } as const];
   {
-    using line = new WaitingLine({ isTTY: true, columns, write });
-    line.show({ snapshot: cluster(), problems: [...problems, ...problems], notes: [] });
+    using line = new ProgressLine({ isTTY: true, columns, write });
+    showWaiting({ snapshot: cluster(), problems: [...problems, ...problems], notes: [] }, line);
   }
   return written;
 }
 
-Deno.test("WaitingLine shows missing daemons on one line of the terminal, and clears it", () => {
+Deno.test("showWaiting() shows missing daemons on one line of the terminal, and clears it", () => {
   assert.deepEqual(waitingLine(80), [
     "\r\x1b[2Kwaiting: no leader is known (and 1 more)",
     "\r\x1b[2K",
@@ -22,7 +23,7 @@ Deno.test("WaitingLine shows missing daemons on one line of the terminal, and cl
   assert.equal(waitingLine(30)[0], "\r\x1b[2Kwaiting: no lea… (and 1 more)");
 });
 
-Deno.test("WaitingLine writes nothing without a terminal or without missing daemons", () => {
-  using line = new WaitingLine(undefined);
-  line.show({ snapshot: cluster(), problems: [], notes: [] });
+Deno.test("showWaiting() writes nothing without a terminal or without missing daemons", () => {
+  using line = new ProgressLine(undefined);
+  showWaiting({ snapshot: cluster(), problems: [], notes: [] }, line);
 });

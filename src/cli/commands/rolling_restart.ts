@@ -1,0 +1,48 @@
+import { requireLease } from "../../daemon/lease_check.ts";
+import { monitorCluster } from "../../hosts/cluster_monitor.ts";
+import { numberVariable, OperationError } from "../../hosts/errors.ts";
+import { configuredMasters, configuredServers, configuredWorkers } from "../../hosts/host.ts";
+import { RollingRestart, scriptRestarter } from "../../hosts/rolling_restart.ts";
+import type { CommandContext } from "../command_context.ts";
+import { loadFor } from "../configuration_files.ts";
+import { EXIT_OK } from "../exit_code.ts";
+import { runOperation } from "../host_operation.ts";
+import type { Options } from "../options.ts";
+
+/** Restarts all daemons without downtime. */
+export async function rollingRestart(options: Options, context: CommandContext): Promise<number> {
+  const timeoutMs = 1000 * (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? 60);
+  const loaded = await loadFor(options, context);
+  const { configuration } = loaded;
+  if (configuration.highAvailability.mode.kind === "none") {
+    throw new OperationError(
+      "A rolling restart needs high availability. Use bin/stop-cluster.sh and bin/start-cluster.sh.",
+    );
+  }
+  requireLease(loaded);
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    await using cluster = await monitorCluster(configuration, operation);
+    const restart = new RollingRestart({
+      ...operation,
+      masters: await configuredMasters(configuration),
+      workers: await configuredWorkers(configuration),
+      servers: options.flag("zookeeper")
+        ? await configuredServers(operation.installation)
+        : undefined,
+      isForced: options.flag("force"),
+      timeoutMs,
+      cluster,
+      restarter: scriptRestarter(operation),
+    });
+    await restart.check();
+    try {
+      await restart.run();
+      return EXIT_OK;
+    } catch (error) {
+      if (error instanceof OperationError) operation.output.printError(`[ERROR] ${error.message}`);
+      await restart.printProgress();
+      if (error instanceof OperationError) return error.exitCode;
+      throw error;
+    }
+  });
+}

@@ -1,0 +1,76 @@
+import type { Command } from "./command.ts";
+import { COMMON } from "./common_options.ts";
+
+const HOST_NOTES = [
+  "Other hosts are called over SSH, MASTERD_SSH_PARALLEL (16) at a time, each for at most MASTERD_SSH_TIMEOUT",
+  "seconds (600). The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
+];
+
+/** Commands that act on all hosts of a cluster. */
+export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
+  "start-cluster": {
+    summary: "Starts the masters and workers on all hosts",
+    scriptUsage: "start-cluster.sh [--wait[=seconds]] [-D key=value]... [-z cluster-id]",
+    notes: [
+      "Running daemons are not changed, so a second call restarts those that have died. -D and -z apply to all",
+      "daemons. With masterd.cluster.managed, it first installs masterd on new hosts and starts ZooKeeper.",
+      "",
+      ...HOST_NOTES,
+    ],
+    options: {
+      "wait": {
+        kind: "text",
+        placeholder: "SECONDS",
+        impliedValue: "60",
+        summary: "Waits until the cluster is healthy (default: 60 s); exits with 75 if it is not",
+      },
+      ...COMMON,
+    },
+    examples: [["start-cluster --wait", "Start the cluster and wait for a leader"]],
+    load: async () => (await import("./commands/cluster_control.ts")).startCluster,
+  },
+  "stop-cluster": {
+    summary: "Stops the workers, then the standbys, then the leader",
+    scriptUsage: "stop-cluster.sh",
+    notes: ["With masterd.cluster.managed, it then stops ZooKeeper.", "", ...HOST_NOTES],
+    options: COMMON,
+    examples: [["stop-cluster", "Stop the daemons on all hosts"]],
+    load: async () => (await import("./commands/cluster_control.ts")).stopCluster,
+  },
+  "start-zookeeper-quorum": {
+    summary: "Starts the ZooKeeper servers of conf/zoo.cfg on their hosts",
+    scriptUsage: "start-zookeeper-quorum.sh",
+    notes: HOST_NOTES,
+    options: COMMON,
+    examples: [["start-zookeeper-quorum", "Start the servers and wait for a quorum"]],
+    load: async () => (await import("./commands/cluster_control.ts")).startZooKeeperQuorum,
+  },
+  "stop-zookeeper-quorum": {
+    summary: "Stops the ZooKeeper servers of conf/zoo.cfg on their hosts",
+    scriptUsage: "stop-zookeeper-quorum.sh",
+    notes: HOST_NOTES,
+    options: COMMON,
+    examples: [["stop-zookeeper-quorum", "Stop all servers"]],
+    load: async () => (await import("./commands/cluster_control.ts")).stopZooKeeperQuorum,
+  },
+  "rolling-restart": {
+    summary: "Restarts all daemons, one at a time; leadership moves once",
+    scriptUsage: "rolling-restart.sh [--zookeeper] [--force] [-D key=value]... [-z cluster-id]",
+    notes: [
+      "Restarts the standbys, then the leader after a switchover, then the workers. Each daemon must recover within",
+      "MASTERD_RESTART_TIMEOUT seconds (60). Stops at the first failure. Repeat -D and -z of start-cluster.",
+      "",
+      ...HOST_NOTES,
+    ],
+    options: {
+      "zookeeper": { kind: "flag", summary: "Restarts the ZooKeeper servers first" },
+      "force": {
+        kind: "flag",
+        summary: "Restarts an unhealthy cluster, without its unreachable daemons",
+      },
+      ...COMMON,
+    },
+    examples: [["rolling-restart", "Apply a changed configuration after a deployment"]],
+    load: async () => (await import("./commands/rolling_restart.ts")).rollingRestart,
+  },
+};

@@ -1,0 +1,76 @@
+import type { MasterRole } from "../cluster/snapshot.ts";
+import type { ConfiguredDaemon, MasterDaemon, ServerDaemon, WorkerDaemon } from "./host.ts";
+import { HostCalls } from "./host_calls.ts";
+import { daemonCommand, type Operation } from "./installation.ts";
+
+/** The daemons on which an operation acts. */
+export interface ClusterDaemons {
+  readonly masters: readonly MasterDaemon[];
+  readonly workers: readonly WorkerDaemon[];
+  /** Absent if the operation leaves ZooKeeper alone. */
+  readonly servers?: readonly ServerDaemon[];
+}
+
+/** A call of a script for a daemon. */
+export interface StopStep {
+  readonly verb: "stop" | "stop-all";
+  readonly daemon: ConfiguredDaemon;
+}
+
+/** Starts or stops daemons on all their hosts at the same time, and returns the exit code. */
+export async function controlDaemons(
+  verb: "start" | "stop",
+  daemons: readonly ConfiguredDaemon[],
+  operation: Operation,
+): Promise<number> {
+  const calls = new HostCalls(operation);
+  try {
+    await calls.run(daemons.map((daemon) => daemonCommand(verb, daemon, operation.installation)));
+    return calls.exitCode;
+  } finally {
+    calls.printSummary();
+  }
+}
+
+/** Stops the workers, then the standbys, then the leader, then the ZooKeeper servers, and returns the exit code. */
+export async function stopDaemons(
+  { masters, workers, servers = [] }: ClusterDaemons,
+  { readRoles, ...operation }: Operation & { readRoles: () => Promise<readonly MasterRole[]> },
+): Promise<number> {
+  const calls = new HostCalls(operation);
+  const run = (steps: readonly StopStep[]) =>
+    calls.run(steps.map(({ verb, daemon }) => daemonCommand(verb, daemon, operation.installation)));
+  try {
+    await run(stopAll(workers));
+    const roles = masters.length > 1 ? await readRoles() : [];
+    for (const steps of masterStopOrder(masters, roles)) await run(steps);
+    await run(servers.map((daemon) => ({ verb: "stop", daemon })));
+    return calls.exitCode;
+  } finally {
+    calls.printSummary();
+  }
+}
+
+/** The rounds in which masters are stopped. The leader is last, or else a standby would take over for a moment. */
+export function masterStopOrder(
+  masters: readonly MasterDaemon[],
+  roles: readonly MasterRole[],
+): StopStep[][] {
+  const leader = masters[roles.lastIndexOf("leader")];
+  if (leader === undefined) return [stopAll(masters)];
+  const isOnLeaderHost = ({ host }: MasterDaemon) => host.key === leader.host.key;
+  const neighbors = masters
+    // Port 0 does not identify a master.
+    .filter((master, index) =>
+      isOnLeaderHost(master) && roles[index] === "standby" && master.port !== 0
+    )
+    .map((daemon): StopStep => ({ verb: "stop", daemon }));
+  const others = stopAll(masters.filter((master) => !isOnLeaderHost(master)));
+  return [[...neighbors, ...others], stopAll([leader])];
+}
+
+/** One step per host, the last host first. It also stops daemons that the configuration no longer lists. */
+function stopAll(daemons: readonly ConfiguredDaemon[]): StopStep[] {
+  const byHost = Map.groupBy(daemons.toReversed(), ({ host }) => host.key);
+  return [...byHost.values()].map(([daemon]) => ({ verb: "stop-all", daemon: daemon! }));
+}

@@ -1,0 +1,105 @@
+import { collectStatus, waitUntilHealthy } from "../cluster/cluster_status.ts";
+import { ClusterCollector } from "../cluster/collect/cluster_collector.ts";
+import { stateName } from "../cluster/ensemble/server_state.ts";
+import { surveyQuorum } from "../cluster/ensemble/survey.ts";
+import { evaluateQuorum } from "../cluster/ensemble/verdict.ts";
+import { type MasterRole, masterRole } from "../cluster/snapshot.ts";
+import { loadZooCfg } from "../config/conf_file.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { localHostTest } from "../daemon/local_host.ts";
+import { planAndSwitchOver } from "../daemon/planned_switchover.ts";
+import { switchoverText } from "../daemon/switchover_text.ts";
+import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
+import { StateError } from "../state/errors.ts";
+import type { Operation } from "./installation.ts";
+
+/** The running cluster, as operations on its hosts see it. */
+export interface ClusterMonitor {
+  /** In the order of conf/masters. Does not end with the operation, so that it can report after an interruption. */
+  roles(): Promise<readonly MasterRole[]>;
+  /** Waits at most `waitMs` until the cluster is healthy, and returns the problems that remain. */
+  problems(waitMs?: number): Promise<readonly string[]>;
+  ensemble(): Promise<EnsembleState>;
+  /** Moves leadership to the next standby. */
+  switchOver(timeoutMs: number): Promise<{ isDone: boolean; message: string }>;
+}
+
+export interface EnsembleState {
+  readonly hasQuorum: boolean;
+  /** By server ID. `name` is the state as `masterd quorum-status` prints it. */
+  readonly servers: ReadonlyMap<number, { readonly name: string; readonly isServing: boolean }>;
+}
+
+const REQUEST_TIMEOUT_MS = 3000;
+
+export async function monitorCluster(
+  configuration: Configuration,
+  { installation, output, signal }: Operation,
+): Promise<ClusterMonitor & AsyncDisposable> {
+  const closed = new AbortController();
+  const collector = await ClusterCollector.open(configuration, { signal });
+  return {
+    async roles() {
+      const { masters } = await collector.collect({
+        limitMs: REQUEST_TIMEOUT_MS,
+        signal: closed.signal,
+      });
+      return masters.filter(({ expected }) => expected).map(({ answer }) => masterRole(answer));
+    },
+    async problems(waitMs) {
+      const { problems } = waitMs === undefined
+        ? await collectStatus(collector, { signal })
+        : await waitUntilHealthy(collector, {
+          waitMs,
+          onStatus: ({ problems }) => output.progress(`waiting: ${problems[0]!.message}`),
+          signal,
+        });
+      return problems.map(({ message }) => message);
+    },
+    async ensemble() {
+      const zooCfg = await loadZooCfg(installation.confDir, installation);
+      const servers = await surveyQuorum(zooCfg, {
+        isLocal: localHostTest(),
+        limitMs: REQUEST_TIMEOUT_MS,
+        signal,
+      });
+      return {
+        hasQuorum: evaluateQuorum(zooCfg, servers).hasQuorum,
+        servers: new Map(
+          servers.map((
+            { id, state },
+          ) => [id, { name: stateName(state), isServing: state.kind === "serving" }]),
+        ),
+      };
+    },
+    switchOver: (timeoutMs) =>
+      switchOver(configuration, {
+        timeoutMs: Math.min(timeoutMs, MAX_SWITCHOVER_MS),
+        output,
+        signal,
+      }),
+    async [Symbol.asyncDispose]() {
+      closed.abort();
+      await collector[Symbol.asyncDispose]();
+    },
+  };
+}
+
+async function switchOver(
+  configuration: Configuration,
+  { timeoutMs, output, signal }: Pick<Operation, "output" | "signal"> & { timeoutMs: number },
+): Promise<{ isDone: boolean; message: string }> {
+  try {
+    const result = await planAndSwitchOver(configuration, {
+      to: undefined,
+      timeoutMs,
+      onPlan: ({ from, target }) =>
+        output.printError(`switching over from ${from.participant} to ${target.participant}`),
+      signal,
+    });
+    return { isDone: result.kind === "switched", message: switchoverText(result, timeoutMs) };
+  } catch (error) {
+    if (!(error instanceof StateError)) throw error;
+    return { isDone: false, message: error.message };
+  }
+}

@@ -1,0 +1,312 @@
+import { delay } from "../async/delay.ts";
+import type { MasterRole } from "../cluster/snapshot.ts";
+import { formatHostPort } from "../config/host_port.ts";
+import type { ClusterDaemons } from "./cluster_control.ts";
+import type { ClusterMonitor, EnsembleState } from "./cluster_monitor.ts";
+import { OperationError } from "./errors.ts";
+import {
+  type ConfiguredDaemon,
+  distinctHosts,
+  type Host,
+  type MasterDaemon,
+  type ServerDaemon,
+} from "./host.ts";
+import { HostCalls } from "./host_calls.ts";
+import { checkInstallation, daemonCommand, type Operation } from "./installation.ts";
+import type { HostFailure } from "./ssh.ts";
+
+/** How daemons are restarted on their hosts. */
+export interface Restarter {
+  /** Fails if the host could not start its daemons again. */
+  check(host: Host): Promise<HostFailure | undefined>;
+  restart(daemon: ConfiguredDaemon): Promise<HostFailure | undefined>;
+}
+
+export interface RollingRestartOptions extends ClusterDaemons, Omit<Operation, "installation"> {
+  /** Restarts an unhealthy cluster, without the daemons that are unavailable. */
+  readonly isForced: boolean;
+  /** The time for each daemon to recover. */
+  readonly timeoutMs: number;
+  readonly cluster: ClusterMonitor;
+  readonly restarter: Restarter;
+}
+
+const POLL_INTERVAL_MS = 200;
+
+/** Restarts daemons with the scripts in bin. */
+export function scriptRestarter(operation: Operation): Restarter {
+  return {
+    check: (host) => checkInstallation(host, operation),
+    async restart(daemon) {
+      const calls = new HostCalls(operation);
+      await calls.run([daemonCommand("stop", daemon, operation.installation)]);
+      if (calls.exitCode === 0) {
+        await calls.run([daemonCommand("start", daemon, operation.installation)]);
+      }
+      return calls.failureOf(daemon.host);
+    },
+  };
+}
+
+/** Restarts the daemons of a cluster one at a time. Each step throws an OperationError at the first failure. */
+export class RollingRestart {
+  readonly #options: RollingRestartOptions;
+  readonly #hostChecks: HostCalls;
+  readonly #restarted: ConfiguredDaemon[] = [];
+  /** The daemon that may be stopped. */
+  #current: ConfiguredDaemon | undefined;
+
+  constructor(options: RollingRestartOptions) {
+    this.#options = options;
+    this.#hostChecks = new HostCalls(options);
+  }
+
+  /** Checks that the restart can be completed, and changes nothing. */
+  async check(): Promise<void> {
+    const { isForced, servers } = this.#options;
+    if (!isForced) await this.#checkMasters();
+    if (!isForced && servers !== undefined) await this.#checkServers(servers);
+    await this.#checkHosts();
+  }
+
+  async run(): Promise<void> {
+    const { servers, output } = this.#options;
+    if (servers !== undefined) await this.#restartServers(servers);
+    await this.#restartMasters();
+    await this.#restartWorkers();
+    output.print(`Restarted: ${this.#restarted.length} daemons.`);
+  }
+
+  /** After `run()` has failed or was interrupted: prints the leader, the restarted daemons, and how to continue. */
+  async printProgress(): Promise<void> {
+    const { masters, servers, cluster, output } = this.#options;
+    const leader = masters[(await cluster.roles()).indexOf("leader")];
+    const restarted = this.#restarted.map(daemonName).join(", ") || "nothing";
+    const stopped = this.#current ? ` Possibly stopped: ${daemonName(this.#current)}.` : "";
+    output.printError(
+      `Leader: ${leader ? addressOf(leader) : "unknown"}. Restarted: ${restarted}.${stopped}`,
+    );
+    const scripts = `${servers ? "bin/start-zookeeper-quorum.sh and " : ""}bin/start-cluster.sh`;
+    output.printError(
+      `To continue, start stopped daemons with ${scripts}, then repeat the rolling restart.`,
+    );
+  }
+
+  async #checkMasters(): Promise<void> {
+    if (this.#options.masters.length < 2) {
+      throw new OperationError(
+        "There is only one master, so the cluster has no leader while it restarts. Use --force to restart it.",
+      );
+    }
+    this.#rejectProblems(
+      await this.#options.cluster.problems(),
+      "The cluster is not healthy. Fix it first (bin/start-cluster.sh starts stopped daemons), or use --force.",
+    );
+  }
+
+  async #checkServers(servers: readonly ServerDaemon[]): Promise<void> {
+    if (servers.length < 2) {
+      throw new OperationError(
+        "There is only one ZooKeeper server, so ZooKeeper is down while it restarts. Use --force to restart it.",
+      );
+    }
+    this.#rejectProblems(
+      ensembleProblems(await this.#options.cluster.ensemble(), servers),
+      "Not all ZooKeeper servers are serving. Fix this first (bin/start-zookeeper-quorum.sh), or use --force.",
+    );
+  }
+
+  /** A forced restart skips unreachable hosts, but stops no daemons on a host that could not start them again. */
+  async #checkHosts(): Promise<void> {
+    const { masters, workers, servers = [], isForced, restarter } = this.#options;
+    const checks = this.#hostChecks;
+    const hosts = distinctHosts([...masters, ...workers, ...servers].map(({ host }) => host));
+    await checks.forEach(hosts, (host) => restarter.check(host));
+    if (checks.exitCode === 0) return;
+    checks.printSummary();
+    const failures = hosts.flatMap((host) => checks.failureOf(host) ?? []);
+    if (isForced && failures.every(({ isUnreachable }) => isUnreachable)) return;
+    throw new OperationError("No daemon was restarted, because not all hosts are ready.", {
+      exitCode: checks.exitCode,
+    });
+  }
+
+  /** Followers first. The states are read again before each step, because each restart can change the leader. */
+  async #restartServers(servers: readonly ServerDaemon[]): Promise<void> {
+    const { cluster, isForced } = this.#options;
+    const { servers: initial } = await cluster.ensemble();
+    let remaining = servers.filter((server) => {
+      const { name = "unknown", isServing = false } = initial.get(server.id) ?? {};
+      return !this.#skip(server, { state: name, isAvailable: isServing });
+    });
+    while (remaining.length > 0) {
+      const { hasQuorum, servers: states } = await cluster.ensemble();
+      if (!hasQuorum && !isForced) {
+        throw new OperationError("The ZooKeeper servers have no quorum.");
+      }
+      const next = remaining.find(({ id }) => states.get(id)?.name !== "leader") ?? remaining[0]!;
+      await this.#restart(next, states.get(next.id)?.name);
+      await this.#until(
+        `${daemonName(next)} did not recover`,
+        async () =>
+          ensembleProblems(await cluster.ensemble(), isForced ? [next] : servers).length === 0,
+      );
+      this.#finish(next);
+      remaining = remaining.filter((server) => server !== next);
+    }
+  }
+
+  /** Standbys first, then the leader after a switchover. The roles are read again before each step. */
+  async #restartMasters(): Promise<void> {
+    const { masters, cluster } = this.#options;
+    let roles = await cluster.roles();
+    let remaining = masters.filter((master, index) =>
+      !this.#skip(master, { state: roles[index] ?? "unknown", isAvailable: isActive(roles[index]) })
+    );
+    const roleOf = (master: MasterDaemon) => roles[masters.indexOf(master)];
+    for (let switchovers = 0; remaining.length > 0;) {
+      const next = await this.#until(
+        "None of the remaining masters became leader or standby",
+        async () => {
+          roles = await cluster.roles();
+          return remaining.find((master) => roleOf(master) === "standby") ??
+            remaining.find((master) => roleOf(master) === "leader");
+        },
+      );
+      const mayStop = roleOf(next) === "standby" ||
+        this.#options.isForced && !roles.includes("standby");
+      if (mayStop) {
+        await this.#restartMaster(next, roleOf(next));
+        remaining = remaining.filter((master) => master !== next);
+      } else if (++switchovers <= masters.length) await this.#switchOver(next);
+      else {throw new OperationError(
+          "Leadership keeps returning to masters that are not restarted yet.",
+        );}
+    }
+  }
+
+  async #restartMaster(master: MasterDaemon, role: MasterRole | undefined): Promise<void> {
+    await this.#restart(master, role);
+    await this.#until(
+      `${daemonName(master)} did not become leader or standby in a cluster with one leader`,
+      async () => isActive(await this.#settledRole(master)),
+    );
+    this.#finish(master);
+    await this.#untilHealthy(master);
+  }
+
+  async #switchOver(leader: MasterDaemon): Promise<void> {
+    const { cluster, timeoutMs, output } = this.#options;
+    output.print(`Handing leadership over from ${addressOf(leader)}.`);
+    const { isDone, message } = await cluster.switchOver(timeoutMs);
+    this.#rejectProblems(isDone ? [] : [message], "The switchover failed.");
+    output.print(message);
+    await this.#until(
+      "No other master became the only leader",
+      async () => await this.#settledRole(leader) === "standby",
+    );
+  }
+
+  /** The role of a master, if there is exactly one leader. */
+  async #settledRole(master: MasterDaemon): Promise<MasterRole | undefined> {
+    const roles = await this.#options.cluster.roles();
+    const hasOneLeader = roles.filter((role) => role === "leader").length === 1;
+    return hasOneLeader ? roles[this.#options.masters.indexOf(master)] : undefined;
+  }
+
+  async #restartWorkers(): Promise<void> {
+    for (const worker of this.#options.workers) {
+      if (this.#skip(worker, { isAvailable: true })) continue;
+      await this.#restart(worker);
+      this.#finish(worker);
+      await this.#untilHealthy(worker);
+    }
+  }
+
+  /** Warns and returns true if a forced restart leaves out the daemon. */
+  #skip(
+    daemon: ConfiguredDaemon,
+    { state, isAvailable }: { state?: string; isAvailable: boolean },
+  ): boolean {
+    const { isForced, output } = this.#options;
+    if (!isForced || isAvailable && !this.#hostChecks.failureOf(daemon.host)) return false;
+    output.printError(`[WARN] Skipped: ${daemonName(daemon)}${state ? ` (${state})` : ""}.`);
+    return true;
+  }
+
+  async #restart(daemon: ConfiguredDaemon, state?: string): Promise<void> {
+    const { restarter, output, signal } = this.#options;
+    signal.throwIfAborted();
+    this.#current = daemon;
+    output.print(`Restarting ${daemonName(daemon)}${state ? ` (${state})` : ""}.`);
+    const failure = await restarter.restart(daemon);
+    if (failure === undefined) return;
+    output.printError(`${daemon.host.name}: ${failure.reason}`);
+    throw new OperationError(`Failed to restart ${daemonName(daemon)}.`, {
+      exitCode: failure.exitCode,
+    });
+  }
+
+  #finish(daemon: ConfiguredDaemon): void {
+    this.#restarted.push(daemon);
+    this.#current = undefined;
+  }
+
+  async #untilHealthy(restarted: ConfiguredDaemon): Promise<void> {
+    const { cluster, isForced, timeoutMs } = this.#options;
+    if (isForced) return;
+    this.#rejectProblems(
+      await cluster.problems(timeoutMs),
+      `The cluster is not healthy ${timeoutMs / 1000} seconds after the restart of ${
+        daemonName(restarted)
+      }.`,
+    );
+  }
+
+  async #until<T>(failure: string, read: () => Promise<T | false | undefined>): Promise<T> {
+    const { timeoutMs, signal } = this.#options;
+    const deadline = performance.now() + timeoutMs;
+    while (true) {
+      const value = await read();
+      if (value) return value;
+      if (performance.now() >= deadline) {
+        throw new OperationError(`${failure} within ${timeoutMs / 1000} seconds.`);
+      }
+      await delay(POLL_INTERVAL_MS, { signal });
+    }
+  }
+
+  #rejectProblems(problems: readonly string[], message: string): void {
+    for (const problem of problems) this.#options.output.printError(`masterd: ${problem}`);
+    if (problems.length > 0) throw new OperationError(message);
+  }
+}
+
+/** `master host1:8081`, `worker 1 on host1` or `ZooKeeper server 1 on host1`. */
+export function daemonName(daemon: ConfiguredDaemon): string {
+  switch (daemon.kind) {
+    case "master":
+      return `master ${addressOf(daemon)}`;
+    case "worker":
+      return `worker ${daemon.instance + 1} on ${daemon.host.name}`;
+    case "server":
+      return `ZooKeeper server ${daemon.id} on ${daemon.host.name}`;
+  }
+}
+
+function addressOf({ host, port }: MasterDaemon): string {
+  return port === undefined ? host.name : formatHostPort({ host: host.name, port });
+}
+
+function isActive(role: MasterRole | undefined): boolean {
+  return role === "leader" || role === "standby";
+}
+
+function ensembleProblems(
+  { hasQuorum, servers }: EnsembleState,
+  required: readonly ServerDaemon[],
+): string[] {
+  const problems = required.filter(({ id }) => !servers.get(id)?.isServing)
+    .map((server) => `${daemonName(server)} is ${servers.get(server.id)?.name ?? "unknown"}`);
+  return hasQuorum ? problems : [...problems, "ZooKeeper has no quorum"];
+}

@@ -1,0 +1,221 @@
+import { abortable, withLimit } from "../async/abortable.ts";
+import type { Environment } from "../config/environment.ts";
+import { numberVariable, OperationError } from "./errors.ts";
+import type { Host } from "./host.ts";
+
+export interface SshSettings {
+  /** `env.ssh.opts`. */
+  readonly options: readonly string[];
+  /** The limit for one call of a host. */
+  readonly timeoutMs: number;
+  /** The number of hosts that are called at the same time. */
+  readonly parallel: number;
+}
+
+/** Why a call of a host failed. */
+export interface HostFailure {
+  readonly exitCode: number;
+  /** One line for the summary. */
+  readonly reason: string;
+  /** Whether SSH failed or timed out. The script may have run all the same. */
+  readonly isUnreachable?: boolean;
+}
+
+/** The lines that a script printed. Those of remote hosts contain no control characters. */
+export interface ShellResult {
+  readonly output: readonly string[];
+  readonly errors: readonly string[];
+  readonly failure?: HostFailure;
+}
+
+export interface ShellOptions {
+  ssh: SshSettings;
+  /** Receives each line when it arrives. */
+  onLine?: (line: string, stream: "output" | "errors") => void;
+  signal: AbortSignal;
+}
+
+const SSH_DEFAULTS = ["ConnectTimeout=10", "ServerAliveInterval=10", "ServerAliveCountMax=3"];
+const EXIT_SSH_FAILED = 255;
+const EXIT_TIMEOUT = 124;
+/** Stands for success, because a login profile that exits or replaces the shell can return 0 without running the script. */
+const EXIT_SCRIPT_DONE = 199;
+const KILL_DELAY_MS = 5000;
+/** Processes in the background, such as that of ssh's ControlPersist, keep the pipes open after the call has ended. */
+const DRAIN_TIMEOUT_MS = 3000;
+/** Output of a stream beyond this number of characters is dropped. */
+const MAX_OUTPUT = 1024 * 1024;
+
+/** ssh exits with 255 for every error. Its messages are in English in every locale. */
+const SSH_CAUSES: readonly (readonly [message: RegExp, cause: string])[] = [
+  [/Could not resolve hostname/, "unknown host"],
+  [/REMOTE HOST IDENTIFICATION HAS CHANGED/, "changed host key"],
+  [/Host key verification failed/, "unknown host key"],
+  [/Permission denied/, "no key that it accepts"],
+  [/timed out/, "connection timed out"],
+  [/not responding/, "connection lost"],
+  [/No route to host|unreachable|Connection refused/, "unreachable"],
+];
+
+export function sshSettings(options: readonly string[], environment: Environment): SshSettings {
+  return {
+    options,
+    timeoutMs: 1000 * (numberVariable(environment, "MASTERD_SSH_TIMEOUT") ?? 600),
+    parallel: numberVariable(environment, "MASTERD_SSH_PARALLEL", { unit: "hosts", max: 9999 }) ??
+      16,
+  };
+}
+
+/** One word for any POSIX shell. */
+export function quoted(word: string): string {
+  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
+}
+
+/**
+ * Runs a Bash script on a host, on a remote one in a login shell, because Java may be only on its PATH. Rejects with
+ * the reason of the signal after the call has ended; a remote script may continue then.
+ */
+export async function runShell(
+  host: Host,
+  script: string,
+  { ssh, onLine, signal }: ShellOptions,
+): Promise<ShellResult> {
+  signal.throwIfAborted();
+  const done = EXIT_SCRIPT_DONE;
+  const marked = `( ${script} ); exit $(($? == 0 ? ${done} : $? == ${done} ? 1 : $?))`;
+  const child = spawnShell(host, marked, { ssh, isLogin: true });
+  const lines = { output: [] as string[], errors: [] as string[] };
+  const drained = new AbortController();
+  const collect = (stream: "output" | "errors") => (text: string) => {
+    const line = host.isLocal ? text : printableLine(text);
+    lines[stream].push(line);
+    onLine?.(line, stream);
+  };
+  const reading = Promise.allSettled([
+    forEachLine(child.stdout, collect("output"), drained.signal),
+    forEachLine(child.stderr, collect("errors"), drained.signal),
+  ]);
+  const limit = { act: `Calling ${host.name}`, timeoutMs: ssh.timeoutMs, signal };
+  const status = await withLimit(() => child.status, limit).catch(() => stopShell(child));
+  const timer = setTimeout(() => drained.abort(), DRAIN_TIMEOUT_MS);
+  await reading;
+  clearTimeout(timer);
+  if (status?.code === done) return lines;
+  signal.throwIfAborted();
+  return {
+    ...lines,
+    failure: describeFailure(host, { code: status?.code, errors: lines.errors, ssh }),
+  };
+}
+
+/** Starts a Bash script on a host, with pipes for its output. The caller limits its time with `stopShell()`. */
+export function spawnShell(
+  host: Host,
+  script: string,
+  { ssh, isLogin = false, stdin = "null" }: {
+    ssh: Pick<SshSettings, "options">;
+    isLogin?: boolean;
+    stdin?: "null" | "piped";
+  },
+): Deno.ChildProcess {
+  const remoteCommand = `/bin/bash ${isLogin ? "-lc" : "-c"} ${quoted(script)}`;
+  // `timeout 0` has no limit, but creates a process group and passes signals to all of it. Daemons leave the group.
+  const [program, args] = host.isLocal
+    ? ["timeout", ["-k", "4", "0", "bash", "-c", script]]
+    : ["ssh", [...sshArguments(host, ssh.options), "--", remoteCommand]];
+  try {
+    return new Deno.Command(program, { args, stdin, stdout: "piped", stderr: "piped" }).spawn();
+  } catch (cause) {
+    const reason = program === "ssh" && cause instanceof Deno.errors.NotFound
+      ? "ssh is not installed (apt-get install openssh-client)"
+      : (cause as Error).message;
+    throw new OperationError(`Cannot call ${host.name}: ${reason}.`, { exitCode: 127, cause });
+  }
+}
+
+/** Ends a call with SIGTERM, and with SIGKILL if that does not help. */
+export async function stopShell(child: Deno.ChildProcess): Promise<undefined> {
+  const kill = (signal: Deno.Signal) => {
+    try {
+      child.kill(signal);
+    } catch {
+      // It has exited.
+    }
+  };
+  kill("SIGTERM");
+  const timer = setTimeout(() => kill("SIGKILL"), KILL_DELAY_MS);
+  await child.status;
+  clearTimeout(timer);
+}
+
+/** ssh uses the first value of an option: the line of the host overrides `env.ssh.opts`, which overrides the defaults. */
+function sshArguments({ name, user, sshPort }: Host, options: readonly string[]): string[] {
+  return [
+    ...["-o", "BatchMode=yes"],
+    ...(user === undefined ? [] : ["-l", user]),
+    ...(sshPort === undefined ? [] : ["-p", `${sshPort}`]),
+    ...options,
+    ...SSH_DEFAULTS.flatMap((option) => ["-o", option]),
+    name,
+  ];
+}
+
+/** Explains a failed call. `code` is undefined after a timeout. */
+export function describeFailure(
+  host: Host,
+  { code, errors, ssh }: {
+    code: number | undefined;
+    errors: readonly string[];
+    ssh: Pick<SshSettings, "timeoutMs">;
+  },
+): HostFailure {
+  const detail = errors.find((line) => line.includes("No space left on device")) ??
+    errors.find((line) => /^\[ERROR\] |^Error starting /.test(line)) ??
+    errors.findLast((line) => line !== "");
+  const failure = (exitCode: number, cause: string, isUnreachable = false) => ({
+    exitCode,
+    reason: detail ? `${cause}: ${printableLine(detail.replace(/^\[ERROR\] /, ""))}` : cause,
+    isUnreachable,
+  });
+  if (code === undefined) {
+    return failure(EXIT_TIMEOUT, `not done within ${ssh.timeoutMs / 1000} seconds`, !host.isLocal);
+  }
+  if (code === 0) {
+    return failure(1, "its login profile ends the shell before the scripts are called");
+  }
+  if (code !== EXIT_SSH_FAILED || host.isLocal) return failure(code, `exit code ${code}`);
+  const known = SSH_CAUSES.find(([message]) => errors.some((line) => message.test(line)));
+  return failure(code, known?.[1] ?? "ssh failed", true);
+}
+
+/** Replaces control characters, with which a remote shell or banner could manipulate the terminal. */
+export function printableLine(line: string): string {
+  return line.replaceAll("\0", "").replace(/\r$/, "").replace(/(?!\t)\p{Cc}/gu, "?");
+}
+
+/** Passes on the lines of a stream, also an unfinished last one, until it ends or the signal aborts. */
+export async function forEachLine(
+  stream: ReadableStream<Uint8Array>,
+  onLine: (line: string) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const reader = stream.getReader();
+  const decoder = new TextDecoder();
+  let rest = "";
+  try {
+    for (let length = 0;;) {
+      const { done, value } = await abortable(reader.read(), signal);
+      if (done) return;
+      if (length > MAX_OUTPUT) continue;
+      length += value.length;
+      const lines = (rest + decoder.decode(value, { stream: true })).split("\n");
+      rest = lines.pop()!;
+      for (const line of lines) onLine(line);
+    }
+  } catch (error) {
+    await reader.cancel();
+    if (!signal.aborted) throw error;
+  } finally {
+    if (rest !== "") onLine(rest);
+  }
+}
