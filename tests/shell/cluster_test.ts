@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { mkdir, readFile, symlink } from "node:fs/promises";
+import { mkdir, symlink } from "node:fs/promises";
 import { crash, Installation, isAlive, lines, run } from "./installation.ts";
+import { clusterConf } from "./ssh_cluster.ts";
 
 const started = [
   "Starting HA cluster with 2 masters and 1 peers in ZooKeeper quorum.",
@@ -10,7 +11,7 @@ const started = [
 ];
 
 Deno.test("start-cluster.sh prints the lines of the reference example and starts those daemons", async () => {
-  await using installation = await Installation.create();
+  await using installation = await createInstallation();
   assert.deepEqual(await installation.run("start-cluster.sh"), {
     code: 0,
     lines: started,
@@ -23,7 +24,7 @@ Deno.test("start-cluster.sh prints the lines of the reference example and starts
 });
 
 Deno.test("stop-cluster.sh stops the workers, then the masters, last started first", async () => {
-  await using installation = await Installation.create();
+  await using installation = await createInstallation();
   await installation.run("start-cluster.sh");
   const [first, second] = await installation.instances("standalonesession");
   const [worker] = await installation.instances("taskexecutor");
@@ -41,7 +42,7 @@ Deno.test("stop-cluster.sh stops the workers, then the masters, last started fir
 });
 
 Deno.test("stop-cluster.sh reports that nothing is running", async () => {
-  await using installation = await Installation.create();
+  await using installation = await createInstallation();
   const { code, lines } = await installation.run("stop-cluster.sh");
   assert.equal(code, 0);
   assert.deepEqual(lines, [
@@ -52,7 +53,7 @@ Deno.test("stop-cluster.sh reports that nothing is running", async () => {
 });
 
 Deno.test("start-cluster.sh restarts dead daemons and leaves the others running", async () => {
-  await using installation = await Installation.create();
+  await using installation = await createInstallation();
   await installation.run("start-cluster.sh");
   const before = await installation.instances("standalonesession");
   await crash(before[0]!.pid);
@@ -72,7 +73,7 @@ Deno.test("start-cluster.sh restarts dead daemons and leaves the others running"
 
 for (const name of ["a home", 'it\'s $(home) "&" `more`']) {
   Deno.test(`start-cluster.sh works in a directory named ${name}, even through symbolic links`, async () => {
-    await using installation = await Installation.create(name);
+    await using installation = await createInstallation(name);
     const elsewhere = installation.path("else where");
     await mkdir(elsewhere);
     await symlink(installation.home, installation.path("else where", "link"));
@@ -84,22 +85,10 @@ for (const name of ["a home", 'it\'s $(home) "&" `more`']) {
   });
 }
 
-Deno.test("start-cluster.sh reads the settings from the binary only once", async () => {
-  await using installation = await Installation.create();
-  await installation.run("start-cluster.sh");
-  assert.deepEqual(await installation.noted("calls"), [
-    "script-env",
-    "masters",
-    "workers",
-    "jobmanager",
-    "jobmanager",
-    "taskmanager",
-  ]);
-});
-
 Deno.test("start-cluster.sh starts one master without high availability", async () => {
-  await using installation = await Installation.create();
-  const { hostname } = await settings(installation, "ha\tnone");
+  await using installation = await createInstallation();
+  await installation.configure({ "flink-conf.yaml": "masterd.jobmanager.command: /bin/true\n" });
+  const hostname = Deno.hostname();
   const outcome = await installation.run("start-cluster.sh");
   assert.deepEqual(outcome, {
     code: 0,
@@ -121,16 +110,13 @@ Deno.test("start-cluster.sh starts one master without high availability", async 
   );
 });
 
-for (const broken of ["script-env", "masters", "workers"]) {
-  Deno.test(`start-cluster.sh starts nothing when ${broken} fails`, async () => {
-    await using installation = await Installation.create();
-    await installation.answer({ [broken]: null });
+for (const broken of ["flink-conf.yaml", "masters", "workers"]) {
+  Deno.test(`start-cluster.sh starts nothing when ${broken} is invalid`, async () => {
+    await using installation = await createInstallation();
+    await installation.configure({ [broken]: "rest.port: none\n" });
     const outcome = await installation.run("start-cluster.sh");
-    assert.deepEqual(outcome, {
-      code: 78,
-      lines: [],
-      errors: `conf/${broken}:3: the line has no host\n`,
-    });
+    assert.deepEqual([outcome.code, outcome.lines], [78, []]);
+    assert.ok(outcome.errors.startsWith(`conf/${broken}:1: `), outcome.errors);
     assert.deepEqual(await installation.noted("daemons"), []);
     assert.deepEqual(await installation.files(installation.path("run")), []);
     assert.deepEqual(await installation.files(installation.path("log")), []);
@@ -138,7 +124,7 @@ for (const broken of ["script-env", "masters", "workers"]) {
 }
 
 Deno.test("start-cluster.sh continues after a daemon fails to start, and exits with its exit code", async () => {
-  await using installation = await Installation.create();
+  await using installation = await createInstallation();
   const outcome = await installation.run("start-cluster.sh", [], {
     environment: { FAKE_DAEMON: "die" },
   });
@@ -149,9 +135,9 @@ Deno.test("start-cluster.sh continues after a daemon fails to start, and exits w
 });
 
 Deno.test("start-cluster.sh numbers the workers of a host", async () => {
-  await using installation = await Installation.create();
-  await installation.answer({
-    workers: lines("localhost\tlocal\t-\t-", "127.0.0.1\tlocal\t-\t-", "localhost\tlocal\t-\t-"),
+  await using installation = await createInstallation();
+  await installation.configure({
+    workers: lines("localhost", "127.0.0.1", "localhost"),
   });
   const { lines: printed } = await installation.run("start-cluster.sh");
   assert.ok(printed.includes("Starting taskexecutor daemon on host 127.0.0.1."));
@@ -177,7 +163,7 @@ for (
   ]
 ) {
   Deno.test(`start-cluster.sh ${words!.join(" ")} passes these properties to all daemons`, async () => {
-    await using installation = await Installation.create();
+    await using installation = await createInstallation();
     const { code } = await installation.run("start-cluster.sh", words);
     assert.equal(code, 0);
     assert.deepEqual(await installation.noted("arguments"), [
@@ -188,34 +174,30 @@ for (
     ]);
     const properties = given!.map((word) => ` ${word}`).join("");
     const commands = await installation.noted("commands");
-    assert.deepEqual(commands.slice(0, 3), [
-      `script-env${properties}`,
-      `masters${properties}`,
-      `workers --report${properties}`,
-    ]);
     const master = commands.find((command) => command.startsWith("jobmanager"));
     assert.ok(master!.endsWith(`--host localhost --webui-port 8081${properties}`), master);
   });
 }
 
 Deno.test("start-cluster.sh --wait returns the exit code and output of `masterd status`", async () => {
-  await using installation = await Installation.create();
-  await installation.answer({ status: lines("one leader") });
-  const outcome = await installation.run("start-cluster.sh", ["--wait=7", "-Dk=v"]);
-  assert.deepEqual(outcome, { code: 0, lines: [...started, "one leader"], errors: "" });
-  assert.equal((await installation.noted("commands")).at(-1), "status --wait 7 -D k=v");
-  await installation.answer({ status: null });
-  assert.equal((await installation.run("start-cluster.sh", ["--wait"])).code, 78);
-  assert.equal((await installation.noted("commands")).at(-1), "status --wait 60");
+  await using installation = await createInstallation();
+  const { code, lines, errors } = await installation.run("start-cluster.sh", [
+    "--wait=1",
+    "-z",
+    "/two",
+  ]);
+  assert.deepEqual([code, lines.slice(0, 4)], [75, started]);
+  assert.match(lines.at(-1)!, /^cluster \/two: /);
+  assert.match(errors, /there are still problems after 1 s\n$/);
 });
 
 Deno.test("start-cluster.sh --wait does not wait for daemons that failed to start", async () => {
-  await using installation = await Installation.create();
-  const { code } = await installation.run("start-cluster.sh", ["--wait"], {
+  await using installation = await createInstallation();
+  const { code, lines } = await installation.run("start-cluster.sh", ["--wait"], {
     environment: { FAKE_DAEMON: "die" },
   });
   assert.equal(code, 3);
-  assert.ok(!(await installation.noted("calls")).includes("status"));
+  assert.deepEqual(lines, started);
 });
 
 for (
@@ -225,21 +207,16 @@ for (
   ]]
 ) {
   Deno.test(`start-cluster.sh refuses ${words.join(" ")}`, async () => {
-    await using installation = await Installation.create();
+    await using installation = await createInstallation();
     const { code, lines, errors } = await installation.run("start-cluster.sh", words);
     assert.deepEqual([code, lines], [1, []]);
     assert.match(errors, /^Usage: start-cluster\.sh |^-D env\.pid\.dir=\/tmp: .*flink-conf\.yaml/);
-    assert.deepEqual(await installation.noted("calls"), []);
+    assert.deepEqual(await installation.noted("daemons"), []);
   });
 }
 
-/** Changes a setting that the fake binary returns. */
-async function settings(installation: Installation, line: string): Promise<{ hostname: string }> {
-  const file = installation.path("conf", "answers", "script-env");
-  const [name] = line.split("\t");
-  const others = (await readFile(file, "utf8")).split("\n").filter((other) =>
-    other !== "" && !other.startsWith(`${name}\t`)
-  );
-  await installation.answer({ "script-env": lines(...others, line) });
-  return { hostname: Deno.hostname() };
+async function createInstallation(name?: string): Promise<Installation> {
+  const installation = await Installation.create(name);
+  await installation.configure({ "flink-conf.yaml": clusterConf() });
+  return installation;
 }

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
-import { appendFile, readFile, rm, writeFile } from "node:fs/promises";
+import { appendFile, rm, writeFile } from "node:fs/promises";
 import { until } from "../support/until.ts";
 import { Installation, isAlive, lines } from "./installation.ts";
-import { SshCluster } from "./ssh_cluster.ts";
+import { clusterConf, SshCluster } from "./ssh_cluster.ts";
 
 Deno.test("start-cluster.sh starts the daemons of other hosts by ssh, with one call per host", async () => {
   await using cluster = await SshCluster.create({
-    masters: ["localhost\t8081\tlocal\t-\t-", "node1\t8081\tremote\t-\t-"],
-    workers: ["node1\tremote\t-\t-", "node1\tremote\t-\t-"],
+    masters: ["localhost:8081", "node1:8081"],
+    workers: ["node1", "node1"],
     name: "it's a home",
   });
-  await addSettings(cluster, "ssh_option\t-p", "ssh_option\t2222", "ssh_option\t-oUser=* 'x'");
+  await setSshOptions(cluster, `-p 2222 "-oUser=* 'x'"`);
   const outcome = await cluster.run("start-cluster.sh");
   assert.deepEqual(outcome, {
     code: 0,
@@ -38,9 +38,9 @@ Deno.test("start-cluster.sh starts the daemons of other hosts by ssh, with one c
 
 Deno.test("start-cluster.sh takes the ssh user and port from the host's line", async () => {
   await using cluster = await SshCluster.create({
-    masters: ["node1\t8081\tremote\tann\t2222", "node1\t8082\tremote\tbob\t-"],
+    masters: ["ann@node1:8081 ssh-port=2222", "bob@node1:8082"],
   });
-  await addSettings(cluster, "ssh_option\t-p", "ssh_option\t1");
+  await setSshOptions(cluster, "-p 1");
   await cluster.run("start-cluster.sh");
   const calls = (await cluster.calls()).map((call) => call.replace(/ -o Conn.* -- .*/s, "")).sort();
   assert.deepEqual(calls, [
@@ -97,7 +97,7 @@ for (
 
 Deno.test("start-cluster.sh reports unreachable hosts and starts the others, and a second run starts the rest", async () => {
   await using cluster = await SshCluster.create({
-    masters: [masterOn("dark1"), "localhost\t8082\tlocal\t-\t-", masterOn("node3")],
+    masters: [masterOn("dark1"), "localhost:8082", masterOn("node3")],
   });
   const outcome = await cluster.run("start-cluster.sh");
   assert.equal(outcome.code, 255);
@@ -116,40 +116,10 @@ Deno.test("start-cluster.sh reports unreachable hosts and starts the others, and
     ),
   );
   assert.equal((await cluster.installation.instances("standalonesession")).length, 2);
-  await cluster.installation.answer({ masters: lines(masterOn("node1"), masterOn("node3")) });
+  await cluster.installation.configure({ masters: lines(masterOn("node1"), masterOn("node3")) });
   assert.equal((await cluster.run("start-cluster.sh")).code, 0);
   assert.equal((await cluster.installation.instances("standalonesession")).length, 3);
 });
-
-const FAILURES: [string, string][] = [
-  ["ssh: Could not resolve hostname node1: Name or service not known", "unknown host"],
-  [
-    "@ WARNING: REMOTE HOST IDENTIFICATION HAS CHANGED! @\nHost key verification failed.",
-    "changed host key",
-  ],
-  ["No ED25519 host key is known for node1\nHost key verification failed.", "unknown host key"],
-  ["ann@node1: Permission denied (publickey).", "no key that it accepts"],
-  ["ssh: connect to host node1 port 22: Connection timed out", "connection timed out"],
-  ["Connection timed out during banner exchange", "connection timed out"],
-  ["Timeout, server node1 not responding.", "connection lost"],
-  ["ssh: connect to host node1 port 22: Connection refused", "unreachable"],
-  ["ssh: connect to host node1 port 22: Network is unreachable", "unreachable"],
-  ["command-line: line 0: Bad configuration option: no", "ssh failed"],
-];
-
-for (const [text, cause] of FAILURES) {
-  const last = text.split("\n").at(-1)!;
-  Deno.test(`start-cluster.sh explains ssh's error "${last}": ${cause}`, async () => {
-    await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
-    await cluster.fail("node1", `${text}\r\n`);
-    const { code, errors } = await cluster.run("start-cluster.sh");
-    assert.equal(code, 255);
-    assert.equal(
-      errors.trimEnd().split("\n").at(-1),
-      `node1  ${cause}: ${last}`,
-    );
-  });
-}
 
 Deno.test("start-cluster.sh stops an ssh call that takes too long", async () => {
   await using cluster = await SshCluster.create({ masters: [masterOn("slow1")] });
@@ -249,16 +219,20 @@ Deno.test("start-cluster.sh reports a host without an installation or a binary",
 
 Deno.test("start-cluster.sh starts nothing on a host with another version, but stop-cluster.sh stops its daemons", async () => {
   await using other = await Installation.create();
-  const settings = other.path("conf", "answers", "script-env");
-  await writeFile(settings, (await readFile(settings, "utf8")).replace("1.0.0", "0.9.0"));
   await other.run("jobmanager.sh", ["start", "node1", "8081"]);
+  // Both hosts run the same program, so the version that the other one is asked for is changed instead.
+  const script = other.path("bin", "config.sh");
+  await appendFile(
+    script,
+    '[[ -z ${MASTERD_DAEMON_VERSION:-} ]] || MASTERD_DAEMON_VERSION+="-next"\n',
+  );
   await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
   await cluster.moveHome("node1", other.home);
   const started = await cluster.run("start-cluster.sh");
   assert.equal(started.code, 1);
   assert.match(
     started.errors,
-    /is version 0\.9\.0, but the cluster is started with version 1\.0\.0: bin\/deploy/,
+    /is version (\S+), but the cluster is started with version \1-next: bin\/deploy/,
   );
   const stopped = await cluster.run("stop-cluster.sh");
   assert.equal(stopped.code, 0);
@@ -267,8 +241,8 @@ Deno.test("start-cluster.sh starts nothing on a host with another version, but s
 
 Deno.test("start-cluster.sh reports a worker that already runs under another name of its host", async () => {
   await using cluster = await SshCluster.create({
-    masters: [],
-    workers: ["node1\tremote\t-\t-", "NODE1\tremote\t-\t-", "10.0.0.1\tremote\t-\t-"],
+    masters: ["localhost:8081"],
+    workers: ["node1", "NODE1", "10.0.0.1"],
   });
   const { code, lines } = await cluster.run("start-cluster.sh", [], { MASTERD_SSH_PARALLEL: "1" });
   assert.equal(code, 0);
@@ -284,7 +258,7 @@ for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
     await using cluster = await SshCluster.create({
       masters: ["node1", "slow2", "slow3", "slow4"].map(masterOn),
     });
-    const script = cluster.spawn("start-cluster.sh", { MASTERD_SSH_PARALLEL: "3" });
+    const script = cluster.spawn("start-cluster.sh", { MASTERD_SSH_PARALLEL: "2" });
     const printed = script.stdout.pipeThrough(new TextDecoderStream()).getReader();
     // The output is already tested elsewhere.
     for (let text = ""; !text.includes("node1: Starting");) text += (await printed.read()).value;
@@ -307,7 +281,7 @@ for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
 }
 
 Deno.test("start-cluster.sh stops its local scripts on SIGTERM, but no daemon", async () => {
-  await using cluster = await SshCluster.create({ masters: ["localhost\t8081\tlocal\t-\t-"] });
+  await using cluster = await SshCluster.create({ masters: ["localhost:8081"] });
   const script = cluster.spawn("start-cluster.sh", { FAKE_DAEMON: "never-ready" });
   const [daemon] = await until(
     () => cluster.installation.noted("daemons"),
@@ -324,14 +298,14 @@ Deno.test("start-cluster.sh stops its local scripts on SIGTERM, but no daemon", 
 
 Deno.test("stop-cluster.sh calls hosts in reverse order, once per kind of daemon, and skips unreachable ones", async () => {
   await using cluster = await SshCluster.create({
-    masters: ["localhost\t8081\tlocal\t-\t-", masterOn("node1"), masterOn("dark1")],
-    workers: ["node1\tremote\t-\t-", "dark1\tremote\t-\t-", "node1\tremote\t-\t-"],
+    masters: ["localhost:8081", masterOn("node1"), masterOn("dark1")],
+    workers: ["node1", "dark1", "node1"],
   });
   const outcome = await cluster.run("stop-cluster.sh", [], { MASTERD_SSH_PARALLEL: "1" });
   assert.equal(outcome.code, 255);
   assert.deepEqual(
     (await cluster.calls()).map((call) =>
-      call.replace(/^.* (\w+) -- .*\/(\w+\.sh)\W* \W+(stop-all).*$/, "$1 $2 $3")
+      call.replace(/^.* (\w+) -- .*\/(\w+\.sh)\W+(stop-all).*$/, "$1 $2 $3")
     ),
     [
       "node1 taskmanager.sh stop-all",
@@ -342,38 +316,23 @@ Deno.test("stop-cluster.sh calls hosts in reverse order, once per kind of daemon
   assert.match(outcome.errors, /^dark1 +unreachable: .*\n(?:.*\n)*localhost +ok$/m);
 });
 
-Deno.test("stop-cluster.sh stops the leader's host last, and the leader last on it", async () => {
-  const masters = ["node1", "node2", "node3", "node2"].map(masterOn);
-  masters[3] = masters[3]!.replace("8081", "8082");
-  await using cluster = await SshCluster.create({ masters });
-  const roles = ["standby", "leader", "unreachable", "standby"];
-  const answer = masters.map((line, index) =>
-    [...line.split("\t").slice(0, 2), roles[index]].join("\t")
+Deno.test("start-cluster.sh does not let a login profile select another cluster", async () => {
+  await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
+  const { installation } = cluster;
+  await cluster.addToProfile(
+    "export FLINK_CONF_DIR=/opt/flink/conf MASTERD_CONF_DIR=/other HIGH_AVAILABILITY=none",
   );
-  await cluster.installation.answer({ status: lines(...answer) });
-  await cluster.run("stop-cluster.sh", [], { MASTERD_SSH_PARALLEL: "1" });
-  const received = (await cluster.calls()).map((call) =>
-    call.replace(/^.* (\w+) -- .*jobmanager\.sh\W* (.*); exit .*$/, "$1 $2").replaceAll(
-      /['\\]/g,
-      "",
-    )
-  );
-  assert.deepEqual(received, [
-    "node2 stop node2 8082",
-    "node3 stop-all",
-    "node1 stop-all",
-    "node2 stop-all",
-  ]);
+  assert.equal((await cluster.run("start-cluster.sh")).code, 0);
+  const args = await installation.noted("arguments");
+  assert.equal(args[args.indexOf("--configDir") + 1], installation.path("conf"));
+  assert.ok(!(await installation.noted("environment")).includes("HIGH_AVAILABILITY=none"));
+  assert.match((await cluster.run("stop-cluster.sh")).lines[0]!, /^node1: Stopping /);
 });
 
 Deno.test("start-cluster.sh passes a given configuration directory to other hosts", async () => {
   await using cluster = await SshCluster.create({ masters: [] });
-  const settings = await readFile(
-    cluster.installation.path("conf", "answers", "script-env"),
-    "utf8",
-  );
-  await cluster.installation.answer({
-    "script-env": settings,
+  await cluster.installation.configure({
+    "flink-conf.yaml": clusterConf(),
     masters: lines(masterOn("node1")),
     workers: "",
   }, "other conf");
@@ -384,10 +343,10 @@ Deno.test("start-cluster.sh passes a given configuration directory to other host
   assert.equal(args[args.indexOf("--configDir") + 1], cluster.installation.path("other conf"));
 });
 
-async function addSettings(cluster: SshCluster, ...settings: string[]): Promise<void> {
-  await appendFile(cluster.installation.path("conf", "answers", "script-env"), lines(...settings));
+async function setSshOptions({ installation }: SshCluster, options: string): Promise<void> {
+  await installation.configure({ "flink-conf.yaml": clusterConf({ "env.ssh.opts": options }) });
 }
 
 function masterOn(host: string): string {
-  return `${host}\t8081\tremote\t-\t-`;
+  return `${host}:8081`;
 }

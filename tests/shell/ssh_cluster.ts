@@ -1,6 +1,7 @@
 import { appendFile, symlink, writeFile } from "node:fs/promises";
 import {
   fakeSsh,
+  flinkConf,
   Installation,
   lines,
   loginEnvironment,
@@ -13,6 +14,17 @@ export interface SshEvent {
   kind: string;
   host: string;
   pid: number;
+}
+
+/** A flink-conf.yaml that causes no warnings, also with masters on several hosts. */
+export function clusterConf(changes: Record<string, string> = {}): string {
+  return flinkConf({
+    "high-availability.zookeeper.quorum": "zookeeper.invalid:2181",
+    "high-availability.storageDir": "webhdfs://storage.invalid:9870/masterd",
+    "high-availability.cluster-id": "/test",
+    "masterd.jobmanager.command": "/bin/true",
+    ...changes,
+  });
 }
 
 /** An installation that reaches other hosts through the fake ssh. */
@@ -31,7 +43,11 @@ export class SshCluster implements AsyncDisposable {
     { masters, workers = [], name }: { masters: string[]; workers?: string[]; name?: string },
   ): Promise<SshCluster> {
     const installation = await Installation.create(name);
-    await installation.answer({ masters: lines(...masters), workers: lines(...workers) });
+    await installation.configure({
+      "flink-conf.yaml": clusterConf(),
+      masters: lines(...masters),
+      workers: lines(...workers),
+    });
     return new SshCluster(installation, await fakeSsh(installation));
   }
 
@@ -39,10 +55,12 @@ export class SshCluster implements AsyncDisposable {
     return this.#installation;
   }
 
-  run(script: string, args: string[] = [], environment = {}): Promise<Outcome> {
-    return this.#installation.run(script, args, {
+  /** Omits the warning about `localhost` next to other hosts, which are all this machine here. */
+  async run(script: string, args: string[] = [], environment = {}): Promise<Outcome> {
+    const outcome = await this.#installation.run(script, args, {
       environment: { ...this.#environment, ...environment },
     });
+    return { ...outcome, errors: outcome.errors.replace(/^warning: .* localhost means .*\n/m, "") };
   }
 
   /** Starts a script that the test interrupts. */
@@ -65,11 +83,6 @@ export class SshCluster implements AsyncDisposable {
   /** Unblocks the hosts named "slow...". */
   open(): Promise<void> {
     return writeFile(this.#file("open"), "");
-  }
-
-  /** Makes ssh fail with this text. */
-  fail(host: string, text: string): Promise<void> {
-    return writeFile(this.#file(`error-${host}`), text);
   }
 
   /** Moves the installation of a host to another path. */

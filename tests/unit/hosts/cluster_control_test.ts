@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import type { MasterRole } from "../../../src/cluster/snapshot.ts";
+import { masterStopOrder } from "../../../src/hosts/cluster_control.ts";
+import { daemonName } from "../../../src/hosts/rolling_restart.ts";
+import { masterOn } from "./example_hosts.ts";
+
+function order(roles: MasterRole[], lastPort = 8082): string[][] {
+  const masters = [masterOn("a"), masterOn("b"), masterOn("c"), masterOn("b", lastPort)];
+  return masterStopOrder(masters, roles).map((steps) =>
+    steps.map(({ verb, daemon }) => verb === "stop" ? daemonName(daemon) : daemon.host.name)
+  );
+}
+
+Deno.test("masterStopOrder() stops the leader's host last, and the leader last on it", () => {
+  assert.deepEqual(order(["standby", "leader", "unreachable", "standby"]), [[
+    "master b:8082",
+    "c",
+    "a",
+  ], ["b"]]);
+});
+
+Deno.test("masterStopOrder() does not identify a standby by port 0", () => {
+  assert.deepEqual(order(["standby", "leader", "standby", "standby"], 0), [["c", "a"], ["b"]]);
+});
+
+Deno.test("masterStopOrder() stops all hosts at once if there is no leader", () => {
+  assert.deepEqual(order([]), [["b", "c", "a"]]);
+});

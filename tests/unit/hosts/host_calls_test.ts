@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { localHost } from "../../../src/hosts/host.ts";
+import { HostCalls } from "../../../src/hosts/host_calls.ts";
+import { until } from "../../support/until.ts";
+import { RecordedOutput, remote, SSH } from "./example_hosts.ts";
+
+function hostCalls(parallel = 16): { calls: HostCalls; output: RecordedOutput } {
+  const output = new RecordedOutput();
+  return {
+    calls: new HostCalls({
+      ssh: { ...SSH, parallel },
+      output,
+      signal: new AbortController().signal,
+    }),
+    output,
+  };
+}
+
+Deno.test("HostCalls continues behind a slow host, names it as progress, and prints in order", async () => {
+  const { calls, output } = hostCalls(2);
+  const slow = Promise.withResolvers<void>();
+  const running = calls.forEach(["a", "b", "c"].map(remote), async ({ name }, { print }) => {
+    print("one");
+    if (name === "a") await slow.promise;
+    print("two");
+    return name === "b" ? undefined : { exitCode: name === "a" ? 3 : 4, reason: "failed" };
+  });
+  await until(() => output.shown, (text) => text === "2 of 3 hosts done; waiting for a");
+  slow.resolve();
+  await running;
+  calls.printSummary();
+  assert.deepEqual(output.lines, ["a: one", "a: two", "b: one", "b: two", "c: one", "c: two"]);
+  assert.deepEqual(output.errors, ["HOST  RESULT", "a     failed", "b     ok", "c     failed"]);
+  assert.deepEqual([calls.exitCode, output.shown], [3, ""]);
+});
+
+Deno.test("HostCalls runs all commands of a host, and keeps the first failure", async () => {
+  const { calls, output } = hostCalls();
+  const commands = ["(exit 3)", "(exit 4)", "echo last"];
+  await calls.run(
+    commands.map((command) => ({ host: localHost(), precondition: "echo once", command })),
+  );
+  await calls.run([{ host: localHost(), command: "true" }]);
+  assert.deepEqual(output.lines, ["once", "last"]);
+  assert.equal(calls.failureOf(localHost())?.exitCode, 3);
+});
