@@ -123,4 +123,19 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     load: async () => (await import("./commands/state/gc.ts")).gc,
   },
+  "move": {
+    summary: "Moves the state to another storage",
+    notes: [
+      "Stop the masters first, and run this as their user. It copies all versions from the configured storage,",
+      "verifies the copy, switches to it, and deletes the original. Then set high-availability.storageDir on",
+      "all hosts. If the command fails or is interrupted, run it again.",
+    ],
+    operands: { usage: "STORAGE", min: 1, max: 1, values: ["directory"] },
+    options: STATE_OPTIONS,
+    examples: [
+      ["state move zookeeper:", "Move the state into ZooKeeper"],
+      ["state move s3://bucket/masterd", "Move it to S3"],
+    ],
+    load: async () => (await import("./commands/state/move.ts")).move,
+  },
 };

@@ -50,7 +50,7 @@ export const KEYS = {
     name: "high-availability.storageDir",
     oldNames: ["high-availability.zookeeper.storageDir", "recovery.zookeeper.storageDir"],
     description:
-      "Storage of the state that a new leader recovers: a path, or an hdfs:// or s3:// URL.",
+      "Storage of the state that a new leader recovers: a path, an hdfs:// or s3:// URL, or zookeeper: for small state without a shared disk.",
     parse: parseStorageUrl,
     show: ({ url }) => url,
   }),

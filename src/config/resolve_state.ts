@@ -1,7 +1,7 @@
 import type { HighAvailabilityConfiguration } from "./configuration.ts";
 import type { Key } from "./key.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
-import type { StorageOptions } from "../storage/options.ts";
+import { MAX_ZOOKEEPER_BLOB_BYTES, type StorageOptions } from "../storage/options.ts";
 import type { StateConfiguration } from "./state_configuration.ts";
 import { STATE_KEYS as KEYS } from "./state_keys.ts";
 
@@ -24,8 +24,7 @@ export function resolveState(
   const state = {
     history: resolver.get(KEYS.stateHistory),
     required: resolver.get(KEYS.stateRequired),
-    maxBytes: resolver.get(KEYS.stateMaxSize),
-    collectGraceMs: resolver.get(KEYS.stateCollectGrace),
+    ...resolveLimits(resolver, { isZooKeeper: storageDir?.scheme === "zookeeper" }),
     recoverTimeoutMs: resolver.get(KEYS.stateRecoverTimeout),
   };
   if (mode.kind !== "zookeeper") {
@@ -34,6 +33,27 @@ export function resolveState(
   if (storageDir?.scheme === "s3") checkCredentials(resolver);
   if (!isHdfs) resolver.warnOfUnused(HDFS_KEYS, "an hdfs:// storageDir");
   return { storage, state };
+}
+
+function resolveLimits(
+  resolver: SettingResolver,
+  { isZooKeeper }: { isZooKeeper: boolean },
+): Pick<StateConfiguration, "maxBytes" | "maxTotalBytes" | "collectGraceMs"> {
+  if (!isZooKeeper) {
+    resolver.warnOfUnused([KEYS.zookeeperMaxSize], "the storageDir zookeeper:");
+    const maxBytes = resolver.get(KEYS.stateMaxSize);
+    return { maxBytes, collectGraceMs: resolver.get(KEYS.stateCollectGrace) };
+  }
+  const maxBytes = resolver.get({ ...KEYS.stateMaxSize, default: "4 mb" });
+  if (maxBytes > MAX_ZOOKEEPER_BLOB_BYTES) {
+    resolver.warn(KEYS.stateMaxSize, "is reduced to 4 mb, the limit of the storageDir zookeeper:");
+  }
+  return {
+    maxBytes: Math.min(maxBytes, MAX_ZOOKEEPER_BLOB_BYTES),
+    maxTotalBytes: resolver.get(KEYS.zookeeperMaxSize),
+    // Each crash can leave a blob without a pointer, and space is scarce.
+    collectGraceMs: resolver.getOr(KEYS.stateCollectGrace, 0),
+  };
 }
 
 function resolveStorage(

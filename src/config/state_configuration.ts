@@ -6,6 +6,8 @@ export interface StateConfiguration {
   readonly required: readonly string[];
   /** Maximum size of an entry. */
   readonly maxBytes: number;
+  /** Maximum size of all blobs; present only if the storage is ZooKeeper. */
+  readonly maxTotalBytes?: number;
   /** Minimum age of unreferenced data before it is deleted. */
   readonly collectGraceMs: number;
   readonly recoverTimeoutMs: number;

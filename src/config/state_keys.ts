@@ -19,6 +19,13 @@ export const STATE_KEYS = {
     description: "Time without progress after which a storage operation fails.",
     parse: parsePositiveDuration,
   }),
+  zookeeperMaxSize: defaulted({
+    name: "masterd.storage.zookeeper.max-size",
+    default: "32 mb",
+    description:
+      "Maximum size of all state in the storage zookeeper:, including old versions. Every ZooKeeper server keeps it in memory.",
+    parse: (text) => parseMemorySize(text, { minBytes: 1024 * 1024 }),
+  }),
   s3Endpoint: optional({
     name: "s3.endpoint",
     foreignNames: hadoopNames("endpoint"),
@@ -121,13 +128,14 @@ export const STATE_KEYS = {
   stateMaxSize: defaulted({
     name: "masterd.state.max-size",
     default: "256 mb",
-    description: "Maximum size of a state entry.",
+    description: "Maximum size of a state entry. The storage zookeeper: allows at most 4 mb.",
     parse: (text) => parseMemorySize(text, { minBytes: 1 }),
   }),
   stateCollectGrace: defaulted({
     name: "masterd.state.collect-grace",
     default: "1 h",
-    description: "Minimum age of unreferenced data in the storage before the leader deletes it.",
+    description:
+      "Minimum age of unreferenced data in the storage before the leader deletes it. With the storage zookeeper:, the default is 0.",
     parse: (text) => parseDuration(text),
   }),
   stateRecoverTimeout: defaulted({

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import type { StorageLocation } from "../storage/options.ts";
+import { type StorageLocation, ZOOKEEPER_LOCATION } from "../storage/options.ts";
 import { invalidValue } from "./config_error.ts";
 import { parseOrSuggest } from "./correction.ts";
 import { formatAddress, splitHostPort } from "./host_port.ts";
@@ -18,6 +18,7 @@ const SCHEMES: Readonly<Record<string, StorageScheme>> = {
   s3: "s3",
   s3a: "s3",
   s3p: "s3",
+  zookeeper: "zookeeper",
 };
 
 const EXAMPLE = "write for example /data/recovery, hdfs:///flink/recovery or s3://bucket/recovery";
@@ -31,6 +32,9 @@ export function parseStorageUrl(text: string, context: ParseContext): StorageLoc
   }
   const match = /^([A-Za-z][A-Za-z0-9+.-]*):(.*)$/.exec(trimmed);
   if (!match) {
+    if (trimmed === "zookeeper") {
+      context.warn?.('is a local directory; to store the state in ZooKeeper, write "zookeeper:"');
+    }
     if (!/^:|:\/\//.test(trimmed)) return storageUrl("file", "", resolvePath(trimmed, context));
     throw invalidValue(text, `${JSON.stringify(text)} is neither a URL nor a path; ${EXAMPLE}`);
   }
@@ -53,6 +57,16 @@ function readUrl(text: string, context: ParseContext): StorageLocation {
       `${JSON.stringify(text)} has the unknown scheme ${
         JSON.stringify(name)
       }; schemes are ${known}`,
+    );
+  }
+  if (scheme === "zookeeper") {
+    if (/^\/*$/.test(rest)) return ZOOKEEPER_LOCATION;
+    throw invalidValue(
+      text,
+      `${
+        JSON.stringify(text)
+      } has an address or path, but the state is stored with the other nodes ` +
+        'of the cluster; write "zookeeper:"',
     );
   }
   const match = /^(?:\/\/([^/?#]*))?(\/[^?#]*)?$/.exec(rest);

@@ -116,9 +116,9 @@ function refuseUndeclared({ headers }: Request): void {
 }
 
 function tooLong(maxBytes: number): RequestError {
-  return new RequestError(413, `The body is longer than ${maxBytes} bytes`, {
-    fields: { kind: "too-large" },
-  });
+  const message = `The body is longer than ${maxBytes} bytes, the limit of an entry ` +
+    "(masterd.state.max-size; at most 4 mb in the storage zookeeper:)";
+  return new RequestError(413, message, { fields: { kind: "too-large" } });
 }
 
 async function within<T>(idleMs: number, reading: Promise<T>): Promise<T> {

@@ -8,11 +8,18 @@ export interface StateLayout {
   entries: string;
   /** Identifies the storage directory of the leader while there is no state. */
   trial: string;
+  /** Parent of the blobs, if the storage is ZooKeeper itself. */
+  blobs: string;
 }
 
 /** `namespace` is `<root>/<cluster-id>`. */
 export function stateLayout(namespace: string): StateLayout {
   const parent = joinPath(namespace, "masterd");
   const root = joinPath(parent, "state");
-  return { root, entries: joinPath(root, "entries"), trial: joinPath(parent, "storage") };
+  return {
+    root,
+    entries: joinPath(root, "entries"),
+    trial: joinPath(parent, "storage"),
+    blobs: joinPath(parent, "blobs"),
+  };
 }

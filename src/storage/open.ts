@@ -19,6 +19,8 @@ export async function openStorage(
       const { openS3Storage } = await import("./s3/s3_storage.ts");
       return openS3Storage(location, options);
     }
+    case "zookeeper":
+      throw new TypeError("The storage in ZooKeeper needs a session: use ZooKeeperStorage");
     default: {
       const { openHdfsStorage } = await import("./hdfs/hdfs_storage.ts");
       return await openHdfsStorage(location, options);

@@ -1,11 +1,21 @@
 /** The storage directory of the state. */
 export interface StorageLocation {
-  scheme: "file" | "hdfs" | "webhdfs" | "swebhdfs" | "s3";
+  scheme: "file" | "hdfs" | "webhdfs" | "swebhdfs" | "s3" | "zookeeper";
   /** The whole URL, `hdfs://namenode:8020/flink/recovery`. */
   url: string;
   /** Absolute path, not percent-encoded, without a trailing slash. */
   path: string;
 }
+
+/** Blobs in the cluster's own ZooKeeper ensemble. */
+export const ZOOKEEPER_LOCATION: StorageLocation = {
+  scheme: "zookeeper",
+  url: "zookeeper:",
+  path: "/",
+};
+
+/** The largest blob in ZooKeeper. Blobs are held in memory while they are transferred. */
+export const MAX_ZOOKEEPER_BLOB_BYTES = 4 * 1024 * 1024;
 
 /** Access to S3 object stores. */
 export interface S3Options {

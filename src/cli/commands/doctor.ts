@@ -27,7 +27,7 @@ export async function doctor(options: Options, context: CommandContext): Promise
     const snapshot = await collectEverything(loaded, {
       directories,
       zookeeperHome: context.environment.ZOOKEEPER_HOME,
-      openStorage: () => openClusterStorage(loaded.configuration, logger),
+      openStorage: (session) => openClusterStorage(loaded.configuration, { session, logger }),
       signal: interruption.signal,
     });
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);

@@ -6,7 +6,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
-import { clusterLocation } from "../../master/state/open_state.ts";
+import { openClusterStorage } from "../../master/state/open_state.ts";
 import { electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { followLeader } from "../../election/leader_retrieval.ts";
@@ -18,7 +18,6 @@ import { stateLayout } from "../../state/layout.ts";
 import { versionOf } from "../../state/pointer.ts";
 import { readPointer } from "../../state/pointers.ts";
 import { brokenEntry, checkName, StateReader } from "../../state/state_reader.ts";
-import { openStorage } from "../../storage/open.ts";
 import type { Storage } from "../../storage/storage.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 
@@ -77,7 +76,7 @@ class ZooKeeperAccess implements StateAccess {
 
   async reader(options: { signal: AbortSignal }): Promise<StateReader> {
     const { zookeeper: { namespace } } = this.configuration;
-    const storage = this.#storage ??= await openClusterStorage(this.configuration);
+    const storage = this.#storage ??= await openStorageOf(this.configuration, this.#zk);
     await this.#sync("read the state", options);
     return new StateReader({ zk: this.#zk, namespace, storage });
   }
@@ -134,13 +133,9 @@ class ZooKeeperAccess implements StateAccess {
   }
 }
 
-async function openClusterStorage(
-  { highAvailability: { storageDir, clusterId }, storage }: Configuration,
-): Promise<Storage> {
+/** Opens the configured storage for a command. */
+export async function openStorageOf(configuration: Configuration, zk: ZooKeeper): Promise<Storage> {
+  const logger = createLogger("storage", { level: "error" });
   // In ZooKeeper mode, the configuration always contains a storage directory.
-  const location = clusterLocation(storageDir!, clusterId);
-  return await openStorage(location, {
-    ...storage,
-    logger: createLogger("storage", { level: "error" }),
-  });
+  return (await openClusterStorage(configuration, { session: () => zk, logger }))!;
 }

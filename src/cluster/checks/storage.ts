@@ -16,7 +16,7 @@ import type { StorageCheck } from "../snapshot.ts";
 import { failureText } from "../text.ts";
 
 /** Opens the storage of the configured cluster; undefined if it keeps no state. */
-export type OpenStorage = () => Promise<Storage | undefined>;
+export type OpenStorage = (session: () => ZooKeeper) => Promise<Storage | undefined>;
 
 const LIMIT_MS = 5000;
 
@@ -32,8 +32,10 @@ export async function checkStorage(
     signal: AbortSignal;
   },
 ): Promise<StorageCheck | undefined> {
+  // That ZooKeeper is unreachable is a finding of its own.
+  if (storageDir?.scheme === "zookeeper" && zk === undefined) return undefined;
   try {
-    await using storage = await openStorage();
+    await using storage = await openStorage(() => zk!);
     if (storage === undefined) return undefined;
     const isDirectory = storageDir?.scheme === "file";
     const check = (signal: AbortSignal) =>

@@ -20,6 +20,7 @@ export async function checkStorage(
 ): Promise<Findings> {
   const { highAvailability: { mode, storageDir }, storage } = installation.loaded.configuration;
   if (mode.kind !== "zookeeper" || storageDir === undefined) return { problems: [], warnings: [] };
+  if (storageDir.scheme === "zookeeper") return { problems: [], warnings: [] };
   const place = { ...installation.loaded.places.get(KEY), key: KEY, value: storageDir.url };
   if (storageDir.scheme === "file") {
     const warning = await localDirectory(installation, storageDir.path, options);
@@ -42,7 +43,7 @@ async function localDirectory(
   if (disk === undefined || !LOCAL_TYPES.test(disk.type)) return undefined;
   return `${path} is on a local disk (${disk.type} at ${disk.path}), but ` +
     `${installation.mastersFile} lists masters on several hosts: a new leader would not find the state ` +
-    "of the previous one; use storage that all masters reach, for example an NFS mount, " +
+    "of the previous one; use storage that all masters reach, for example zookeeper:, an NFS mount, " +
     "hdfs://namenode:8020/masterd or s3://bucket/masterd";
 }
 

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import type { Configuration } from "../../config/configuration.ts";
 import { StartError } from "../../daemon/start_error.ts";
 import type { Logger } from "../../log/logger.ts";
+import type { ZooKeeperStorageOptions } from "../../state/zookeeper_storage.ts";
 import { isStorageError } from "../../storage/errors.ts";
 import { openStorage } from "../../storage/open.ts";
 import type { StorageLocation } from "../../storage/options.ts";
@@ -19,7 +20,10 @@ export async function openStateService(
     & Omit<StateServiceOptions, "configuration" | "storage" | "tokenPath">,
   { webuiPort, stack }: { webuiPort: number; stack: AsyncDisposableStack },
 ): Promise<StateService | undefined> {
-  const storage = await openClusterStorage(configuration, logger);
+  const storage = await openClusterStorage(configuration, {
+    session: (signal) => options.zookeeper.connected(signal),
+    logger,
+  });
   if (storage === undefined) return undefined;
   stack.use(storage);
   const path = tokenPath(configuration.env.pidDir, webuiPort);
@@ -50,13 +54,24 @@ export function clusterLocation(
  * @throws {StartError} if the configuration of the storage is invalid
  */
 export async function openClusterStorage(
-  { highAvailability: { mode, clusterId, storageDir }, storage }: Pick<
+  { highAvailability: { mode, clusterId, storageDir }, storage, state, zookeeper }: Pick<
     Configuration,
-    "highAvailability" | "storage"
+    "highAvailability" | "storage" | "state" | "zookeeper"
   >,
-  logger: Logger,
+  { session, logger }: Pick<ZooKeeperStorageOptions, "session"> & { logger: Logger },
 ): Promise<Storage | undefined> {
   if (mode.kind !== "zookeeper" || storageDir === undefined) return undefined;
+  if (storageDir.scheme === "zookeeper") {
+    const { ZooKeeperStorage } = await import("../../state/zookeeper_storage.ts");
+    const { nodeAcl } = await import("../../daemon/high_availability/zookeeper_access.ts");
+    return new ZooKeeperStorage({
+      session,
+      namespace: zookeeper.namespace,
+      acl: nodeAcl(zookeeper),
+      maxBytes: state.maxTotalBytes!,
+      timeoutMs: storage.timeoutMs,
+    });
+  }
   try {
     return await openStorage(clusterLocation(storageDir, clusterId), { ...storage, logger });
   } catch (error) {

@@ -10,7 +10,8 @@ import type { StateAccess, StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
 import { CoolDown } from "../../process/cool_down.ts";
 import { StateReader } from "../../state/state_reader.ts";
-import { StateStore } from "../../state/state_store.ts";
+import { StateStore, type StateStoreOptions } from "../../state/state_store.ts";
+import { fencedStorage } from "../../state/zookeeper_storage.ts";
 import type { Storage } from "../../storage/storage.ts";
 import type { LeadershipEnd } from "../role.ts";
 import { type FencedStore, LeaderState } from "./leader_state.ts";
@@ -151,8 +152,12 @@ export class StateService implements AsyncDisposable {
 
   #openLeaderState(leadership: FencedLeadership): LeaderState {
     const { configuration, openStore, ...options } = this.#options;
-    const { storage, logger, times, onStorageFailure, onChange } = options;
-    const store = (openStore ?? ((leadership) => this.#openStore(leadership)))(leadership);
+    const { logger, times, onStorageFailure, onChange } = options;
+    const { fence: { zk, path }, epoch, lost } = leadership;
+    // This session has read itself that its latch node is the first.
+    const fence = { path, epoch, lost, isCaughtUp: true };
+    const storage = fencedStorage(options.storage, { zk, fence });
+    const store = openStore?.(leadership) ?? this.#openStore({ zk, fence, storage });
     return new LeaderState({
       leadership,
       store,
@@ -165,14 +170,11 @@ export class StateService implements AsyncDisposable {
     });
   }
 
-  #openStore({ fence: { zk, path }, epoch, lost }: FencedLeadership): StateStore {
-    const { configuration: { zookeeper, state }, storage, logger } = this.#options;
+  #openStore(access: Pick<StateStoreOptions, "zk" | "fence" | "storage">): StateStore {
+    const { configuration: { zookeeper, state }, logger } = this.#options;
     return new StateStore({
-      zk,
-      // This session has read itself that its latch node is the first.
-      fence: { path, epoch, lost, isCaughtUp: true },
+      ...access,
       namespace: zookeeper.namespace,
-      storage,
       historyLength: state.history,
       acl: nodeAcl(zookeeper),
       logger,
