@@ -104,12 +104,13 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       "  75  not completed; the output names the current leader",
       "  78  invalid configuration",
     ],
+    operands: { usage: "[HOST:PORT]", min: 0, max: 1, values: ["master"] },
     options: {
       "to": {
         kind: "text",
         placeholder: "HOST:PORT",
         values: "master",
-        summary: "New leader, as in conf/masters (default: the first standby)",
+        summary: "New leader, as in conf/masters; --to is optional (default: the first standby)",
       },
       "timeout": {
         kind: "text",
@@ -121,7 +122,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
     },
     examples: [
       ["switchover", "Transfer leadership to the first standby"],
-      ["switchover --to master2:8081 --timeout 60", "Transfer leadership to master2 within 60 s"],
+      ["switchover master2:8081 --timeout 60", "Transfer leadership to master2 within 60 s"],
     ],
     load: async () => (await import("./commands/switchover.ts")).switchover,
   },

@@ -38,7 +38,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
       "content is printed, the checksum is verified at the end: if it is wrong, the exit code is 1. Binary",
       "content is not printed to a terminal unless the second argument is -.",
     ],
-    operands: { usage: "NAME [FILE|-]", min: 1, max: 2, values: ["any", "file"] },
+    operands: { usage: "NAME [FILE|-]", min: 1, max: 2, values: ["entry", "file"] },
     options: {
       "version": {
         kind: "text",
@@ -58,7 +58,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     notes: [
       "Creates the entry or adds a version. masterd.state.history sets how many old versions are kept.",
     ],
-    operands: { usage: "NAME [FILE|-]", min: 1, max: 2, values: ["any", "file"] },
+    operands: { usage: "NAME [FILE|-]", min: 1, max: 2, values: ["entry", "file"] },
     options: {
       ...IF_MATCH,
       "if-absent": { kind: "flag", summary: "Fails if the entry exists" },
@@ -72,7 +72,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
   },
   "rm": {
     summary: "Deletes entries with all their versions",
-    operands: { usage: "NAME...", min: 1, max: Infinity },
+    operands: { usage: "NAME...", min: 1, max: Infinity, values: ["entry"] },
     options: { ...IF_MATCH, ...STATE_OPTIONS },
     examples: [
       ["state rm checkpoint", "Delete the entry with all its versions"],
@@ -82,7 +82,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
   },
   "history": {
     summary: "Lists the stored versions of an entry",
-    operands: { usage: "NAME", min: 1, max: 1 },
+    operands: { usage: "NAME", min: 1, max: 1, values: ["entry"] },
     options: STATE_OPTIONS,
     examples: [
       ["state history checkpoint", "List the stored versions of checkpoint"],

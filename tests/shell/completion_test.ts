@@ -7,6 +7,7 @@ import { TestProcess } from "../support/process.ts";
 
 const MASTERD = `#!/bin/sh
 [ "$1" != masters ] || printf 'one\\t8081\\tlocal\\ntwo\\t8082\\tremote\\n::1\\t8083\\tlocal\\n'
+[ "$1 $2" != "state ls" ] || printf 'NAME  VERSION\\njobs.json  17\\nNext  18\\n'
 `;
 
 /**
@@ -93,6 +94,9 @@ const CASES: [line: string, ...words: string[]][] = [
   ["masterd leader --wat", "leader", "--watch"],
   ["masterd state hi", "state", "history"],
   ["masterd state get --vers", "state", "get", "--version"],
+  ["masterd state get jo", "state", "get", "jobs.json"],
+  ["masterd state rm jobs.json N", "state", "rm", "jobs.json", "Next"],
+  ["masterd switchover tw", "switchover", "two:8082"],
   ["masterd switchover --to tw", "switchover", "--to", "two:8082"],
   ["masterd switchover --to=on", "switchover", "--to=one:8081"],
   ["masterd drill --to two:", "drill", "--to", "two:8082"],

@@ -4,6 +4,7 @@ import type { LeaderInformation } from "../../election/leadership.ts";
 import { MAX_SWITCHOVER_MS } from "../../election/switchover/documents.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor } from "../configuration_files.ts";
+import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
@@ -34,9 +35,12 @@ export async function switchover(options: Options, context: CommandContext): Pro
   }
 }
 
-/** The master in `--to`, as `host:port`. */
+/** The master in `--to` or in the operand, as `host:port`. */
 export function targetOf(options: Options, defaultPort: number): string | undefined {
-  return options.parsed("to", (text) => formatHostPort(parseHostPort(text, { defaultPort })));
+  const parse = (text: string) => formatHostPort(parseHostPort(text, { defaultPort }));
+  const [option, operand] = [options.parsed("to", parse), options.parsedOperand(parse)];
+  if (option === undefined || operand === undefined) return option ?? operand;
+  throw new UsageError(`the new leader is given twice: ${operand} and --to ${option}`);
 }
 
 function report(

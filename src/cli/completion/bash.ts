@@ -1,5 +1,5 @@
 import type { ValueKind } from "../options.ts";
-import type { CommandWords, OptionWords } from "./words.ts";
+import { type CommandWords, LIST_ENTRIES, type OptionWords } from "./words.ts";
 
 /** Returns the completion script for bash. `settings` are the configuration keys for `-D`. */
 export function bashCompletion(
@@ -43,6 +43,8 @@ _masterd_masters() {
   done < <("\${words[0]}" masters 2>/dev/null)
   _masterd_words "\${names}"
 }
+
+_masterd_entries() { _masterd_words "$("\${words[0]}" ${LIST_ENTRIES})"; }
 
 _masterd_setting_names() {
   compopt -o nospace
@@ -158,6 +160,8 @@ function action(value: ValueKind): string {
       return "_masterd_directories";
     case "master":
       return "_masterd_masters";
+    case "entry":
+      return "_masterd_entries";
     case "setting":
       return "_masterd_setting_names";
     default:

@@ -1,5 +1,5 @@
 import type { ValueKind } from "../options.ts";
-import type { CommandWords, OptionWords } from "./words.ts";
+import { type CommandWords, LIST_ENTRIES, type OptionWords } from "./words.ts";
 
 /** Returns the completion script for fish. `settings` are the configuration keys for `-D`. */
 export function fishCompletion(
@@ -35,6 +35,11 @@ function __masterd_masters --description 'The names in conf/masters'
         string match -q '*:*' -- $host; and set host "[$host]"
         echo $host:$port
     end
+end
+
+function __masterd_entries --description 'The entries of the state'
+    set -l program (commandline -opc)[1]
+    $program ${LIST_ENTRIES}
 end
 
 function __masterd_settings
@@ -86,6 +91,8 @@ function valueFlags(value: ValueKind): string {
       return "-a '(__fish_complete_directories (commandline -ct))'";
     case "master":
       return "-a '(__masterd_masters)'";
+    case "entry":
+      return "-a '(__masterd_entries)'";
     case "setting":
       return "-a '(__masterd_settings)'";
     default:

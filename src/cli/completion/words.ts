@@ -22,6 +22,13 @@ export interface OptionWords {
   isLast: boolean;
 }
 
+/**
+ * Follows `masterd` in any shell, and prints the names of the state entries. Only valid names pass, because
+ * they come from ZooKeeper and bash expands its candidates.
+ */
+export const LIST_ENTRIES =
+  "state ls --timeout 2 2>/dev/null | tail -n +2 | grep -o '^[A-Za-z0-9._-]*'";
+
 const HELP: OptionWords = { names: ["--help"], summary: "Shows the help", isLast: false };
 const VERSION: OptionWords = {
   names: ["--version"],

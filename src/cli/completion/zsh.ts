@@ -1,5 +1,5 @@
 import type { ValueKind } from "../options.ts";
-import type { CommandWords, OptionWords } from "./words.ts";
+import { type CommandWords, LIST_ENTRIES, type OptionWords } from "./words.ts";
 
 /** Returns the completion script for zsh. `settings` are the configuration keys for `-D`. */
 export function zshCompletion(
@@ -24,6 +24,8 @@ __masterd_masters() {
   done < <(_call_program masters masterd masters 2>/dev/null)
   compadd -a names
 }
+
+__masterd_entries() { compadd -- $(_call_program entries masterd ${LIST_ENTRIES}) }
 
 ${commands.map(commandFunction).join("\n\n")}
 
@@ -99,6 +101,8 @@ function action(value: ValueKind): string {
       return "_files -/";
     case "master":
       return "__masterd_masters";
+    case "entry":
+      return "__masterd_entries";
     case "setting":
       return "__masterd_settings";
     default:
