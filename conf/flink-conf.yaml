@@ -16,7 +16,8 @@ high-availability.zookeeper.path.root: /flink
 high-availability.cluster-id: /cluster_one
 
 # Storage of the state that a new leader recovers. A relative path is below the installation, and works only if all
-# masters run on one machine. Masters on several hosts need shared storage, for example hdfs:///flink/recovery.
+# masters run on one machine. Masters on several hosts need shared storage, for example hdfs:///flink/recovery, or
+# "zookeeper:" for up to 32 MiB (masterd.storage.zookeeper.max-size). `masterd state move` changes the storage.
 high-availability.storageDir: state/recovery
 
 # Port for connections from workers: one port, a list, or ranges. Each master uses the first free port. Default: 0, any

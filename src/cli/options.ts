@@ -5,7 +5,14 @@ import { suggestion } from "./suggestion.ts";
 import { UsageError } from "./errors.ts";
 
 /** The possible values of an argument, for shell completion. A list contains all of them. */
-export type ValueKind = "any" | "file" | "directory" | "master" | "entry" | "setting" | readonly string[];
+export type ValueKind =
+  | "any"
+  | "file"
+  | "directory"
+  | "master"
+  | "entry"
+  | "setting"
+  | readonly string[];
 
 export interface OptionSpec {
   /**

@@ -217,7 +217,7 @@ Deno.test("masterd switchover deletes its request when it is interrupted", async
   await using zk = await cluster.connect();
   const [, second] = cluster.ports.map((port) => `localhost:${port}`);
   cluster.masters[1]!.signal("SIGSTOP");
-  const command = cluster.home.start("switchover", "--to", second!);
+  const command = cluster.home.start("switchover", second!);
   await until(() => zk.exists(REQUEST), (stat) => stat !== undefined);
   command.signal("SIGINT");
   assert.equal((await command.ends()).code, 130);

@@ -5,7 +5,8 @@ import { STATE_KEYS } from "../../../src/config/state_keys.ts";
 import { checkLease } from "../../../src/daemon/lease_check.ts";
 import { withConfDir } from "./conf_dir.ts";
 
-const OF_SOME_STORAGE = /^masterd\.storage\.hdfs\.|^env\.hadoop\.|^s3\.session-token$/;
+const OF_SOME_STORAGE =
+  /^masterd\.storage\.(?:hdfs|zookeeper)\.|^env\.hadoop\.|^s3\.session-token$/;
 const SHIPPED = new URL("../../../conf/flink-conf.yaml", import.meta.url);
 
 Deno.test("conf/flink-conf.yaml is valid with all its examples uncommented", async () => {
