@@ -13,7 +13,7 @@ unset GZIP TAR_OPTIONS
 
 # The sources of the binary, and the files that are packed with it.
 readonly SOURCES=(main.ts src types deno.json deno.lock tools/{build,build_facts,deno,denort,permissions}.sh)
-readonly SHIPPED=(bin conf docs README.md CHANGELOG.md LICENSE)
+readonly SHIPPED=(bin conf docs examples README.md CHANGELOG.md LICENSE)
 work=
 
 # Builds the binary if it is missing, older than its sources, or from another commit.

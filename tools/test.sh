@@ -14,7 +14,7 @@ readonly quick="${PWD}/.cache/quick-starts"
 needed_tools() {
   local status=0
   "${tools}/apt.sh" shellcheck=shellcheck ssh=openssh-client setsid=util-linux ps=procps \
-    perl=perl-base strace=strace openssl=openssl systemd-analyze=systemd git=git \
+    node=nodejs perl=perl-base strace=strace openssl=openssl systemd-analyze=systemd git=git \
     /usr/sbin/sshd=openssh-server ip=iproute2 script=bsdutils zsh=zsh fish=fish \
     groff=groff-base /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1=libfaketime \
     /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus \
