@@ -30,6 +30,8 @@ is_current() { # BINARY
 copy_files() { # BINARY DIRECTORY
   mkdir -p "$2"
   git ls-files -z "${SHIPPED[@]}" | xargs -0 cp --parents --target-directory="$2"
+  # A tarball that is unpacked over an installation must not replace its configuration.
+  mv -- "$2/conf" "$2/conf.example"
   cp -- "$1" "$2/masterd"
   printf '%s\n' "${version}" >"$2/VERSION"
   (cd -- "$2" && find . -type f -printf '%P\0' | sort -z | xargs -0 sha256sum) >"${work}/sums"

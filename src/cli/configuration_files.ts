@@ -23,7 +23,8 @@ const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo
 
 /**
  * Finds the directories: those in the options or the environment variables of masterd and Flink, or else the first
- * that exists of `conf` in the working directory, `conf` next to the program, and /etc/masterd.
+ * that exists of `conf` in the working directory, `conf` next to the program, and /etc/masterd. In a fresh tarball,
+ * it is the `conf` that is to be created from `conf.example`.
  */
 export function findDirectories(options: Options, context: CommandContext): Directories {
   const { environment: { MASTERD_CONF_DIR, FLINK_CONF_DIR } } = context;
@@ -40,7 +41,8 @@ export function findDirectories(options: Options, context: CommandContext): Dire
     ...(programFile === undefined ? [] : [directoriesIn(installationOf(programFile))]),
     SYSTEM,
   ];
-  return candidates.find(({ confDir }) => isConfDir(confDir)) ?? candidates[0]!;
+  return candidates.find(({ confDir }) => isConfDir(confDir)) ??
+    candidates.find(({ confDir }) => isConfDir(`${confDir}.example`)) ?? candidates[0]!;
 }
 
 function homeFromEnvironment(

@@ -46,8 +46,28 @@ export async function readConfFile(
 ): Promise<ConfFile> {
   const found = await findConfFile(confDir, name);
   if (found !== undefined) return found;
-  const message = `no such file in ${confDir}; create it with ${content}`;
-  throw new ConfigError([{ file: displayName(confDir, name), message }]);
+  throw await missingFile(confDir, name, `create it with ${content}`);
+}
+
+/** The error for a required file that does not exist. */
+export async function missingFile(
+  confDir: string,
+  name: string,
+  advice: string,
+): Promise<ConfigError> {
+  if (await hasOnlyExample(confDir)) {
+    const message = "does not exist yet; create it with `masterd init [HOST...]`, " +
+      `or as a copy of ${confDir}.example`;
+    return new ConfigError([{ file: confDir, message }]);
+  }
+  const message = `no such file in ${confDir}; ${advice}`;
+  return new ConfigError([{ file: displayName(confDir, name), message }]);
+}
+
+/** Whether there is `conf.example` instead of `conf`, as in a fresh tarball. */
+export async function hasOnlyExample(confDir: string): Promise<boolean> {
+  const { dir, base } = posix.parse(confDir);
+  return !await hasConfFile(dir, base) && await hasConfFile(dir, `${base}.example`);
 }
 
 /** Reads a file if it exists. */

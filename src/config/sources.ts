@@ -1,6 +1,6 @@
 import { yarnApplicationId } from "./cluster_id.ts";
-import { type ConfFile, displayName, findConfFile, hasConfFile } from "./conf_file.ts";
-import { ConfigError, type Place, type Problem, type ProblemList } from "./config_error.ts";
+import { type ConfFile, displayName, findConfFile, hasConfFile, missingFile } from "./conf_file.ts";
+import type { Place, Problem, ProblemList } from "./config_error.ts";
 import type { Environment } from "./environment.ts";
 import { type ConfContent, type ConfEntry, parseConfigYaml, parseFlinkConf } from "./flink_conf.ts";
 import type { Key } from "./key.ts";
@@ -49,9 +49,8 @@ export async function readMainFile(confDir: string): Promise<MainFile> {
   if (configYaml !== undefined) {
     return toMainFile(configYaml, await parseConfigYaml(configYaml.text, configYaml.file));
   }
-  const message =
-    `no such file in ${confDir}; create it there, or name another directory with --config-dir`;
-  throw new ConfigError([{ file: displayName(confDir, FLINK_CONF), message }]);
+  const advice = "create it there, or name another directory with --config-dir";
+  throw await missingFile(confDir, FLINK_CONF, advice);
 }
 
 function ignoredFile(confDir: string): Problem {

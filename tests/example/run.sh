@@ -26,6 +26,7 @@ install_files() { # embedded|apache [TARBALL]
   if (($# > 0)); then
     tar --extract --gzip --file="$1" --directory="${directory}" --strip-components=1
     (cd -- "${directory}" && sha256sum --check --quiet SHA256SUMS)
+    cp -r "${directory}/conf.example" "${directory}/conf"
   else
     cp -r "${root}/bin" "${root}/conf" "${root}/dist/masterd" "${directory}"
   fi

@@ -125,10 +125,11 @@ Deno.test("dist.sh packs everything a host needs into one directory, without unt
   ) {
     assert.ok(names.includes(`masterd-1.2.3/${path}`), path);
   }
-  for (const path of ["bin/start-cluster.sh", "bin/lib/start.sh", "conf/flink-conf.yaml"]) {
+  for (const path of ["bin/start-cluster.sh", "bin/config.sh", "conf.example/flink-conf.yaml"]) {
     assert.ok(names.includes(`masterd-1.2.3/${path}`), path);
   }
-  assert.ok(names.includes("masterd-1.2.3/conf/systemd/masterd-jobmanager@.service"));
+  assert.ok(names.includes("masterd-1.2.3/conf.example/systemd/masterd-jobmanager@.service"));
+  assert.ok(!names.includes("masterd-1.2.3/conf/"));
   assert.ok(names.every((name) => name.startsWith("masterd-1.2.3/")));
   assert.ok(!names.some((name) => /token|tools|dist/.test(name)));
 });

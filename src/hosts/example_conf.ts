@@ -1,0 +1,25 @@
+import { cp } from "node:fs/promises";
+import { hasOnlyExample } from "../config/conf_file.ts";
+import { ConfigError } from "../config/config_error.ts";
+
+/**
+ * Creates `conf` from `conf.example` if only the example exists, and returns whether it did. The tarball has no `conf`,
+ * so that unpacking it never replaces a configuration.
+ */
+export async function createConfFromExample(confDir: string): Promise<boolean> {
+  if (!await hasOnlyExample(confDir)) return false;
+  // Other processes see either no directory or the complete one.
+  const copy = `${confDir}.${crypto.randomUUID()}`;
+  try {
+    await cp(`${confDir}.example`, copy, { recursive: true, dereference: true });
+    await Deno.rename(copy, confDir);
+    return true;
+  } catch (cause) {
+    await Deno.remove(copy, { recursive: true }).catch(() => {});
+    const wasCreatedByOther = !await hasOnlyExample(confDir);
+    if (wasCreatedByOther) return false;
+    const message = `cannot be created from ${confDir}.example (${(cause as Error).message}); ` +
+      "run the command as the owner of the installation";
+    throw new ConfigError([{ file: confDir, message }], { cause });
+  }
+}
