@@ -1,6 +1,7 @@
 import { CLUSTER_COMMANDS } from "./cluster_commands.ts";
 import type { CommandTable } from "./command.ts";
 import { DAEMON_COMMANDS } from "./daemon_commands.ts";
+import { DEPLOY_COMMANDS } from "./deploy_commands.ts";
 import { EVENT_COMMANDS } from "./event_commands.ts";
 import { OPERATOR_COMMANDS } from "./operator_commands.ts";
 import { HELP_COMMANDS } from "./help_commands.ts";
@@ -14,6 +15,7 @@ export const COMMANDS: CommandTable = {
   ...DAEMON_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...HOST_COMMANDS,
+  ...DEPLOY_COMMANDS,
   ...EVENT_COMMANDS,
   ...OPERATOR_COMMANDS,
   "state": {

@@ -110,10 +110,10 @@ export class HostCalls {
   }
 
   /** Prints the table of hosts and results, unless only the local host was called and succeeded. */
-  printSummary(): void {
+  printSummary(describe = (_host: Host, failure?: HostFailure) => failure?.reason ?? "ok"): void {
     const results = [...this.#results.values()];
     if (results.every(({ host, failure }) => host.isLocal && failure === undefined)) return;
-    const rows = results.map(({ host, failure }) => [host.name, failure?.reason ?? "ok"] as const);
+    const rows = results.map(({ host, failure }) => [host.name, describe(host, failure)] as const);
     const width = rows.reduce((width, [name]) => Math.max(width, name.length), "HOST".length);
     for (const [name, result] of [["HOST", "RESULT"] as const, ...rows]) {
       this.#output[this.#exitCode === 0 ? "print" : "printError"](

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { chmod, cp, mkdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
 import { until } from "../support/until.ts";
 import { Deployment, exists, modeOf, target } from "./deployment.ts";
@@ -12,7 +11,7 @@ Deno.test("deploy-cluster.sh converts an existing installation to a version whil
   await writeFile(deployment.on("n1", "conf", "own"), "own\n");
   await writeFile(deployment.on("n1", "run"), "");
   const outcome = await deployment.run();
-  assert.match(outcome.lines[1]!, /^n1 {4}switched from plain to 1\.0\.0-/);
+  assert.match(outcome.lines[1]!, /^n1 {4}switched from plain to [\d.]+-/);
   assert.equal(await target(deployment.on("n1", "previous")), "versions/plain");
   assert.equal(await target(deployment.on("n1", "bin")), "current/bin");
   assert.equal(await readFile(deployment.on("n1", "conf", "own"), "utf8"), "own\n");
@@ -100,11 +99,8 @@ Deno.test("deploy-cluster.sh reports a host without write permission", async () 
 
 Deno.test("deploy-cluster.sh does not switch to a binary that does not run on the host", async () => {
   await using deployment = await Deployment.create("n1");
-  const { source } = deployment;
-  const environment = { ...deployment.environment, MASTERD_BIN: deployment.path("masterd") };
-  await cp(source.path("masterd"), deployment.path("masterd"));
   await deployment.write("masterd", "#!/bin/sh\necho not for this machine\nexit 1\n");
-  const outcome = await source.run("deploy-cluster.sh", [], { environment });
+  const outcome = await deployment.run();
   assert.equal(outcome.code, 1);
   assert.match(outcome.errors, /^n1 {4}The binary does not run: not for this machine$/m);
   assert.ok(!await exists(deployment.on("n1")));
@@ -149,77 +145,35 @@ Deno.test("deploy-cluster.sh leaves nothing on the hosts when it is interrupted"
   assert.match(outcome.lines.join("\n"), /^n1 {5}switched/m);
 });
 
-Deno.test("deploy-cluster.sh fails while another deployment is running", async () => {
-  await using deployment = await Deployment.create("n1", "n2");
-  await using other = await deployment.program("n1");
-  await other.say(await manifest(deployment, "masterd"));
-  await other.hear("want");
-  const outcome = await deployment.run();
-  assert.equal(outcome.code, 1);
-  assert.match(outcome.errors, /^n1 {4}Another deployment is in progress\.$/m);
-  assert.match(outcome.errors, /^n2 {4}not switched/m);
+Deno.test("deploy-cluster.sh fails while another deployment is running, but not after that was killed", async () => {
+  await using deployment = await Deployment.create("n1", "slow1");
+  await using other = deployment.begin();
+  await until(() => stagedFiles(deployment), (names) => names.includes("sha256sums"));
+  await deployment.write("conf/workers", "n1\nn2\n");
+  for (const outcome of await Promise.all([deployment.run(), deployment.run("--dry-run")])) {
+    assert.equal(outcome.code, 1);
+    assert.match(outcome.errors, /^n1 {4}Another deployment is in progress\.$/m);
+  }
+  assert.ok(!await exists(deployment.on("n2")));
+  other.kill("SIGKILL");
+  await until(() => exists(deployment.on("n1")), (isThere) => !isThere);
+  assert.equal((await deployment.run()).code, 0);
 });
 
-Deno.test("the receiver on a host discards corrupted files", async () => {
-  await using deployment = await Deployment.create();
-  const program = await deployment.program("n1");
-  await program.say(await manifest(deployment, "masterd"));
-  await program.hear("want");
-  await program.say("x".repeat((await readFile(deployment.source.path("masterd"))).length));
-  const { code, errors } = await program.end();
-  assert.equal(code, 1);
-  assert.match(errors, /Received files are damaged: masterd: FAILED/);
-  assert.ok(!await exists(deployment.on("n1")));
+Deno.test("deploy-cluster.sh reports a host that does not respond", async () => {
+  await using deployment = await Deployment.create("slow1");
+  const environment = { ...deployment.environment, MASTERD_SSH_TIMEOUT: "1" };
+  const outcome = await deployment.source.run("deploy-cluster.sh", [], { environment });
+  assert.equal(outcome.code, 124);
+  assert.match(outcome.errors, /^slow1 {2}not done within 1 seconds$/m);
 });
-
-for (const part of ["a half of the list", "a half of a file", "all files"]) {
-  Deno.test(`the receiver on a host discards everything if the connection ends after ${part}`, async () => {
-    await using deployment = await Deployment.create();
-    const program = await deployment.program("n1");
-    const list = await manifest(deployment, "masterd");
-    const text = await readFile(deployment.source.path("masterd"), "utf8");
-    if (part.endsWith("list")) {
-      await program.say(list.replace("end\n", ""));
-    } else {
-      await program.say(list);
-      await program.hear("want");
-      await program.say(part === "all files" ? text : text.slice(100));
-      if (part === "all files") await program.hear("staged");
-    }
-    await program.end();
-    assert.ok(!await exists(deployment.on("n1")));
-  });
-}
-
-Deno.test("the next deployment deletes the files of a killed receiver", async () => {
-  await using deployment = await Deployment.create("n1");
-  const list = await manifest(deployment, "masterd");
-  const program = await deployment.program("n1");
-  await program.say(list);
-  await program.hear("want");
-  await program.crash();
-  const versions = () => deployment.source.files(deployment.on("n1", "versions"));
-  assert.deepEqual(await versions(), [".deploying", "1.0.0-test.new"]);
-  await using again = await deployment.program("n1");
-  await again.say(list);
-  await again.hear("want");
-  await again.end();
-  assert.deepEqual(await versions(), []);
-});
-
-/** Returns the manifest for a single file. */
-async function manifest(deployment: Deployment, name: string): Promise<string> {
-  const bytes = await readFile(deployment.source.path(name));
-  const sum = createHash("sha256").update(bytes).digest("hex");
-  return `${sum}\t755\t${bytes.length}\t${name}\nend\n`;
-}
 
 async function stagedFiles(deployment: Deployment): Promise<string[]> {
   const versions = deployment.on("n1", "versions");
   const [staged] = (await deployment.source.files(versions)).filter((name) =>
     name.endsWith(".new")
   );
-  return staged === undefined ? [] : await deployment.source.files(`${versions}/${staged}`);
+  return staged === undefined ? [] : await deployment.source.files(`${versions}/${staged}/version`);
 }
 
 /** Starts a program from this file, and replaces the file. */

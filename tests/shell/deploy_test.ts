@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import {
   appendFile,
   chmod,
+  cp,
   mkdir,
   readFile,
   rename,
@@ -15,18 +16,17 @@ import { Deployment, exists, isOneFile, modeOf, target } from "./deployment.ts";
 Deno.test("deploy-cluster.sh installs on new hosts, once per host", async () => {
   await using deployment = await Deployment.create("n1", "n2");
   const { source } = deployment;
-  await source.answer({
-    masters: "localhost\t8081\tlocal\t-\t-\nn1\t8081\tremote\tjoe\t2222\n",
-    "quorum-servers": "1\tN2\tremote\t-\t-\n2\tn3\tremote\t-\t-\n",
+  await source.configure({
+    masters: "localhost:8081\njoe@n1:8081 ssh-port=2222\n",
+    "zoo.cfg": "server.1=N2:2888:3888\nserver.2=n3:2888:3888\n",
   });
-  await deployment.write("conf/zoo.cfg", "");
   await deployment.write('conf/it\'s $(id) "secret"', "password\n");
   await chmod(source.path("conf", 'it\'s $(id) "secret"'), 0o600);
   const outcome = await deployment.run();
   assert.deepEqual([outcome.code, outcome.errors], [0, ""]);
   assert.match(
     outcome.lines[1]!,
-    /^n1 {4}switched from - to 1\.0\.0-[0-9a-f]{12} \(files sent: \d+,/,
+    /^n1 {4}switched from - to [\d.]+-[0-9a-f]{12} \(files sent: \d+,/,
   );
   const calls = await textLines(deployment.path("hosts", "calls"));
   assert.equal(calls.length, 3);
@@ -34,7 +34,7 @@ Deno.test("deploy-cluster.sh installs on new hosts, once per host", async () => 
   for (const host of ["n1", "n2", "n3"]) {
     assert.equal(await target(deployment.on(host, "masterd")), "current/masterd");
     assert.equal(await target(deployment.on(host, "bin")), "current/bin");
-    assert.match(await target(deployment.on(host, "current")) ?? "", /^versions\/1\.0\.0-/);
+    assert.match(await target(deployment.on(host, "current")) ?? "", /^versions\/[\d.]+-/);
     assert.equal(await target(deployment.on(host, "previous")), undefined);
     assert.equal(await modeOf(deployment.on(host, "bin", "start-cluster.sh")), "755");
     assert.equal(await modeOf(deployment.on(host, "conf", 'it\'s $(id) "secret"')), "600");
@@ -58,7 +58,7 @@ Deno.test("deploy-cluster.sh sends only changed files, and keeps the previous ve
   assert.ok(await isOneFile(before("masterd"), now("masterd")));
   // A user who edits a conf file on the host edits one version.
   assert.ok(
-    !await isOneFile(before("conf", "answers", "workers"), now("conf", "answers", "workers")),
+    !await isOneFile(before("conf", "workers"), now("conf", "workers")),
   );
 });
 
@@ -96,8 +96,6 @@ Deno.test("deploy-cluster.sh --dry-run prints what it would do, and writes nothi
   const versions = await source.files(deployment.on("n1", "versions"));
   await rm(deployment.path("hosts", "n2"), { recursive: true });
   await deployment.write("conf/new", "1\n");
-  await rm(source.path("conf", "answers", "workers"));
-  await source.answer({ workers: "n1\tremote\t-\t-\nn2\tremote\t-\t-\n" });
   await rm(source.path("bin", "zookeeper.sh"));
   await writeFile(deployment.on("n1", "conf", "own"), "");
   const { code, lines } = await deployment.run("--dry-run");
@@ -115,6 +113,41 @@ Deno.test("deploy-cluster.sh --dry-run prints what it would do, and writes nothi
   assert.deepEqual(await source.files(deployment.on("n1", "versions")), versions);
   assert.ok(!await exists(deployment.on("n2")));
 });
+
+/** Prepares hosts on which a deployment does something else than to switch to the ID of the version. */
+const SURPRISES: Record<string, (deployment: Deployment) => Promise<void>> = {
+  "another host is unreachable": (deployment) => deployment.write("conf/workers", "n1\ndark1\n"),
+  "another host has a full disk": async (deployment) => {
+    await deployment.source.configure({ workers: "n1\nfull1\n", large: "x".repeat(100_000) });
+  },
+  "a host has two names": (deployment) => deployment.write("conf/workers", "n1\nn1.invalid\n"),
+  "conf is a link": async (deployment) => {
+    await mkdir(deployment.on("n1"), { recursive: true });
+    await symlink(deployment.path("fake"), deployment.on("n1", "conf"));
+  },
+  "the name of the version is taken": async (deployment) => {
+    await deployment.run();
+    await rm(deployment.on("n1", "conf", "workers"));
+  },
+};
+
+for (const [situation, prepare] of Object.entries(SURPRISES)) {
+  Deno.test(`deploy-cluster.sh --dry-run predicts the real run if ${situation}`, async () => {
+    await using deployment = await Deployment.create("n1");
+    await prepare(deployment);
+    const environment = { ...deployment.environment, MASTERD_SSH_PARALLEL: "1" };
+    const report = async (...args: string[]) => {
+      const { code, lines, errors } = await deployment.source.run("deploy-cluster.sh", args, {
+        environment,
+      });
+      // A dry run that fails must not list files.
+      return { code, errors, lines: lines.filter((line) => code !== 0 || line.includes("  ")) };
+    };
+    const predicted = await report("--dry-run");
+    const lines = predicted.lines.map((line) => line.replace("would switch", "switched"));
+    assert.deepEqual({ ...predicted, lines }, await report());
+  });
+}
 
 Deno.test("deploy-cluster.sh keeps conf files that exist only on the host, but not those from earlier deployments", async () => {
   await using deployment = await Deployment.create("n1");
@@ -180,7 +213,7 @@ Deno.test("deploy-cluster.sh --partial switches the reachable hosts", async () =
 });
 
 Deno.test("deploy-cluster.sh recognizes two names of the same host", async () => {
-  await using deployment = await Deployment.create("n1", "n1.example.org");
+  await using deployment = await Deployment.create("n1", "n1.invalid");
   const outcome = await deployment.run();
   assert.equal(outcome.code, 0);
   const results = outcome.lines.slice(1, 3).map((line) => line.replace(/^\S+ +(\w+ \w+).*/, "$1"))
@@ -215,10 +248,8 @@ for (const words of [["--unknown"], ["--dry-run", "--rollback"], ["n1"]]) {
 
 Deno.test("deploy-cluster.sh refuses to copy a source tree, and explains what to do", async () => {
   await using deployment = await Deployment.create("n1");
-  const { source } = deployment;
-  const environment = { ...deployment.environment, MASTERD_BIN: deployment.path("masterd") };
-  await Deno.rename(source.path("masterd"), deployment.path("masterd"));
-  const outcome = await source.run("deploy-cluster.sh", [], { environment });
+  await rm(deployment.source.path("masterd"));
+  const outcome = await deployment.run();
   assert.equal(outcome.code, 1);
   assert.match(outcome.errors, /There is no binary .*make dist/);
 });
@@ -226,8 +257,7 @@ Deno.test("deploy-cluster.sh refuses to copy a source tree, and explains what to
 Deno.test("deploy-cluster.sh refuses a configuration directory outside the installation", async () => {
   await using deployment = await Deployment.create("n1");
   const { source } = deployment;
-  const answers = await readFile(source.path("conf", "answers", "script-env"), "utf8");
-  await source.answer({ "script-env": answers, masters: "", workers: "" }, "elsewhere");
+  await cp(source.path("conf"), source.path("elsewhere"), { recursive: true });
   const environment = { ...deployment.environment, MASTERD_CONF_DIR: source.path("elsewhere") };
   const outcome = await source.run("deploy-cluster.sh", [], { environment });
   assert.equal(outcome.code, 1);

@@ -1,10 +1,8 @@
-import { cp, lstat, mkdir, readFile, readlink, stat, writeFile } from "node:fs/promises";
+import { cp, lstat, mkdir, readlink, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Installation, lines, loginEnvironment, type Outcome } from "./installation.ts";
 
 const fixtures = join(import.meta.dirname!, "fixtures");
-const bin = join(import.meta.dirname!, "..", "..", "bin");
-const PARTS = ["lock", "survey", "stage", "adoption", "versions", "remote"];
 
 /** An installation and the hosts to which it is deployed, each with its own directory. */
 export class Deployment implements AsyncDisposable {
@@ -16,12 +14,10 @@ export class Deployment implements AsyncDisposable {
     await mkdir(deployment.path("fake"), { recursive: true });
     await mkdir(deployment.path("hosts"));
     await cp(join(fixtures, "ssh-elsewhere"), deployment.path("fake", "ssh"));
-    const settings = await readFile(source.path("conf", "answers", "script-env"), "utf8");
-    await source.answer({
-      "script-env": `${settings}version\t1.0.0\n`,
-      masters: lines("localhost\t8081\tlocal\t-\t-"),
-      workers: lines(...hosts.map((host) => `${host}\tremote\t-\t-`)),
-    });
+    await source.configure({ masters: lines("localhost:8081"), workers: lines(...hosts) });
+    // Hosts only ask the binary for its version, so a short script saves many starts of the program.
+    await rename(source.path("masterd"), deployment.path("masterd"));
+    await writeFile(source.path("masterd"), "#!/bin/sh\necho masterd 1.0.0\n", { mode: 0o755 });
     return deployment;
   }
 
@@ -43,6 +39,7 @@ export class Deployment implements AsyncDisposable {
     return {
       PATH: `${this.path("fake")}:${Deno.env.get("PATH")}`,
       HOME: this.path("fake"),
+      MASTERD_BIN: this.path("masterd"),
       FAKE_HOME: this.source.home,
       FAKE_HOSTS: this.path("hosts"),
     };
@@ -62,72 +59,10 @@ export class Deployment implements AsyncDisposable {
     }).spawn();
   }
 
-  /** Starts the receiver of a host, so that the test can talk to it. */
-  async program(host: string, { verb = "deploy", id = "1.0.0-test" } = {}): Promise<Conversation> {
-    const texts = PARTS.map((part) => readFile(join(bin, "lib", `deploy-${part}.sh`), "utf8"));
-    const program = (await Promise.all(texts)).join("\n");
-    return new Conversation(
-      new Deno.Command("bash", {
-        args: ["--norc", "-c", program, "program", verb, this.on(host), id, "of the test", "60"],
-        clearEnv: true,
-        env: loginEnvironment(),
-        stdin: "piped",
-        stdout: "piped",
-        stderr: "piped",
-      }).spawn(),
-    );
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     // Commands that wait for it continue and exit.
     await writeFile(this.path("hosts", "go"), "");
     await this.source[Symbol.asyncDispose]();
-  }
-}
-
-/** The conversation with a receiver, and its exit. */
-export class Conversation implements AsyncDisposable {
-  readonly #process: Deno.ChildProcess;
-  readonly #input: WritableStreamDefaultWriter<Uint8Array>;
-  readonly #output: ReadableStreamDefaultReader<string>;
-  readonly #errors: Promise<string>;
-  #heard = "";
-
-  constructor(process: Deno.ChildProcess) {
-    this.#process = process;
-    this.#input = process.stdin.getWriter();
-    this.#output = process.stdout.pipeThrough(new TextDecoderStream()).getReader();
-    this.#errors = new Response(process.stderr).text();
-  }
-
-  async say(text: string): Promise<void> {
-    await this.#input.write(new TextEncoder().encode(text));
-  }
-
-  /** Reads until the receiver has sent this text. */
-  async hear(text: string): Promise<void> {
-    while (!this.#heard.includes(text)) {
-      const { value, done } = await this.#output.read();
-      if (done) throw new Error(`It ended without saying ${text}: ${await this.#errors}`);
-      this.#heard += value;
-    }
-  }
-
-  /** Ends the connection. */
-  async end(): Promise<{ code: number; errors: string }> {
-    await this.#input.close().catch(() => {});
-    while (!(await this.#output.read()).done);
-    const { code } = await this.#process.status;
-    return { code, errors: await this.#errors };
-  }
-
-  async crash(): Promise<void> {
-    this.#process.kill("SIGKILL");
-    await this.end();
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.end();
   }
 }
 

@@ -1,0 +1,29 @@
+import type { Command } from "./command.ts";
+import { COMMON } from "./common_options.ts";
+
+/** Commands that change the installation on the hosts. */
+export const DEPLOY_COMMANDS: Readonly<Record<string, Command>> = {
+  "deploy-cluster": {
+    summary: "Copies masterd, bin and conf to all other hosts",
+    scriptUsage: "deploy-cluster.sh [--dry-run | --partial] [--rollback [--partial]]",
+    notes: [
+      "Each host in conf/masters, conf/workers and conf/zoo.cfg receives the files that it lacks, and verifies",
+      "them. When all hosts are ready, each switches to the new version and keeps the old one as `previous`.",
+      "The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
+    ],
+    options: {
+      "dry-run": { kind: "flag", summary: "Prints what would be changed" },
+      "partial": {
+        kind: "flag",
+        summary: "Switches the hosts that are ready, even if others fail",
+      },
+      "rollback": { kind: "flag", summary: "Switches the other hosts to their previous version" },
+      ...COMMON,
+    },
+    examples: [
+      ["deploy-cluster --dry-run", "List the files that each host would receive"],
+      ["deploy-cluster && masterd rolling-restart", "Apply a changed configuration"],
+    ],
+    load: async () => (await import("./commands/deploy_cluster.ts")).deployCluster,
+  },
+};

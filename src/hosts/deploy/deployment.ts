@@ -1,0 +1,242 @@
+import { inParallel } from "../../async/in_parallel.ts";
+import { OperationError } from "../errors.ts";
+import type { Host } from "../host.ts";
+import { HostCalls } from "../host_calls.ts";
+import type { Operation } from "../installation.ts";
+import { printableLine, quoted } from "../ssh.ts";
+import { type Manifest, type Part, totalSize } from "./manifest.ts";
+import { checkLayout, describePlan, type Plan, planVersion } from "./plan.ts";
+import { ShellSession, StepError } from "./shell_session.ts";
+import { checkLock, lockInstallation, stageVersion, verifyVersion } from "./staging.ts";
+import { type Layout, readInventory, readLayout, readProcesses } from "./survey.ts";
+import { installedName, partsOf, switchCommands, unusedVersions, versionOf } from "./versions.ts";
+
+/** The switch of a host to another version. */
+export interface Change {
+  readonly version: string;
+  readonly parts: readonly Part[];
+  /** Not set if the host already has the version. */
+  readonly plan?: Plan;
+}
+
+type Progress =
+  | { readonly kind: "up to date" | "shared" }
+  | { readonly kind: "ready" | "would switch" | "switching" | "switched"; readonly change: Change };
+
+/** A host that has completed the first phase. */
+export interface Target {
+  readonly host: Host;
+  readonly session: ShellSession;
+  /** Before the switch. */
+  readonly layout: Layout;
+  progress: Progress;
+}
+
+type Preparation = Pick<Target, "layout" | "progress">;
+
+/**
+ * Changes the version of hosts in two phases: all prepare, then all switch. Each host keeps its connection and its lock
+ * until this object is disposed. A host whose connection ends before the switch removes what it has received.
+ */
+export class Deployment implements AsyncDisposable {
+  readonly #hosts: readonly Host[];
+  readonly #operation: Operation;
+  readonly #calls: HostCalls;
+  readonly #sessions: ShellSession[] = [];
+  readonly #targets = new Map<Host, Target>();
+  readonly #staging = `versions/${crypto.randomUUID()}.new`;
+  /** The new version before the switch, relative to the installation. */
+  readonly stagedDir = `${this.#staging}/version`;
+
+  constructor(hosts: readonly Host[], operation: Operation) {
+    this.#hosts = hosts;
+    this.#operation = operation;
+    this.#calls = new HostCalls(operation);
+  }
+
+  /** That of the first failed host, or 0. */
+  get exitCode(): number {
+    return this.#calls.exitCode;
+  }
+
+  get targets(): Target[] {
+    return this.#hosts.flatMap((host) => this.#targets.get(host) ?? []);
+  }
+
+  hasFailed(host: Host): boolean {
+    return this.#calls.failureOf(host) !== undefined;
+  }
+
+  /** The first phase: transfers and verifies the files. */
+  async stage(manifest: Manifest): Promise<void> {
+    await this.#prepare(async (session) => {
+      const found = await compare(session, manifest);
+      if (found.progress.kind !== "ready") return found;
+      if (!await lockInstallation(session, this.#staging)) {
+        return { ...found, progress: { kind: "shared" } };
+      }
+      // Again, because another deployment may have held the lock.
+      const { layout, progress } = await compare(session, manifest);
+      if (progress.kind === "ready") {
+        const plan = progress.change.plan!;
+        checkLayout(layout, { parts: manifest.parts, send: plan.send });
+        await stageVersion(session, { manifest, plan, directory: this.stagedDir });
+      }
+      return { layout, progress };
+    });
+  }
+
+  /** The first phase of a dry run: all checks of `stage()` that write nothing. */
+  async preview(manifest: Manifest): Promise<void> {
+    const seen = new Set<string>();
+    await this.#prepare(async (session) => {
+      const { layout, progress } = await compare(session, manifest);
+      if (progress.kind !== "ready") return { layout, progress };
+      if (seen.has(layout.identity)) return { layout, progress: { kind: "shared" } };
+      seen.add(layout.identity);
+      await checkLock(session, layout);
+      checkLayout(layout, { parts: manifest.parts, send: progress.change.plan!.send });
+      return { layout, progress };
+    });
+  }
+
+  /** The first phase of a rollback: verifies the previous version of each host for which `isNeeded`. */
+  async stagePrevious(
+    isNeeded: (host: Host, layout: Layout) => boolean = () => true,
+  ): Promise<void> {
+    await this.#prepare(async (session, host) => {
+      const isShared = !await lockInstallation(session, this.#staging);
+      const layout = await readLayout(session);
+      if (isShared) return { layout, progress: { kind: "shared" } };
+      if (!isNeeded(host, layout)) return { layout, progress: { kind: "up to date" } };
+      const change = changeToPrevious(layout);
+      checkLayout(layout, change);
+      await verifyVersion(session, change.version);
+      return { layout, progress: { kind: "ready", change } };
+    });
+  }
+
+  /** The second phase. Unless `isPartial`, no host switches if one has failed. */
+  async switch({ isPartial = false, isDryRun = false } = {}): Promise<void> {
+    // A connection may have been lost while other hosts were receiving files.
+    await this.forEach(({ session }) => session.run(":"));
+    if (this.exitCode !== 0 && !isPartial) return;
+    await this.forEach(async (target, print) => {
+      if (target.progress.kind !== "ready") return;
+      const { change } = target.progress;
+      target.progress = { kind: isDryRun ? "would switch" : "switching", change };
+      if (isDryRun) return describePlan(change.plan!).map(printableLine).forEach(print);
+      await target.session.run([
+        "trap '' HUP INT TERM",
+        ...(change.plan ? [`mv -T ${this.stagedDir} versions/${quoted(change.version)}`] : []),
+        ...switchCommands(target.layout, change),
+      ].join("\n"));
+      target.progress = { kind: "switched", change };
+    });
+  }
+
+  /** Deletes unused versions on the hosts that have switched. A failure is only a warning. */
+  async prune(): Promise<void> {
+    const { ssh, output } = this.#operation;
+    const switched = this.targets.filter(({ progress }) => progress.kind === "switched");
+    await inParallel(switched, ssh.parallel, async ({ host, session }) => {
+      try {
+        const unused = unusedVersions(await readLayout(session), await readProcesses(session));
+        await session.run(unused.map((version) => `rm -rf versions/${quoted(version)}`).join("\n"));
+      } catch (error) {
+        if (!(error instanceof StepError)) throw error;
+        output.printError(`${host.name}: [WARN] Cannot delete old versions: ${error.message}`);
+      }
+    });
+  }
+
+  /** Runs a step on all hosts that have not failed. A host fails if its step throws. */
+  async forEach(
+    step: (target: Target, print: (line: string) => void) => Promise<unknown>,
+  ): Promise<void> {
+    const hosts = this.targets.map(({ host }) => host).filter((host) => !this.hasFailed(host));
+    await this.#call(hosts, (host, print) => step(this.#targets.get(host)!, print));
+  }
+
+  printSummary(): void {
+    this.#calls.printSummary((host, failure) => {
+      const target = this.#targets.get(host);
+      if (failure === undefined) return describeTarget(target!);
+      const isUnknown = target?.progress.kind === "switching";
+      return isUnknown ? `not known whether it has switched: ${failure.reason}` : failure.reason;
+    });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all(this.#sessions.map((session) => session[Symbol.asyncDispose]()));
+  }
+
+  async #prepare(
+    prepare: (session: ShellSession, host: Host) => Promise<Preparation>,
+  ): Promise<void> {
+    const { installation: { homeDir }, ssh, signal } = this.#operation;
+    await this.#call(this.#hosts, async (host) => {
+      const session = await ShellSession.open(host, { homeDir, ssh, signal });
+      this.#sessions.push(session);
+      this.#targets.set(host, { host, session, ...await prepare(session, host) });
+    });
+  }
+
+  async #call(
+    hosts: readonly Host[],
+    step: (host: Host, print: (line: string) => void) => Promise<unknown>,
+  ): Promise<void> {
+    await this.#calls.forEach(hosts, async (host, output) => {
+      try {
+        await step(host, (line) => output.print(line));
+      } catch (error) {
+        if (error instanceof StepError) {
+          for (const line of error.errors) output.printError(line);
+          return error.failure;
+        }
+        if (!(error instanceof OperationError)) throw error;
+        const reason = printableLine(error.message);
+        output.printError(`[ERROR] ${reason}`);
+        return { exitCode: error.exitCode, reason };
+      }
+    });
+  }
+}
+
+async function compare(session: ShellSession, manifest: Manifest): Promise<Preparation> {
+  const layout = await readLayout(session);
+  const plan = planVersion(manifest, { layout, inventory: await readInventory(session, manifest) });
+  if (plan === undefined) return { layout, progress: { kind: "up to date" } };
+  return {
+    layout,
+    progress: { kind: "ready", change: { version: plan.version, parts: manifest.parts, plan } },
+  };
+}
+
+function changeToPrevious(layout: Layout): Change {
+  const version = versionOf(layout, "previous");
+  if (version === undefined) throw new OperationError("There is no previous version.");
+  if (version === versionOf(layout, "current")) {
+    throw new OperationError("The previous version is the current one.");
+  }
+  const parts = partsOf(layout, version);
+  if (parts.includes("masterd")) return { version, parts };
+  throw new OperationError(`There is no binary in ${layout.home}/versions/${version}.`);
+}
+
+function describeTarget({ layout, progress }: Target): string {
+  const installed = printableLine(installedName(layout));
+  switch (progress.kind) {
+    case "up to date":
+      return `up to date (${installed})`;
+    case "shared":
+      return "the installation of another host in this list";
+    case "ready":
+      return `not switched, because others failed (${installed})`;
+    default: {
+      const { version, plan } = progress.change;
+      const sent = plan ? ` (files sent: ${plan.send.length}, bytes: ${totalSize(plan.send)})` : "";
+      return `${progress.kind} from ${installed} to ${printableLine(version)}${sent}`;
+    }
+  }
+}

@@ -1,0 +1,123 @@
+import { quoted } from "../ssh.ts";
+import { type Manifest, parseSums, PARTS } from "./manifest.ts";
+import { forPaths, type ShellSession } from "./shell_session.ts";
+
+/** The installation directory of a host, which may not exist yet. */
+export interface Layout {
+  /** Without links. */
+  readonly home: string;
+  /** The same for two names of a host. */
+  readonly identity: string;
+  readonly freeBytes: number;
+  /** Whether the directory can be changed or created. */
+  readonly isWritable: boolean;
+  /** By relative path: the parts, `current`, `previous`, `versions`, each version and its parts. */
+  readonly entries: ReadonlyMap<string, LayoutEntry>;
+}
+
+export interface LayoutEntry {
+  /** The target, if it is a link. */
+  readonly link?: string;
+  readonly isReadOnlyDirectory?: boolean;
+}
+
+/** The files on a host, by relative path. */
+export interface Inventory {
+  /** For the entries of the manifest, also below `previous/`. */
+  readonly sums: ReadonlyMap<string, string>;
+  readonly modes: ReadonlyMap<string, string>;
+  /** Everything in the deployed parts except directories, with the targets of links. */
+  readonly files: ReadonlyMap<string, string | undefined>;
+  /** The checksums that the last deployment has recorded. */
+  readonly deployed: ReadonlyMap<string, string>;
+}
+
+/** A process on a host. */
+export interface HostProcess {
+  readonly pid: string;
+  /** Empty if it belongs to another user. */
+  readonly executable: string;
+  /** The first two words of its command line. */
+  readonly program: string;
+  readonly command: string;
+}
+
+const FILE_SYSTEM = `near=$home; until [[ -e $near ]]; do near=$(dirname -- "$near"); done
+printf '%s\\0' "$home" "$(cat /proc/sys/kernel/random/boot_id) $HOSTNAME $(stat -c %d:%i -- "$near") $home" \
+  "$([[ -w $near ]] && echo yes)" "$(stat -f -c "$UID %S %b %f %a" -- "$near")"`;
+
+const ENTRIES = `find {,versions/*/}{${PARTS}} current previous versions versions/* -maxdepth 0 ` +
+  `-printf '%p\\0%l\\0' \\( -type d ! -writable -printf 'yes\\0' -o -printf '\\0' \\)`;
+
+const EXECUTABLES =
+  `find /proc/[0-9]*/ -maxdepth 1 -name exe -printf '%H\\0%l\\0' 2>/dev/null || true`;
+const COMMAND_LINES = `for process in /proc/[0-9]*/; do
+  { mapfile -d '' -n 2 words <"$process/cmdline"; } 2>/dev/null || continue
+  printf '%s\\0' "$process" "\${words[0]-}" "\${words[1]-}"
+done`;
+
+export async function readLayout(session: ShellSession): Promise<Layout> {
+  const [home = "", identity = "", writable, space = ""] = (await session.run(FILE_SYSTEM)).split(
+    "\0",
+  );
+  const [uid, blockSize, blocks, free, available] = space.split(" ").map(Number);
+  const rows = await session.rows<[string, string, string]>(ifPresent(ENTRIES), 3);
+  return {
+    home,
+    identity,
+    // Some file systems report no size.
+    freeBytes: blocks ? blockSize! * (uid === 0 ? free! : available!) : Infinity,
+    isWritable: writable === "yes",
+    entries: new Map(rows.map(([path, link, readOnly]) => [
+      path,
+      { link: link || undefined, isReadOnlyDirectory: readOnly === "yes" },
+    ])),
+  };
+}
+
+export async function readInventory(session: ShellSession, manifest: Manifest): Promise<Inventory> {
+  const sumsOf = async (paths: string[]) =>
+    parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
+  const sums = await sumsOf(manifest.files.map(({ path }) => path));
+  const older = manifest.files.filter(({ path, sha256 }) => sums.get(path) !== sha256)
+    .map(({ path }) => `previous/${path}`);
+  const paths = [...manifest.directories, ...manifest.files].map(({ path }) => path);
+  const stat = forPaths("stat -L --printf='%n\\0%a\\0'", [...paths, ...older]);
+  // Errors are not ignored here: files in an unreadable directory would be missing in the new version.
+  const find = `for part in ${manifest.parts.join(" ")}; do
+    [[ ! -d $home/$part ]] || find -H "$home/$part" ! -type d -printf "$part/%P\\0%l\\0"
+  done`;
+  const files = await session.rows<[string, string]>(find, 2);
+  return {
+    sums: new Map([...sums, ...await sumsOf(older)]),
+    modes: new Map(await session.rows<[string, string]>(ifPresent(stat), 2)),
+    files: new Map(files.map(([path, link]) => [path, link || undefined])),
+    deployed: await readRecordedSums(session, "current"),
+  };
+}
+
+/** The checksums in the directory of a version. One that was not deployed has none. */
+export async function readRecordedSums(
+  session: ShellSession,
+  directory: string,
+): Promise<Map<string, string>> {
+  return parseSums(await session.run(ifPresent(`cat ${quoted(directory)}/sha256sums`)));
+}
+
+export async function readProcesses(session: ShellSession): Promise<HostProcess[]> {
+  const executables = new Map(await session.rows<[string, string]>(EXECUTABLES, 2));
+  const rows = await session.rows<[string, string, string]>(COMMAND_LINES, 3);
+  return rows.map(([directory, program, command]) => (
+    {
+      pid: directory.split("/")[2]!,
+      executable: executables.get(directory) ?? "",
+      program,
+      command,
+    }
+  ));
+}
+
+/** Runs a command in the installation directory, and ignores missing files. */
+function ifPresent(command: string): string {
+  return `(cd -- "$home" && ${command}) 2>/dev/null || true`;
+}
