@@ -6,8 +6,7 @@ set -euo pipefail
 source "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/config.sh"
 
 main() {
-  load_settings
-  exec "${MASTERD_BIN}" status --configDir "${config_dir}" "$@"
+  run_masterd status "$@"
 }
 
 main "$@"

@@ -24,9 +24,6 @@ HOSTNAME="$(</proc/sys/kernel/hostname)"
 # Set by load_settings, with the names that `masterd script-env` prints.
 ha="" pid_dir="" log_dir="" log_max="" ssh_options=() quorum_peers="" zookeeper_server="" config_dir="" version=""
 
-# The -D options of this call.
-property_options=()
-
 fail() { # EXIT_CODE MESSAGE
   printf '[ERROR] %s\n' "$2" >&2
   exit "$1"
@@ -67,14 +64,20 @@ run_masterd() { # ARGUMENT...
   exec "${MASTERD_BIN}" "$@"
 }
 
-# Scripts that are called by this one inherit the settings in MASTERD_SCRIPT_ENV, which saves calls of the binary.
+control_daemon() { # SCRIPT VERB ARGUMENT...
+  local code status=0
+  [[ ${2:-} == start-foreground ]] || run_masterd daemon-script -- "$@"
+  # The daemon must get the pid of this script, so the binary prints the code that replaces the script with it.
+  find_binary
+  code="$("${MASTERD_BIN}" daemon-script --pid "$$" -- "$@")" || status=$?
+  eval "${code}"
+  exit "${status}"
+}
+
 load_settings() {
-  local name value header="home"$'\t'"${home}"$'\n'
-  if [[ ${#property_options[@]} -gt 0 || ${MASTERD_SCRIPT_ENV:-} != "${header}"* ]]; then
-    find_binary
-    export MASTERD_SCRIPT_ENV
-    MASTERD_SCRIPT_ENV="${header}$("${MASTERD_BIN}" script-env "${property_options[@]}")" || exit
-  fi
+  local name value settings
+  find_binary
+  settings="$("${MASTERD_BIN}" script-env)" || exit
   while IFS=$'\t' read -r name value; do
     case "${name}" in
       ha | pid_dir | log_dir | log_max | quorum_peers | zookeeper_server | config_dir | version)
@@ -82,18 +85,9 @@ load_settings() {
         ;;
       ssh_option) ssh_options+=("${value}") ;;
     esac
-  done <<<"${MASTERD_SCRIPT_ENV}"
+  done <<<"${settings}"
   # Not exported: the daemons read the configuration themselves.
   readonly ha pid_dir log_dir log_max ssh_options quorum_peers zookeeper_server config_dir version
-  require_version
-}
-
-# Scripts that start daemons on several hosts set MASTERD_DAEMON_VERSION to their own version.
-require_version() {
-  local expected="${MASTERD_DAEMON_VERSION:-${version}}"
-  [[ ${version} == "${expected}" ]] ||
-    fail 1 "The masterd in ${home} on host ${HOSTNAME} is version ${version:-unknown}, \
-but the cluster is started with version ${expected}: bin/deploy-cluster.sh installs the same version on all hosts."
 }
 
 # Reads the output lines of a masterd command into the array NAME. If the command fails, for example because of an error

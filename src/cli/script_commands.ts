@@ -57,6 +57,27 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     load: async () => (await import("./commands/zoo_cfg.ts")).zooCfg,
   },
+  "daemon-script": {
+    summary: "Starts or stops daemons on this host for a script in bin",
+    isInternal: true,
+    options: {
+      "pid": {
+        kind: "text",
+        placeholder: "PID",
+        summary: "Process that becomes the daemon in the foreground",
+      },
+      "": {
+        kind: "rest",
+        placeholder: "SCRIPT [ARGUMENT...]",
+        summary: "Name and arguments of the script",
+      },
+      "help": COMMON["help"]!,
+    },
+    examples: [
+      ["daemon-script -- taskmanager.sh stop", "Stop the worker that was started last"],
+    ],
+    load: async () => (await import("./commands/daemon_script.ts")).daemonScript,
+  },
   "script-env": {
     summary: "Prints the settings for the scripts in bin",
     options: COMMON,

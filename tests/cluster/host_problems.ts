@@ -61,9 +61,15 @@ export const HOST_PROBLEMS: readonly HostProblem[] = [
   {
     title: "another version",
     says:
-      /is version 9\.9\.9, but the cluster is started with version 0\.1\.0: bin\/deploy-cluster\.sh/,
-    begin: ({ home }, host) => writeProgram(host, home, "9.9.9"),
-    end: ({ home }, host) => writeProgram(host, home),
+      /is version (\S+), but the cluster is started with version \1-next: bin\/deploy-cluster\.sh/,
+    // The version is compiled in, so the host changes the one that its caller asks for.
+    begin: ({ home }, host) =>
+      Deno.writeTextFile(
+        `${host.path(home)}/bin/config.sh`,
+        "MASTERD_DAEMON_VERSION+=${MASTERD_DAEMON_VERSION:+-next}\n",
+        { append: true },
+      ),
+    end: (cluster, host) => cluster.install([host]),
   },
   {
     title: "a full disk",

@@ -13,7 +13,7 @@ printf 'a line is missing\\n' >&2
 exit 75
 `;
 
-Deno.test("cluster-status.sh passes the configuration directory and every argument to the binary", async () => {
+Deno.test("cluster-status.sh passes every argument to the binary", async () => {
   await using installation = await Installation.create("a home");
   const program = installation.path("program");
   await writeFile(program, PROGRAM, { mode: 0o755 });
@@ -22,17 +22,16 @@ Deno.test("cluster-status.sh passes the configuration directory and every argume
   const outcome = await installation.run("cluster-status.sh", args, { environment });
   assert.deepEqual(outcome, {
     code: 75,
-    lines: ["--configDir", installation.path("conf"), ...args],
+    lines: args,
     errors: lines("a line is missing"),
   });
 });
 
 Deno.test("cluster-status.sh takes the configuration directory from the environment", async () => {
   await using installation = await Installation.create();
-  const program = installation.path("program");
-  await writeFile(program, PROGRAM, { mode: 0o755 });
-  await installation.configure({ "flink-conf.yaml": "" }, "other");
-  const environment = { MASTERD_BIN: program, FLINK_CONF_DIR: installation.path("other") };
-  const outcome = await installation.run("cluster-status.sh", [], { environment });
-  assert.deepEqual(outcome.lines, ["--configDir", installation.path("other")]);
+  await installation.configure({ "flink-conf.yaml": "rest.port: none" }, "other");
+  const environment = { FLINK_CONF_DIR: installation.path("other") };
+  const { code, errors } = await installation.run("cluster-status.sh", [], { environment });
+  assert.equal(code, 78);
+  assert.match(errors, /other\/flink-conf\.yaml:1: rest\.port/);
 });

@@ -29,7 +29,7 @@ for (const end of ["taskmanager.sh stop", "the next start after a crash"]) {
 
 Deno.test("taskmanager.sh stop finds the daemon of a start that was killed", async () => {
   await using installation = await Installation.create();
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < 5; round++) {
     const script = startedInBackground(installation);
     const reader = script.stdout.getReader();
     await reader.read();

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chmod, cp, mkdir, readFile, writeFile } from "node:fs/promises";
+import { chmod, cp, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Installation, lines, run } from "./installation.ts";
 
@@ -20,9 +20,9 @@ async function sourceTree(): Promise<Installation> {
     );
     await chmod(file, 0o755);
   }
+  await installation.configure({ "zoo.cfg": "" });
   await installation.answer({
     "check-config": "",
-    "quorum-servers": "",
     "zoo-cfg": lines("embedded"),
     leader: lines("http://localhost:8081"),
   });
@@ -44,9 +44,8 @@ Deno.test("run.sh starts neither ZooKeeper nor masterd if the configuration is i
 
 Deno.test("run.sh reports the URL of a cluster without high availability", async () => {
   await using installation = await sourceTree();
-  const scriptEnv = await readFile(installation.path("conf", "answers", "script-env"), "utf8");
-  await installation.answer({
-    "script-env": scriptEnv.replace("zookeeper", "none"),
+  await installation.configure({
+    "flink-conf.yaml": "",
     masters: null,
   });
   const outcome = await run(installation.path("tools", "run.sh"));
@@ -62,7 +61,7 @@ Deno.test("run.sh reports the URL of a cluster without high availability", async
 
 Deno.test("run.sh starts ZooKeeper and the cluster, whatever CDPATH contains", async () => {
   await using installation = await sourceTree();
-  await installation.answer({ masters: lines("localhost\t1\tlocal\t-\t-") });
+  await installation.configure({ masters: lines("localhost:1") });
   await mkdir(installation.path("conf", "tools"));
   const outcome = await run("bash", ["tools/run.sh"], {
     directory: installation.home,
@@ -93,7 +92,7 @@ Deno.test("run.sh restarts ZooKeeper under a running cluster", async () => {
   await using installation = await sourceTree();
   using master = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = master.addr as Deno.NetAddr;
-  await installation.answer({ masters: lines(`127.0.0.1\t${port}\tlocal\t-\t-`) });
+  await installation.configure({ masters: lines(`127.0.0.1:${port}`) });
   const outcome = await run(installation.path("tools", "run.sh"));
   assert.equal(outcome.code, 0, outcome.errors);
   const received = withoutTimes(outcome.lines);
@@ -108,10 +107,8 @@ Deno.test("run.sh restarts ZooKeeper under a running cluster", async () => {
 
 Deno.test("run.sh installs Apache ZooKeeper only if it is configured", async () => {
   await using installation = await sourceTree();
-  await installation.answer({
-    masters: lines("localhost\t1\tlocal\t-\t-"),
-    "zoo-cfg": lines("apache"),
-  });
+  await installation.configure({ masters: lines("localhost:1") });
+  await installation.answer({ "zoo-cfg": lines("apache") });
   const outcome = await run(installation.path("tools", "run.sh"));
   assert.equal(outcome.code, 0, outcome.errors);
   assert.deepEqual(await installation.noted("asked"), ["deno.sh", "zookeeper.sh"]);

@@ -123,7 +123,7 @@ Deno.test("a master keeps running if its watcher is killed, and the next start r
   const outcome = await installation.run("jobmanager.sh", ["start", ...MASTER]);
   assert.deepEqual([outcome.code, outcome.errors], [0, ""]);
   assert.deepEqual(
-    (await installation.noted("calls")).filter((call) => call !== "script-env"),
+    (await installation.noted("calls")).filter((call) => call !== "daemon-script"),
     ["jobmanager", "release", "jobmanager"],
   );
 });
@@ -211,9 +211,12 @@ for (const [signal, code, releases] of [["SIGTERM", 0, 0], ["SIGKILL", 137, 1]] 
     assert.equal(master!.pid, process.pid);
     const file = await sessionFile(installation);
     await until(() => textLines(file), (lines) => lines.length > 0);
+    const watch = parseInt(
+      await readFile(`/proc/${process.pid}/task/${process.pid}/children`, "utf8"),
+    );
     process.kill(signal);
     assert.equal((await process.status).code, code);
-    await untilGone(master!.watch!);
+    await untilGone(watch);
     assert.equal((await installation.noted("releases")).length, releases);
   });
 }

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { join } from "node:path";
 import {
+  flinkConf,
   Installation,
   isAlive,
   loginEnvironment,
@@ -56,12 +56,9 @@ Deno.test("a start explains a limit of the address space with which V8 aborts", 
 Deno.test("a start names the directory that belongs to another user", async () => {
   await using installation = await Installation.create();
   await mkdir(installation.path("log"));
-  await run("chmod", ["-R", "a+rX", installation.path("..")]);
-  // The fake binary writes into the installation.
-  await run("chmod", ["a+w", installation.home]);
   await run("chmod", ["a=rx", installation.path("log")]);
-  // Root can write to every directory.
-  const user = Deno.uid() === 0 ? ["--reuid=65534", "--regid=65534", "--clear-groups"] : [];
+  // Root needs a capability to write to every directory.
+  const user = Deno.uid() === 0 ? ["--bounding-set=-dac_override", "--inh-caps=-all"] : [];
   const script = installation.path("bin", "taskmanager.sh");
   const { code, errors } = await run("setpriv", [...user, "--", script, "start"]);
   assert.equal(code, 1);
@@ -106,7 +103,7 @@ for (
 ) {
   Deno.test(`${[script, ...args].join(" ")} prints the usage, whatever the configuration`, async () => {
     await using installation = await Installation.create();
-    await installation.answer({ "script-env": null });
+    await installation.configure({ "flink-conf.yaml": null });
     const outcome = await installation.run(script, [...args]);
     assert.equal(outcome.code, 1);
     assert.match(outcome.errors, usage);
@@ -231,7 +228,9 @@ Deno.test("jobmanager.sh start-foreground replaces itself with the master, which
 
 Deno.test("a daemon inherits no session, directory, files or variables from the start script", async () => {
   await using installation = await Installation.create();
-  await installation.run("start-cluster.sh");
+  const script = 'mkdir "$0/run" && exec "$0/bin/taskmanager.sh" start 7<"$0/run"';
+  const environment = { MASTERD_DAEMON_HOST: "localhost", MASTERD_SCRIPT_ENV: "home" };
+  await run("bash", ["-c", script, installation.home], { environment });
   const [worker] = await installation.instances("taskexecutor");
   const stat = await readFile(`/proc/${worker!.pid}/stat`, "utf8");
   const [, , , session] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
@@ -268,8 +267,7 @@ Deno.test("taskmanager.sh start limits how long it waits for another script", as
 
 Deno.test("taskmanager.sh start leaves nothing behind when the log cannot be rotated", async () => {
   await using installation = await Installation.create();
-  const scriptEnv = await readFile(installation.path("conf", "answers", "script-env"), "utf8");
-  await installation.answer({ "script-env": scriptEnv.replace("log_max\t2", "log_max\t1") });
+  await installation.configure({ "flink-conf.yaml": flinkConf({ "env.log.max": "1" }) });
   const user = (await run("id", ["-un"])).lines[0];
   const log = `masterd-${user}-taskexecutor-0-${host}.log`;
   await mkdir(installation.path("log", `${log}.1`, log), { recursive: true });
@@ -277,29 +275,11 @@ Deno.test("taskmanager.sh start leaves nothing behind when the log cannot be rot
   const outcome = await installation.run("taskmanager.sh", ["start"]);
   assert.equal(outcome.code, 1);
   assert.deepEqual(outcome.lines, []);
-  assert.match(outcome.errors, /^mv: cannot overwrite directory/);
-  assert.deepEqual(await installation.noted("daemons"), []);
-  assert.deepEqual(await installation.files(installation.path("run")), []);
-});
-
-Deno.test("taskmanager.sh start reports that flock is missing", async () => {
-  await using installation = await Installation.create();
-  const tools = installation.path("tools without flock");
-  await mkdir(tools);
-  for (
-    const name of ["bash", "cat", "dirname", "id", "mkdir", "readlink", "realpath", "sha256sum"]
-  ) {
-    const { lines } = await run("which", [name]);
-    await symlink(lines[0]!, join(tools, name));
-  }
-  const outcome = await installation.run("taskmanager.sh", ["start"], {
-    environment: { PATH: tools },
-  });
-  assert.equal(outcome.code, 1);
   assert.match(
     outcome.errors,
-    /^\[ERROR\] Cannot lock .*: flock is missing \(apt-get install util-linux\)/,
+    /^\[ERROR\] Cannot start the taskexecutor daemon: Is a directory.*\.log\.1.\n$/,
   );
+  assert.deepEqual(await installation.noted("daemons"), []);
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
@@ -308,7 +288,7 @@ Deno.test("taskmanager.sh start starts nothing when it cannot write the pid file
   await writeFile(installation.path("run"), "");
   const outcome = await installation.run("taskmanager.sh", ["start"]);
   assert.equal(outcome.code, 1);
-  assert.match(outcome.errors, /cannot create directory/);
+  assert.match(outcome.errors, /^\[ERROR\] Cannot create the directory .*\/run: /);
   assert.deepEqual(await installation.noted("daemons"), []);
 });
 

@@ -1,8 +1,14 @@
 import assert from "node:assert/strict";
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
+import { VERSION } from "../../src/daemon/version.ts";
+import { stopDaemons } from "../../src/hosts/cluster_control.ts";
+import { localHost } from "../../src/hosts/host.ts";
+import { sshSettings } from "../../src/hosts/ssh.ts";
+import { testTimeout } from "../support/test_timeout.ts";
 import {
   crash,
+  flinkConf,
   Installation,
   isAlive,
   lines,
@@ -169,12 +175,11 @@ Deno.test("taskmanager.sh stop stops only daemons of its installation", async ()
   await using other = await Installation.create();
   const environment = { FLINK_PID_DIR: mine.path("shared") };
   for (const installation of [mine, other]) {
-    await installation.answer({ "pid-dir": mine.path("shared") });
     await installation.run("taskmanager.sh", ["start"], { environment });
   }
   assert.equal((await mine.files(mine.path("shared"))).length, 2);
-  await other.run("taskmanager.sh", ["stop"]);
-  const again = await other.run("taskmanager.sh", ["stop"]);
+  await other.run("taskmanager.sh", ["stop"], { environment });
+  const again = await other.run("taskmanager.sh", ["stop"], { environment });
   assert.deepEqual(again.lines, [`No taskexecutor daemon to stop on host ${host}.`]);
   assert.ok(await isAlive(parseInt((await mine.noted("daemons"))[0]!)));
   assert.ok(!await isAlive(parseInt((await other.noted("daemons"))[0]!)));
@@ -182,8 +187,7 @@ Deno.test("taskmanager.sh stop stops only daemons of its installation", async ()
 
 Deno.test("taskmanager.sh stop stops only daemons of its configuration", async () => {
   await using installation = await Installation.create();
-  const scriptEnv = await readFile(installation.path("conf", "answers", "script-env"), "utf8");
-  await installation.answer({ "script-env": scriptEnv }, "second");
+  await installation.configure({ "flink-conf.yaml": flinkConf() }, "second");
   const second = { environment: { MASTERD_CONF_DIR: installation.path("second") } };
   await installation.run("taskmanager.sh", ["start"]);
   const before = await installation.instances("taskexecutor");
@@ -201,23 +205,30 @@ Deno.test("taskmanager.sh stop called several times in parallel stops one worker
   assert.deepEqual(await installation.instances("taskexecutor"), [first]);
 });
 
-Deno.test("stop-cluster.sh stops the standbys before the leader", async () => {
+Deno.test("stopDaemons() stops a standby before the leader that was started after it", async () => {
   await using installation = await Installation.create();
-  const ports = [8081, 8082, 8083];
-  const roles = ["standby", "standby", "leader"];
-  await installation.answer({
-    masters: lines(...ports.map((port) => `localhost\t${port}\tlocal\t-\t-`)),
-    status: lines(...ports.map((port, index) => `localhost\t${port}\t${roles[index]}`)),
-    workers: "",
+  const masters = [8081, 8082].map((port) => ({
+    kind: "master" as const,
+    host: localHost(),
+    port,
+  }));
+  for (const { port } of masters) {
+    await installation.run("jobmanager.sh", ["start", host, `${port}`]);
+  }
+  const started = await installation.instances("standalonesession");
+  const printed: string[] = [];
+  const print = (line: string) => void printed.push(line);
+  const directories = { homeDir: installation.home, confDir: installation.path("conf") };
+  const code = await stopDaemons({ masters, workers: [] }, {
+    installation: { ...directories, version: VERSION, properties: [], environment: {} },
+    ssh: sshSettings([], {}),
+    output: { print, printError: print, progress() {} },
+    signal: testTimeout(),
+    readRoles: () => Promise.resolve(["standby", "leader"]),
   });
-  await installation.run("start-cluster.sh");
-  const pids = (await installation.instances("standalonesession")).toSorted((one, other) =>
-    one.name < other.name ? -1 : 1
-  ).map(({ pid }) => pid);
-  const outcome = await installation.run("stop-cluster.sh");
-  assert.deepEqual(outcome, {
-    code: 0,
-    lines: pids.map((pid) => `Stopping standalonesession daemon (pid: ${pid}) on host localhost.`),
-    errors: "",
-  });
+  assert.equal(code, 0);
+  assert.deepEqual(
+    printed,
+    started.map(({ pid }) => `Stopping standalonesession daemon (pid: ${pid}) on host ${host}.`),
+  );
 });

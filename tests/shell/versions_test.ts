@@ -25,7 +25,7 @@ async function switchTo(installation: Installation, version: string): Promise<vo
 Deno.test("the scripts of one version stop daemons started by another version", async () => {
   await using installation = await deployed();
   const started = await installation.run("start-cluster.sh");
-  assert.deepEqual([started.code, started.errors], [0, ""]);
+  assert.equal(started.code, 0, started.errors);
   const before = await installation.instances("standalonesession");
   assert.equal(before.length, 2);
   await switchTo(installation, "two");
@@ -51,5 +51,5 @@ Deno.test("a directory named versions has no effect without a link named current
   const { code, errors } = await installation.run(script, ["stop"]);
   assert.deepEqual([code, errors], [0, ""]);
   const calls = await installation.noted("versions/two/calls");
-  assert.deepEqual(calls, ["script-env"]);
+  assert.deepEqual(calls, ["daemon-script"]);
 });

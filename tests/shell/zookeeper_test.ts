@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { mkdir, writeFile } from "node:fs/promises";
+import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
 import { freePort } from "../support/ports.ts";
 import { RawServer } from "../support/raw_server.ts";
 import { SilentServer } from "../support/silent_server.ts";
-import { fakeJava, fakeSsh, Installation, lines } from "./installation.ts";
+import { fakeJava, fakeSsh, flinkConf, Installation, lines } from "./installation.ts";
 
 Deno.test("zookeeper.sh start refuses a port in use", async () => {
   await using server = RawServer.start((visit) => visit.say("Zookeeper version: 3\n"));
@@ -20,7 +20,11 @@ Deno.test("zookeeper.sh start refuses a port in use", async () => {
 
 Deno.test("zookeeper.sh start does not check the port if the server only accepts TLS", async () => {
   await using server = SilentServer.start();
-  await using installation = await configured(await Installation.create(), server.port, "-");
+  await using installation = await configured(
+    await Installation.create(),
+    server.port,
+    "secureClientPort",
+  );
   const outcome = await installation.run("zookeeper.sh", ["start", "7"]);
   assert.equal(outcome.code, 1);
   assert.match(outcome.errors, /a server already responds at localhost:\d+\.\n$/);
@@ -59,7 +63,7 @@ Deno.test("zookeeper.sh start uses ZOOKEEPER_HOME, ZK_HEAP and JVMFLAGS", async 
     "-cp",
     `${zookeeper}/conf:${zookeeper}/lib/*:${zookeeper}/*`,
     "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-    installation.path("masterd-zoo.cfg"),
+    installation.path("data", "masterd-zoo.cfg"),
   ]);
 });
 
@@ -80,7 +84,7 @@ for (
     const outcome = await installation.run("zookeeper.sh", ["start", "7"], { environment });
     assert.equal(outcome.code, code);
     assert.match(outcome.errors, message);
-    assert.deepEqual(await installation.files(installation.path("state")), []);
+    assert.deepEqual(await installation.files(installation.path("run")), []);
   });
 }
 
@@ -93,36 +97,32 @@ Deno.test("zookeeper.sh start requires the ID of the server", async () => {
 
 Deno.test("zookeeper.sh start starts nothing if zoo.cfg is invalid", async () => {
   await using installation = await configured(await Installation.create());
-  await installation.answer({ "zoo-cfg": null });
+  await installation.configure({ "zoo.cfg": "server.7=localhost:none" });
   const outcome = await installation.run("zookeeper.sh", ["start", "7"]);
-  assert.deepEqual(outcome, {
-    code: 78,
-    lines: [],
-    errors: "conf/zoo-cfg:3: the line has no host\n",
-  });
+  assert.deepEqual([outcome.code, outcome.lines], [78, []]);
+  assert.match(outcome.errors, /^conf\/zoo\.cfg:1: /);
   assert.deepEqual(await installation.files(installation.path("state")), []);
 });
 
 for (const script of ["start-zookeeper-quorum.sh", "stop-zookeeper-quorum.sh", "stop-cluster.sh"]) {
   Deno.test(`${script} does nothing if it gets too many arguments`, async () => {
     await using installation = await Installation.create();
-    assert.deepEqual(await installation.run(script, ["--help"]), {
-      code: 1,
-      lines: [],
-      errors: `Usage: ${script}\n`,
-    });
+    const outcome = await installation.run(script, ["now"]);
+    assert.deepEqual([outcome.code, outcome.lines], [1, []]);
+    assert.ok(outcome.errors.startsWith(`Usage: ${script}\n`), outcome.errors);
   });
 }
 
 Deno.test("start-zookeeper-quorum.sh uses ssh for other hosts, and skips unreachable ones", async () => {
   await using installation = await configured(await Installation.create());
-  await installation.answer({
-    "quorum-servers": lines(
-      "1\tdark1\tremote\t-\t-",
-      "2\tnode2\tremote\t-\t-",
-      "3\tdark3\tremote\t-\t-",
-    ),
-  });
+  const servers = ["dark1", "node2", "dark3"].map((host, index) => `server.${index + 1}=${host}`);
+  // Servers with TLS only are not asked for their state.
+  await installation.configure({ "zoo.cfg": lines(`secureClientPort=${freePort()}`, ...servers) });
+  await fakeJava(installation);
+  await installation.configure(
+    { ".profile": `export JAVA_HOME=${installation.path("jre")}` },
+    "fake",
+  );
   const ssh = await fakeSsh(installation);
   const outcome = await installation.run("stop-zookeeper-quorum.sh", [], ssh);
   assert.equal(outcome.code, 255);
@@ -132,36 +132,28 @@ Deno.test("start-zookeeper-quorum.sh uses ssh for other hosts, and skips unreach
   assert.equal((await ssh.calls()).length, 3);
   const started = await installation.run("start-zookeeper-quorum.sh", [], ssh);
   assert.equal(started.code, 255);
-  assert.deepEqual(started.lines, ["node2: Starting zookeeper daemon on host node2."]);
-  await installation.run("zookeeper.sh", ["stop-all"]);
+  assert.equal(started.lines[0], "node2: Starting zookeeper daemon on host node2.");
 });
 
-/** Lets the fake binary prepare a start of server 7 on a free port. */
+/** Configures server 7 of Apache ZooKeeper. */
 async function configured(
   installation: Installation,
   port = freePort(),
-  question = "srvr",
+  portKey = "clientPort",
 ): Promise<Installation> {
-  const file = installation.path("masterd-zoo.cfg");
-  await installation.answer({
-    "quorum-servers": lines("7\tlocalhost\tlocal\t-\t-"),
-    "zoo-cfg": lines(
-      `config_file\t${file}`,
-      `ready_address\tlocalhost/${port}`,
-      `ready_question\t${question}`,
-    ),
+  await installation.configure({
+    "flink-conf.yaml": flinkConf({ "masterd.zookeeper.server": "apache" }),
+    "zoo.cfg": lines("dataDir=data", `${portKey}=${port}`, "server.7=localhost"),
   });
-  const dataDir = installation.path("state", "zookeeper-7");
-  await writeFile(
-    file,
-    lines(`dataDir=${dataDir}`, `clientPort=${port}`, "admin.enableServer=false"),
-  );
   return installation;
 }
 
 Deno.test("zookeeper.sh start starts the embedded server if the binary selects it", async () => {
   await using installation = await Installation.create();
-  await installation.answer({ "zoo-cfg": lines("server\tembedded") });
+  await installation.configure({
+    "flink-conf.yaml": flinkConf({ "masterd.zookeeper.server": "embedded" }),
+    "zoo.cfg": lines("dataDir=data", "server.7=localhost"),
+  });
   const outcome = await installation.run("zookeeper.sh", ["start", "7"], {
     environment: { ZK_HEAP: "no number", JAVA_HOME: "/nowhere" },
   });

@@ -15,6 +15,7 @@ import {
 } from "../../daemon/zookeeper_server/data_directory.ts";
 import { chooseServer, type ServerKind } from "../../daemon/zookeeper_server/server_choice.ts";
 import { refuseEmbeddedData } from "../../daemon/zookeeper_server/embedded_directory.ts";
+import type { ApacheServer, Readiness } from "../../hosts/daemons/apache_zookeeper.ts";
 import { findDirectories } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";
@@ -38,23 +39,48 @@ export async function zooCfg(options: Options, context: CommandContext): Promise
   if (peerId === undefined && wanted === undefined) {
     throw new UsageError("--peer-id N is missing: the N of server.N");
   }
+  if (peerId !== undefined && options.flag("install")) {
+    for (const line of describe(await prepareServer(options, context))) context.print(line);
+    return EXIT_OK;
+  }
   const parsed = await loadZooCfg(confDir, { homeDir });
   const server = wanted === undefined ? "apache" : await serverOf(parsed, wanted, context);
   if (peerId === undefined) {
     context.print(server);
-  } else if (!options.flag("install")) {
+  } else {
     const directories = await dataDirectoriesOf(parsed, { peerId, homeDir, isInstalled: false });
     const completed = completeZooCfg(parsed, { peerId, ...directories });
     const field = options.text("field");
     context.print(field === undefined ? completed.trimEnd() : settingOf(completed, field));
-  } else if (server === "embedded") {
-    await checkEmbedded(parsed, { peerId, homeDir, context });
-    // No ready_address: the embedded server creates the ready file, like all daemons.
-    context.print("server\tembedded");
-  } else {
-    await install(parsed, { peerId, homeDir, context });
   }
   return EXIT_OK;
+}
+
+/** Prepares the start of the server in `--peer-id` on this host. Fails if its data directory belongs to another one. */
+export async function prepareServer(
+  options: Options,
+  context: CommandContext,
+): Promise<ApacheServer | "embedded"> {
+  const { confDir, homeDir } = findDirectories(options, context);
+  const target = { peerId: options.integer("peer-id", 255)!, homeDir, context };
+  const parsed = await loadZooCfg(confDir, { homeDir });
+  const server = await serverOf(parsed, options.text("server") ?? "apache", context);
+  if (server === "apache") return await install(parsed, target);
+  await checkEmbedded(parsed, target);
+  return server;
+}
+
+function describe(server: ApacheServer | "embedded"): string[] {
+  // The embedded server creates the ready file, like all daemons.
+  if (server === "embedded") return ["server\tembedded"];
+  const { host, port, question = "-", answer = "-" } = server.readiness;
+  return [
+    `config_file\t${server.configFile}`,
+    `ready_address\t${host}/${port}`,
+    `ready_question\t${question}`,
+    `ready_answer\t${answer}`,
+    ...server.javaOptions.map((option) => `java_option\t${option}`),
+  ];
 }
 
 async function serverOf(
@@ -88,7 +114,7 @@ function warn(problems: readonly Problem[], context: CommandContext): void {
 async function install(
   zooCfg: ZooCfg,
   { peerId, homeDir, context }: { peerId: number; homeDir: string; context: CommandContext },
-): Promise<void> {
+): Promise<ApacheServer> {
   const directories = await dataDirectoriesOf(zooCfg, { peerId, homeDir, isInstalled: true });
   const { dataDir, dataLogDir } = directories;
   const completed = completeZooCfg(zooCfg, { peerId, ...directories });
@@ -101,27 +127,21 @@ async function install(
   if (isNew) reportDefaultDirectory(zooCfg, { peerId, dataDir }, context);
   const configFile = join(dataDir, "masterd-zoo.cfg");
   await replaceFile(configFile, completed);
-  context.print(`config_file\t${configFile}`);
-  for (const line of readiness(zooCfg, peerId)) context.print(line);
   // In the file, this setting has no effect on the servers, because ZooKeeper parses them first.
-  if (zooCfg.settings.get(MULTI_ADDRESS)?.toLowerCase() === "true") {
-    context.print(`java_option\t-Dzookeeper.${MULTI_ADDRESS}=true`);
-  }
+  const isMultiAddress = zooCfg.settings.get(MULTI_ADDRESS)?.toLowerCase() === "true";
+  const javaOptions = isMultiAddress ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
+  return { configFile, javaOptions, readiness: readiness(zooCfg, peerId) };
 }
 
 // How the start script checks that the server is ready: with srvr, or for TLS only with a connection. A server that
 // has to wait for others cannot answer with its version yet.
-function readiness(zooCfg: ZooCfg, peerId: number): string[] {
+function readiness(zooCfg: ZooCfg, peerId: number): Readiness {
   const plain = clientListener(zooCfg, findZooServer(zooCfg, peerId));
   const { host, port } = plain ?? zooCfg.secureClient!;
   const address = host === undefined || isWildcard(host) ? "localhost" : host;
-  const question = plain === undefined ? "-" : "srvr";
-  const isAlone = zooCfg.servers.length <= 1;
-  return [
-    `ready_address\t${address}/${port}`,
-    `ready_question\t${question}`,
-    `ready_answer\t${isAlone && plain !== undefined ? "Zookeeper version" : "-"}`,
-  ];
+  if (plain === undefined) return { host: address, port };
+  const answer = zooCfg.servers.length <= 1 ? "Zookeeper version" : undefined;
+  return { host: address, port, question: "srvr", answer };
 }
 
 function settingOf(completed: string, field: string): string {

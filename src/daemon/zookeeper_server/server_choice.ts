@@ -4,7 +4,7 @@ import type { ServerChoice } from "../../config/zookeeper_server.ts";
 export type ServerKind = "embedded" | "apache";
 
 /** The library of Debian's ZooKeeper package. */
-const DEBIAN_ZOOKEEPER = "/usr/share/java/zookeeper.jar";
+export const DEBIAN_ZOOKEEPER = "/usr/share/java/zookeeper.jar";
 
 /**
  * Chooses the server to start: the one in `masterd.zookeeper.server`. With `auto`, the embedded server, unless

@@ -1,0 +1,94 @@
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
+import { withLimit } from "../../async/abortable.ts";
+import { askServer } from "../../cluster/ensemble/server_state.ts";
+import type { Environment } from "../../config/environment.ts";
+import { formatHostPort, type HostPort } from "../../config/host_port.ts";
+import { DEBIAN_ZOOKEEPER } from "../../daemon/zookeeper_server/server_choice.ts";
+import { connect } from "../../process/connect.ts";
+import { findProgramProblem } from "../../process/program_check.ts";
+import { OperationError } from "../errors.ts";
+import { APACHE_CONF_OPTION, APACHE_MAIN_CLASS } from "./discovery.ts";
+import type { StartRequest } from "./start.ts";
+
+/** A server of Apache ZooKeeper whose data directory and configuration file are prepared. */
+export interface ApacheServer {
+  readonly configFile: string;
+  readonly javaOptions: readonly string[];
+  readonly readiness: Readiness;
+}
+
+/** A server is ready if its reply to `question` begins with `answer` or, without a question, if it accepts connections. */
+export interface Readiness extends HostPort {
+  readonly question?: string;
+  readonly answer?: string;
+}
+
+export const DEBIAN_HOME = "/usr/share/zookeeper";
+const PROBE_TIMEOUT_MS = 2000;
+
+/** Debian's package logs with slf4j-simple; an Apache release ignores these options. */
+const LOG_OPTIONS = [
+  "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
+  "-Dorg.slf4j.simpleLogger.showDateTime=true",
+  "-Dorg.slf4j.simpleLogger.dateTimeFormat=yyyy-MM-dd'T'HH:mm:ss.SSSXXX",
+];
+
+/** How to start a server, with ZOOKEEPER_HOME, JAVA_HOME, ZK_HEAP and JVMFLAGS. */
+export async function apacheStart(
+  { configFile, javaOptions, readiness }: ApacheServer,
+  { environment, confDir }: { environment: Environment; confDir: string },
+): Promise<StartRequest> {
+  const heap = environment.ZK_HEAP || "256";
+  if (!/^[1-9]\d*$/.test(heap)) {
+    throw new OperationError(`ZK_HEAP=${heap} is not a number of megabytes.`, { exitCode: 78 });
+  }
+  const command = [
+    // Java decodes paths with the encoding of the locale, which may be unset in a call over SSH.
+    ...["env", "LC_ALL=C.UTF-8", await findJava(environment)],
+    ...[`-Xmx${heap}m`, "-XX:+UseSerialGC", APACHE_CONF_OPTION + confDir],
+    ...LOG_OPTIONS,
+    ...javaOptions,
+    ...environment.JVMFLAGS?.match(/\S+/g) ?? [],
+    ...["-cp", classPath(environment), APACHE_MAIN_CLASS, configFile],
+  ];
+  return {
+    command,
+    probe: { address: formatHostPort(readiness), responds: () => responds(readiness) },
+  };
+}
+
+async function findJava({ JAVA_HOME }: Environment): Promise<string> {
+  const java = JAVA_HOME ? resolve(JAVA_HOME, "bin", "java") : "java";
+  if (await findProgramProblem(java, { cwd: "/" }) === undefined) return java;
+  throw new OperationError(
+    `Cannot run ${java}: set JAVA_HOME, or install a runtime (apt-get install default-jre-headless).`,
+  );
+}
+
+function classPath({ ZOOKEEPER_HOME }: Environment): string {
+  const home = resolve(ZOOKEEPER_HOME || DEBIAN_HOME);
+  if (home === DEBIAN_HOME) {
+    if (existsSync(DEBIAN_ZOOKEEPER)) return `${DEBIAN_ZOOKEEPER}:/usr/share/java/slf4j-simple.jar`;
+    throw new OperationError(
+      "ZooKeeper not found: set ZOOKEEPER_HOME, or install Debian's package (apt-get install zookeeper).",
+    );
+  }
+  // conf configures logging. In releases up to 3.4 the server's own jar is next to lib.
+  if (existsSync(`${home}/lib`)) return `${home}/conf:${home}/lib/*:${home}/*`;
+  throw new OperationError(
+    `ZOOKEEPER_HOME=${ZOOKEEPER_HOME} is not a ZooKeeper release: it has no directory lib.`,
+  );
+}
+
+function responds({ host: hostname, port, question, answer = "" }: Readiness): Promise<boolean> {
+  const probe = async (signal: AbortSignal) => {
+    if (question === undefined) {
+      (await connect({ hostname, port }, { signal })).close();
+      return true;
+    }
+    const reply = await askServer({ hostname, port }, question, { signal });
+    return reply !== "" && reply.startsWith(answer);
+  };
+  return withLimit(probe, { act: "Asking", timeoutMs: PROBE_TIMEOUT_MS }).catch(() => false);
+}

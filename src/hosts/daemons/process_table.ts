@@ -1,0 +1,141 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import { withLimit } from "../../async/abortable.ts";
+import { OperationError } from "../errors.ts";
+
+/** The start time, in clock ticks since boot, distinguishes a process from a later one with the same PID. */
+export interface ProcessId {
+  readonly pid: number;
+  readonly startTime: number;
+}
+
+export interface ProcessStatus extends ProcessId {
+  readonly parent: number;
+  readonly session: number;
+}
+
+export interface ProcessDetails extends ProcessStatus {
+  readonly uid: number;
+  readonly cgroup: string;
+  readonly argv: readonly string[];
+  /** Undefined if this user may not inspect the process. */
+  readonly environment?: Readonly<Record<string, string>>;
+}
+
+export const POLL_INTERVAL_MS = 40;
+/** Reading the arguments of a process blocks while it waits for a dead network file system. */
+const READ_TIMEOUT_MS = 20_000;
+
+/**
+ * Prints fields that end with NUL and begin with a letter for their meaning. Processes in containers are left out: they
+ * have more PIDs than this shell, another root directory or another network.
+ */
+const FIND_SCRIPT = `
+read_status() {
+  while read -r -a words; do
+    case $words in Uid:) uid=\${words[1]} ;; NSpid:) depth=\${#words[@]} ;; esac
+  done <"$1/status"
+}
+print_fields() {
+  while IFS= read -r -d '' field; do printf '%s\\0' "$1$field"; done <"$2"
+}
+type grep xargs >/dev/null || exit
+read_status /proc/self
+own_depth=$depth
+printf '%s\\n' /proc/[0-9]*/cmdline | xargs grep -lszxF -e "$1" | while IFS=/ read -r _ _ pid _; do
+  cd "/proc/$pid" && read_status . && [[ $depth == "$own_depth" ]] || continue
+  [[ ! -e root || root -ef / && ns/net -ef /proc/self/ns/net ]] || continue
+  printf '%s\\0' "S$(<stat)" "U$uid" "C$(<cgroup)"
+  print_fields A cmdline
+  print_fields E environ || printf 'D\\0'
+done 2>/dev/null
+exit 0`;
+
+/** Finds the processes of this host that have one of the words as an argument. */
+export async function findProcesses(words: readonly string[]): Promise<ProcessDetails[]> {
+  const text = await readProc(FIND_SCRIPT, [words.join("\n")]);
+  return `\0${text}`.split("\0S").flatMap((record) => {
+    const [stat, ...fields] = record.split("\0");
+    const status = parseStat(stat!);
+    if (status === undefined) return [];
+    const values = (tag: string) =>
+      fields.filter((field) => field.startsWith(tag)).map((field) => field.slice(1));
+    const variables = values("E").map((variable) => variable.split(/=(.*)/s));
+    return {
+      ...status,
+      uid: Number(values("U")[0]),
+      cgroup: values("C").join(),
+      argv: values("A"),
+      environment: fields.includes("D") ? undefined : Object.fromEntries(variables),
+    };
+  });
+}
+
+/** The status of those processes that exist and are not zombies. */
+export async function readProcesses(pids: readonly number[]): Promise<ProcessStatus[]> {
+  if (pids.length === 0) return [];
+  const script =
+    `for pid; do stat=; read -r -d '' stat <"/proc/$pid/stat"; printf '%s\\0' "$stat"; done`;
+  const text = await readProc(script, pids.map(String));
+  return text.split("\0").flatMap((stat) => parseStat(stat) ?? []);
+}
+
+export function isSameProcess(one: ProcessId, other: ProcessId): boolean {
+  return one.pid === other.pid && one.startTime === other.startTime;
+}
+
+export async function isAlive(process: ProcessId): Promise<boolean> {
+  return (await readProcesses([process.pid])).some((found) => isSameProcess(found, process));
+}
+
+/** Returns whether the process has exited within the time. */
+export async function awaitExit(process: ProcessId, timeoutMs: number): Promise<boolean> {
+  const deadline = performance.now() + timeoutMs;
+  while (await isAlive(process)) {
+    if (performance.now() >= deadline) return false;
+    await sleep(POLL_INTERVAL_MS);
+  }
+  return true;
+}
+
+/** Sends a signal, unless the process has exited. Returns false if this user may not send it. */
+export async function sendSignal(process: ProcessId, signal: Deno.Signal): Promise<boolean> {
+  try {
+    if (await isAlive(process)) Deno.kill(process.pid, signal);
+  } catch (error) {
+    if (error instanceof Deno.errors.PermissionDenied) return false;
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
+  return true;
+}
+
+/** The name of the program is in parentheses, and can contain any character. */
+function parseStat(stat: string): ProcessStatus | undefined {
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  if (fields.length < 20 || /[ZX]/.test(fields[0]!)) return undefined;
+  return {
+    pid: parseInt(stat),
+    parent: Number(fields[1]),
+    session: Number(fields[3]),
+    startTime: Number(fields[19]),
+  };
+}
+
+/** Deno can read /proc only with all permissions. */
+async function readProc(script: string, args: readonly string[]): Promise<string> {
+  const run = (signal: AbortSignal) =>
+    new Deno.Command("bash", {
+      // With -p, Bash ignores BASH_ENV, SHELLOPTS and exported functions.
+      args: ["--norc", "-pc", script, "bash", ...args],
+      env: { LC_ALL: "C" },
+      cwd: "/",
+      stdin: "null",
+      signal,
+    }).output();
+  const failure = (reason: string) => new OperationError(`Cannot list processes: ${reason}.`);
+  const limit = { act: "reading /proc", timeoutMs: READ_TIMEOUT_MS };
+  const { success, stdout, stderr } = await withLimit(run, limit).catch((error: Error) => {
+    throw failure(error.message);
+  });
+  if (!success) throw failure(new TextDecoder().decode(stderr).trim());
+  return new TextDecoder().decode(stdout);
+}

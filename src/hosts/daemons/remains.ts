@@ -1,0 +1,48 @@
+import { rm } from "node:fs/promises";
+import { withLimit } from "../../async/abortable.ts";
+import { filesIn, ignoreMissing, type Instance } from "./pid_file.ts";
+import { awaitExit, sendSignal } from "./process_table.ts";
+import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
+
+export const KILL_TIMEOUT_MS = 5000;
+
+/** Removes what remains of a daemon that is not running: its watch, its session and its ready file. */
+export async function cleanUpAfter(
+  instance: Pick<Instance, "name" | "pidFile" | "watch">,
+  settings: DaemonSettings,
+): Promise<void> {
+  const { watch } = instance;
+  if (watch && !await awaitExit(watch, settings.timeouts.releaseMs)) {
+    await sendSignal(watch, "SIGKILL");
+    await awaitExit(watch, KILL_TIMEOUT_MS);
+  }
+  // The watch may have been killed together with its daemon.
+  await releaseSession(instance, settings);
+  // Includes the temporary file that is renamed to the ready file.
+  for (const file of await filesIn(settings.pidDir)) {
+    if (file.startsWith(instanceFile(instance, "ready"))) await rm(file, { force: true });
+  }
+}
+
+/** Lets a standby take over before the session timeout. `masterd release` has no effect on a running master. */
+async function releaseSession(
+  instance: Pick<Instance, "name" | "pidFile">,
+  settings: DaemonSettings,
+): Promise<void> {
+  const { kind, program, timeouts, output } = settings;
+  const file = instanceFile(instance, "session");
+  if (!await Deno.lstat(file).catch(ignoreMissing)) return;
+  const logFile = logFileOf(instance.name, settings);
+  const release = (signal: AbortSignal) =>
+    new Deno.Command("sh", {
+      args: ["-c", 'exec "$0" release --session-file "$1" 2>>"$2"', program, file, logFile],
+      stdin: "null",
+      stdout: "null",
+      signal,
+    }).spawn().status;
+  const limit = { act: "Releasing", timeoutMs: timeouts.releaseMs };
+  if (await withLimit(release, limit).then(({ success }) => success, () => false)) return;
+  output.printError(
+    `[WARN] The session of ${kind} daemon ${instance.name} is not released: see ${logFile}`,
+  );
+}

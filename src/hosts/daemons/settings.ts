@@ -1,0 +1,103 @@
+import { createHash } from "node:crypto";
+import { basename, dirname, join } from "node:path";
+import type { Environment } from "../../config/environment.ts";
+import { OperationError } from "../errors.ts";
+import type { Output } from "../host_calls.ts";
+
+/** Flink's names of master, worker and ZooKeeper server, which are part of file names and messages. */
+export const DAEMON_KINDS = ["standalonesession", "taskexecutor", "zookeeper"] as const;
+
+export type DaemonKind = typeof DAEMON_KINDS[number];
+
+/** The daemons of one kind that the scripts of an installation run on this host. */
+export interface DaemonSettings {
+  readonly kind: DaemonKind;
+  readonly homeDir: string;
+  /** A result of `canonicalConfDir()`. */
+  readonly confDir: string;
+  readonly pidDir: string;
+  readonly logDir: string;
+  /** The number of old log files to keep. */
+  readonly logMax: number;
+  /** The masterd binary. */
+  readonly program: string;
+  /** FLINK_IDENT_STRING, or else the name or ID of the user. */
+  readonly ident: string;
+  readonly hostname: string;
+  /** The name of this host in messages. */
+  readonly host: string;
+  readonly environment: Environment;
+  readonly timeouts: Timeouts;
+  readonly output: Pick<Output, "print" | "printError">;
+}
+
+export interface Timeouts {
+  /** Until a daemon is ready. */
+  readonly startMs: number;
+  /** Between SIGTERM and SIGKILL. */
+  readonly stopMs: number;
+  /** For another start or stop to finish. */
+  readonly lockMs: number;
+  /** For closing the ZooKeeper session of a dead master. */
+  readonly releaseMs: number;
+}
+
+export function readTimeouts(environment: Environment): Timeouts {
+  const read = (name: string, defaultSeconds: number) => {
+    const text = environment[name] || `${defaultSeconds}`;
+    if (/^\d{1,6}(\.\d+)?$/.test(text)) return 1000 * Number(text);
+    const message = `${name}=${text} is not a number of seconds from 0 to 999999.`;
+    throw new OperationError(message, { exitCode: 78 });
+  };
+  return {
+    startMs: read("MASTERD_START_TIMEOUT", 30),
+    // Daemons need up to 30 s for an orderly shutdown.
+    stopMs: read("MASTERD_STOP_TIMEOUT", 40),
+    lockMs: read("MASTERD_LOCK_TIMEOUT", 60),
+    releaseMs: read("MASTERD_RELEASE_TIMEOUT", 15),
+  };
+}
+
+/** The same path for all links to a configuration directory, and for all deployed versions of it. */
+export function canonicalConfDir(confDir: string, homeDir: string): string {
+  let path = confDir;
+  try {
+    path = Deno.realPathSync(confDir);
+  } catch {
+    // The directory of a running daemon may have been deleted.
+  }
+  const isDeployed = basename(path) === "conf" &&
+    dirname(dirname(path)) === join(homeDir, "versions");
+  return isDeployed ? join(homeDir, "conf") : path;
+}
+
+/** Makes the name of an instance safe for file names. */
+export function instanceName(text: string): string {
+  return text.replace(/[^\w.-]/g, "_");
+}
+
+/**
+ * The end of the names of this host's PID files. Installations and hosts can share the directory. The key must stay
+ * the same in all versions, so that the scripts find the daemons after a rollback.
+ */
+export function pidFileSuffix({ hostname, homeDir, confDir, kind }: DaemonSettings): string {
+  const key = createHash("sha256").update(`${hostname}\n${homeDir}\n${confDir}\n`).digest("hex");
+  return `-${key.slice(0, 8)}-${kind}.pid`;
+}
+
+/** The PID file to which new daemons are added. */
+export function ownPidFile(settings: DaemonSettings): string {
+  return join(settings.pidDir, `masterd-${settings.ident}${pidFileSuffix(settings)}`);
+}
+
+/** A daemon writes its ready file when it serves. The session file of a master remains after a crash. */
+export function instanceFile(
+  { pidFile, name }: { pidFile: string; name: string },
+  extension: "ready" | "session",
+): string {
+  return `${pidFile.slice(0, -".pid".length)}-${name}.${extension}`;
+}
+
+export function logFileOf(name: string, { logDir, ident, kind, hostname }: DaemonSettings): string {
+  return join(logDir, `masterd-${ident}-${kind}-${name}-${hostname}.log`);
+}
