@@ -1,7 +1,5 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2034 # used by the scripts that source this file
-# Finds the installation and reads the settings of the scripts. Sourced by all scripts; it sets `home` and `bin`, and
-# load_settings sets the rest.
+# Finds the installation and its binary. Sourced by all scripts, and by calls from other hosts.
 #
 # Environment: MASTERD_BIN (the binary), MASTERD_CONF_DIR or FLINK_CONF_DIR (the configuration directory),
 # FLINK_IDENT_STRING (part of the names of pid and log files; default: the user). These override the configuration:
@@ -14,24 +12,13 @@ IFS=$' \t\n'
 home="$(cd -P -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.." && pwd)"
 # deploy-cluster.sh installs into versions/ID and links `current` to it; `home` is the directory that contains both.
 if [[ ${home} == */versions/* && -L ${home%/*/*}/current && ${home%/*} == */versions ]]; then home="${home%/*/*}"; fi
-bin="${home}/bin"
 # No program of Deno starts in a deleted directory.
 pwd -P >/dev/null 2>&1 || cd -- "${home}" || exit
 export MASTERD_HOME="${home}"
-# Part of the names of pid and log files. Bash would accept a wrong value from the environment.
-HOSTNAME="$(</proc/sys/kernel/hostname)"
-
-# Set by load_settings, with the names that `masterd script-env` prints.
-ha="" pid_dir="" log_dir="" log_max="" ssh_options=() quorum_peers="" zookeeper_server="" config_dir="" version=""
 
 fail() { # EXIT_CODE MESSAGE
   printf '[ERROR] %s\n' "$2" >&2
   exit "$1"
-}
-
-usage_error() { # MESSAGE
-  printf '%s\n' "$1" >&2
-  exit 1
 }
 
 # V8 reserves 32 GiB of address space, of which it uses little, and aborts with a stack trace if it does not get it.
@@ -72,28 +59,4 @@ control_daemon() { # SCRIPT VERB ARGUMENT...
   code="$("${MASTERD_BIN}" daemon-script --pid "$$" -- "$@")" || status=$?
   eval "${code}"
   exit "${status}"
-}
-
-load_settings() {
-  local name value settings
-  find_binary
-  settings="$("${MASTERD_BIN}" script-env)" || exit
-  while IFS=$'\t' read -r name value; do
-    case "${name}" in
-      ha | pid_dir | log_dir | log_max | quorum_peers | zookeeper_server | config_dir | version)
-        printf -v "${name}" '%s' "${value}"
-        ;;
-      ssh_option) ssh_options+=("${value}") ;;
-    esac
-  done <<<"${settings}"
-  # Not exported: the daemons read the configuration themselves.
-  readonly ha pid_dir log_dir log_max ssh_options quorum_peers zookeeper_server config_dir version
-}
-
-# Reads the output lines of a masterd command into the array NAME. If the command fails, for example because of an error
-# in a configuration file, the script exits with its exit code. Call this before anything is started.
-read_list() { # NAME COMMAND [OPTION...]
-  local text
-  text="$("${MASTERD_BIN}" "${@:2}")" || exit
-  mapfile -t "$1" < <(printf '%s' "${text:+${text}$'\n'}")
 }

@@ -8,6 +8,19 @@ tools="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
 readonly tools
 # shellcheck source=bin/config.sh
 source "${tools}/../bin/config.sh"
+readonly bin="${home}/bin"
+ha="" zookeeper_server="" config_dir=""
+
+load_settings() {
+  local name value settings
+  find_binary
+  settings="$("${MASTERD_BIN}" script-env)"
+  while IFS=$'\t' read -r name value; do
+    case "${name}" in
+      ha | zookeeper_server | config_dir) printf -v "${name}" '%s' "${value}" ;;
+    esac
+  done <<<"${settings}"
+}
 
 # Runs a command and prints its duration. If it fails, the script exits.
 step() { # NAME COMMAND...
@@ -51,8 +64,11 @@ zookeeper_answers() {
 }
 
 check_configuration() {
+  local lines
   "${MASTERD_BIN}" check-config >/dev/null || exit
-  [[ "${ha}" == none ]] || read_list masters masters
+  [[ "${ha}" != none ]] || return 0
+  lines="$("${MASTERD_BIN}" masters)"
+  mapfile -t masters <<<"${lines}"
 }
 
 start_zookeeper() {
@@ -77,7 +93,6 @@ print_cluster() {
 }
 
 stop() {
-  load_settings
   "${bin}/stop-cluster.sh"
   # Stops only servers that this installation has started.
   "${bin}/stop-zookeeper-quorum.sh"
@@ -109,5 +124,5 @@ start() {
 
 case "${1:-start}" in
   start | stop) "${1:-start}" ;;
-  *) usage_error "Usage: tools/run.sh [start|stop]" ;;
+  *) echo "Usage: tools/run.sh [start|stop]" >&2 && exit 1 ;;
 esac
