@@ -74,7 +74,7 @@ const ROWS: readonly Row[] = [
 
 async function main(): Promise<void> {
   if (Deno.args.includes("state")) return await printOnlyState();
-  if (Deno.args.includes("cluster")) return await printClusterStarts();
+  if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);
   if (Deno.args.includes("status")) return await printOnlyStatus();
   if (Deno.args.includes("failover")) return await printPhases(BINARY);
   if (Deno.args.includes("relay")) return await printOnlyRelay();
@@ -96,7 +96,7 @@ async function main(): Promise<void> {
   await printStatusIfBuilt(server.address);
   await printRelayIfBuilt(server.address);
   await printFailoversIfBuilt();
-  await printClusterStarts();
+  if (await isBuilt()) await printClusterStarts(BINARY);
   await printQuorumIfBuilt();
 }
 

@@ -17,7 +17,7 @@ main() {
   install_compiler
   "${tools}/apt.sh" javac=default-jdk-headless /usr/lib/python3/dist-packages/kazoo=python3-kazoo \
     /usr/share/java/curator-recipes.jar=libcurator-recipes-java \
-    /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2
+    /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 /usr/bin/time=time
   exec "${tools}/deno.sh" run --allow-all "${tools}/../bench/run.ts" "$@"
 }
 

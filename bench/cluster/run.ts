@@ -1,92 +1,100 @@
+import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
-import type { Host } from "../../tests/cluster/host.ts";
-import { quoted } from "../../tests/cluster/installation.ts";
+import type { Host, Outcome } from "../../tests/cluster/host.ts";
 import { rights } from "../../tests/cluster/namespaces.ts";
 import { Network } from "../../tests/cluster/network.ts";
-import { median } from "../statistics.ts";
+import { formatTable } from "../table.ts";
 
-const HOSTS = 16;
-const ROUNDS = 5;
+const HOSTS = 200;
+const MASTERS = 3;
+/** This many hosts refuse SSH, and as many never answer. */
+const FAILING = 5;
+const LIMIT_S = 900;
 const HOME = "/opt/masterd";
 const BIN = new URL("../../bin", import.meta.url).pathname;
-const STUB = new URL("masterd_stub.sh", import.meta.url).pathname;
 
-/** Starts workers as Flink's scripts do: each after ssh to the previous host has ended. */
-const SEQUENTIAL_START = `while read -r host _; do
-  ssh -n -o BatchMode=yes "$host" -- "nohup /bin/bash -l ${HOME}/bin/taskmanager.sh start" &
-  wait
-done < ${HOME}/conf/workers`;
+const FLINK_CONF = `high-availability: zookeeper
+high-availability.zookeeper.quorum: host1:2181
+high-availability.zookeeper.client.session-timeout: 40 s
+high-availability.cluster-id: /bench
+high-availability.storageDir: state/recovery
+masterd.zookeeper.server: embedded
+`;
 
 /**
- * Prints how long start-cluster.sh takes to start workers on one host and on many, compared with a
- * loop that starts one host after another. The hosts are network namespaces.
+ * Prints time and memory of the cluster scripts on many hosts, some of which fail, and compares the start with a loop
+ * like Flink's, which calls one host after another. The hosts are network namespaces with real daemons.
  */
-export async function printClusterStarts(): Promise<void> {
+export async function printClusterStarts(binary: string): Promise<void> {
   if (!rights) {
-    console.log("skipped: start of many hosts: this user cannot create network namespaces");
-    return;
+    return console.log("skipped: many hosts: this user cannot create network namespaces");
   }
-  // The scripts run on the first host.
-  await using network = await Network.start({ hosts: HOSTS + 1 });
-  const [operator, ...workers] = network.hosts as [Host, ...Host[]];
-  await Promise.all(network.hosts.map(install));
-  const script = `${HOME}/bin/start-cluster.sh`;
-  const one: number[] = [];
-  const all: number[] = [];
-  const sequential: number[] = [];
-  for (let round = 0; round < ROUNDS; round++) {
-    one.push(await measure(operator, workers.slice(0, 1), script));
-    all.push(await measure(operator, workers, script));
-    sequential.push(await measure(operator, workers, SEQUENTIAL_START));
+  await using network = await Network.start({ hosts: HOSTS });
+  const operator = network.host(1);
+  const refusing = network.hosts.slice(50, 50 + FAILING);
+  const silent = network.hosts.slice(100, 100 + FAILING);
+  const lineOf = (host: Host) => refusing.includes(host) ? `${host.name} ssh-port=23` : host.name;
+  await install(network, { binary, workers: network.hosts.map(lineOf) });
+  await network.lose(operator, silent);
+  assert.equal((await operator.run(`${HOME}/bin/start-zookeeper-quorum.sh`)).code, 0);
+
+  const rows = [[`${HOSTS} hosts`, "time", "peak memory", "exit code", "failing hosts named"]];
+  const failing = [...refusing, ...silent];
+  for (const script of ["start-cluster.sh", "cluster-status.sh", "stop-cluster.sh"]) {
+    const { code, errors, figures } = await measure(operator, `${HOME}/bin/${script}`);
+    const complaints = errors.split("\n").filter((line) =>
+      /^host\d+ +(?!ok)\S|^masterd: (?!note)/.test(line)
+    );
+    const named = new Set(complaints.join("\n").match(/\bhost\d+\b/g));
+    const found = failing.filter(({ name }) => named.has(name)).length;
+    rows.push([
+      script,
+      ...figures,
+      `${code}`,
+      `${found} of ${failing.length}, ${named.size - found} others`,
+    ]);
   }
-  print(median(one), median(all), median(sequential));
+  const loop = `while read -r host port; do
+    ssh -n -o BatchMode=yes -o ConnectTimeout=10 \${port:+-p 23} "$host" /bin/bash -l ${HOME}/bin/taskmanager.sh start
+  done <${HOME}/conf/workers`;
+  rows.push([
+    "one ssh after another",
+    ...(await measure(operator, `bash -c '${loop}'`)).figures,
+    "",
+    "",
+  ]);
+  console.log(formatTable(rows));
 }
 
-function print(oneMs: number, allMs: number, sequentialMs: number): void {
-  const seconds = (ms: number) => `${(ms / 1000).toFixed(2)} s`;
-  const ratio = (allMs / oneMs).toFixed(1);
-  console.log(`start-cluster.sh, 1 host: median ${seconds(oneMs)}`);
-  console.log(
-    `start-cluster.sh, ${HOSTS} hosts: median ${seconds(allMs)}, ${ratio} times as long as 1 host`,
-  );
-  const slower = (sequentialMs / allMs).toFixed(1);
-  console.log(
-    `sequential ssh, ${HOSTS} hosts: median ${seconds(sequentialMs)}, ` +
-      `${slower} times as long as start-cluster.sh`,
-  );
-}
-
-async function install(host: Host): Promise<void> {
-  const directory = host.path(HOME);
-  await cp(BIN, `${directory}/bin`, { recursive: true });
-  await cp(STUB, `${directory}/masterd`);
-  await Deno.mkdir(`${directory}/conf`);
-  const settings = {
-    ha: "zookeeper",
-    pid_dir: `${HOME}/run`,
-    log_dir: `${HOME}/log`,
-    log_max: "2",
-    quorum_peers: "0",
-    version: "0.0.0",
-    config_dir: `${HOME}/conf`,
+async function install(
+  network: Network,
+  { binary, workers }: { binary: string; workers: readonly string[] },
+): Promise<void> {
+  const conf = {
+    "flink-conf.yaml": FLINK_CONF,
+    "masters": network.hosts.slice(0, MASTERS).map(({ name }) => `${name}:8081`).join("\n"),
+    "workers": workers.join("\n"),
+    "zoo.cfg": "server.1=host1",
   };
-  const lines = Object.entries(settings).map((entry) => `${entry.join("\t")}\n`);
-  await Deno.writeTextFile(`${directory}/conf/script-env`, lines.join(""));
-  await Deno.writeTextFile(`${directory}/conf/masters`, "");
+  // All hosts link to one copy, which is on their file system.
+  const copy = `${network.directory}/masterd`;
+  await cp(binary, copy);
+  for (const host of network.hosts) {
+    const directory = host.path(HOME);
+    await cp(BIN, `${directory}/bin`, { recursive: true });
+    await Deno.link(copy, `${directory}/masterd`);
+    await Deno.mkdir(`${directory}/conf`);
+    for (const [name, text] of Object.entries(conf)) {
+      await Deno.writeTextFile(`${directory}/conf/${name}`, `${text}\n`);
+    }
+  }
 }
 
-/** Returns the time until a worker runs on each host, and stops the workers. */
-async function measure(operator: Host, hosts: readonly Host[], command: string): Promise<number> {
-  const workers = hosts.map(({ name }) => `${name}\tremote\t-\t-\n`).join("");
-  await Deno.writeTextFile(`${operator.path(HOME)}/conf/workers`, workers);
-  const startMs = performance.now();
-  await runOrThrow(operator, command);
-  const tookMs = performance.now() - startMs;
-  await Promise.all(hosts.map((host) => runOrThrow(host, `${HOME}/bin/taskmanager.sh stop`)));
-  return tookMs;
-}
-
-async function runOrThrow(host: Host, command: string): Promise<void> {
-  const { code, errors } = await host.run(command);
-  if (code !== 0) throw new Error(`Cannot run ${quoted(command)} on ${host.name}: ${errors}`);
+/** The figures are the time, and the resident memory of the largest process. */
+async function measure(host: Host, command: string): Promise<Outcome & { figures: string[] }> {
+  const outcome = await host.run(`/usr/bin/time -q -o /home/time -f '%e %M' ${command}`, {
+    limitS: LIMIT_S,
+  });
+  const [seconds, kilobytes] = (await Deno.readTextFile(host.path("/home/time"))).split(" ");
+  return { ...outcome, figures: [`${seconds} s`, `${Math.round(Number(kilobytes) / 1024)} MB`] };
 }
