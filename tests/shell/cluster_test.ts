@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdir, symlink } from "node:fs/promises";
+import { mkdir, rename, symlink } from "node:fs/promises";
 import { crash, Installation, isAlive, lines, run } from "./installation.ts";
 import { clusterConf } from "./ssh_cluster.ts";
 
@@ -21,6 +21,17 @@ Deno.test("start-cluster.sh prints the lines of the reference example and starts
   const workers = await installation.instances("taskexecutor");
   assert.deepEqual(masters.map((master) => master.name), ["localhost-8081", "localhost-8082"]);
   for (const { pid } of [...masters, ...workers]) assert.ok(await isAlive(pid));
+});
+
+Deno.test("start-cluster.sh creates conf from conf.example", async () => {
+  await using installation = await createInstallation();
+  const conf = installation.path("conf");
+  await rename(conf, `${conf}.example`);
+  assert.deepEqual(await installation.run("start-cluster.sh"), {
+    code: 0,
+    lines: started,
+    errors: `Created ${conf} from ${conf}.example.\n`,
+  });
 });
 
 Deno.test("stop-cluster.sh stops the workers, then the masters, last started first", async () => {

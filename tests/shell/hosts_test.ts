@@ -329,6 +329,20 @@ Deno.test("start-cluster.sh does not let a login profile select another cluster"
   assert.match((await cluster.run("stop-cluster.sh")).lines[0]!, /^node1: Stopping /);
 });
 
+Deno.test("start-cluster.sh warns about another configuration on a host of a managed cluster, and keeps it", async () => {
+  await using other = await Installation.create();
+  await using cluster = await SshCluster.create({ masters: ["node1", "node2"].map(masterOn) });
+  await cluster.installation.configure({
+    "flink-conf.yaml": clusterConf({ "masterd.cluster.managed": "true" }),
+    "zoo.cfg": "",
+  });
+  await cluster.moveHome("node2", other.home);
+  const { code, errors } = await cluster.run("start-cluster.sh");
+  assert.equal(code, 0, errors);
+  assert.match(errors, /^\[WARN\] The configuration is different on node2: /m);
+  assert.deepEqual(await other.noted("conf/workers"), ["localhost"]);
+});
+
 Deno.test("start-cluster.sh passes a given configuration directory to other hosts", async () => {
   await using cluster = await SshCluster.create({ masters: [] });
   await cluster.installation.configure({

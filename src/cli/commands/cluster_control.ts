@@ -3,6 +3,9 @@ import type { Configuration } from "../../config/configuration.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
 import { controlDaemons, stopDaemons } from "../../hosts/cluster_control.ts";
 import { monitorCluster } from "../../hosts/cluster_monitor.ts";
+import { clusterHosts } from "../../hosts/deploy/deploy.ts";
+import { installOnNewHosts } from "../../hosts/deploy/new_hosts.ts";
+import { createConfFromExample } from "../../hosts/example_conf.ts";
 import {
   configuredMasters,
   configuredServers,
@@ -11,7 +14,7 @@ import {
 } from "../../hosts/host.ts";
 import type { Operation } from "../../hosts/installation.ts";
 import type { CommandContext } from "../command_context.ts";
-import { loadFor } from "../configuration_files.ts";
+import { findDirectories, loadFor } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_OK } from "../exit_code.ts";
 import { runOperation } from "../host_operation.ts";
@@ -26,6 +29,7 @@ const QUORUM_WAIT_SECONDS = 30;
 export async function startCluster(options: Options, context: CommandContext): Promise<number> {
   const isWaiting = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS }) !== undefined;
   rejectScriptSettings(options);
+  await ensureConf(options, context);
   const loaded = await loadFor(options, context);
   const { configuration } = loaded;
   requireLease(loaded);
@@ -34,6 +38,9 @@ export async function startCluster(options: Options, context: CommandContext): P
     const workers = await configuredWorkers(configuration);
     const servers = await managedServers(configuration, operation);
     await reportConfiguration(options, context);
+    if (configuration.isManaged) {
+      await installOnNewHosts(await clusterHosts(configuration, operation.installation), operation);
+    }
     // The other hosts can form a cluster without those that fail, so each step runs in any case.
     const serverCode = await startServers(servers, { operation, context });
     context.print(startMessage(configuration, masters.length));
@@ -65,6 +72,7 @@ export async function startZooKeeperQuorum(
   options: Options,
   context: CommandContext,
 ): Promise<number> {
+  await ensureConf(options, context);
   const { configuration } = await loadFor(options, context);
   return await runOperation({ options, context, configuration }, async (operation) => {
     const servers = await configuredServers(operation.installation);
@@ -89,6 +97,13 @@ export async function stopZooKeeperQuorum(
     const servers = await configuredServers(operation.installation);
     return await controlDaemons("stop", servers, operation);
   });
+}
+
+async function ensureConf(options: Options, context: CommandContext): Promise<void> {
+  const { confDir } = findDirectories(options, context);
+  if (await createConfFromExample(confDir)) {
+    context.printError(`Created ${confDir} from ${confDir}.example.`);
+  }
 }
 
 async function startServers(
