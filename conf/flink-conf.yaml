@@ -107,6 +107,12 @@ rest.bind-address: localhost
 # and so on), and its sessions are closed as soon as it is dead, so that its successor does not wait until they expire.
 # masterd.jobmanager.zookeeper-port: 2281
 
+# Port of the leader's program, which is published with the name of its host. Each worker can forward a local port to
+# it; during a failover, new connections wait for the next leader.
+# masterd.jobmanager.address: 9000
+# masterd.taskmanager.forward: 127.0.0.1:9001
+# masterd.forward.hold-timeout: 30 s
+
 # Command that runs on each worker, and what happens to it when the leader changes: restart, signal (SIGHUP) or none.
 # masterd.taskmanager.command: bin/worker --threads 4
 # masterd.taskmanager.on-leader-change: restart

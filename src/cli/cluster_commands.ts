@@ -12,16 +12,20 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       "--exec runs a command immediately and after each change, without a shell. Runs do not overlap; if the",
       "leader changes several times during a run, the next run gets only the last change. The command gets",
       "these environment variables, which are empty if there is no leader: MASTERD_LEADER_ADDRESS,",
-      "MASTERD_LEADER_SESSION_ID, MASTERD_LEADER_HOST, MASTERD_EPOCH, MASTERD_WEBUI_PORT, MASTERD_RPC_PORT.",
-      "Its exit code is reported and otherwise ignored.",
+      "MASTERD_LEADER_SESSION_ID, MASTERD_LEADER_HOST, MASTERD_EPOCH, MASTERD_WEBUI_PORT, MASTERD_RPC_PORT,",
+      "MASTERD_SERVICE_ADDRESS. Its exit code is reported and otherwise ignored.",
       "",
       "Exit codes:",
       "   0  success; with --watch also if standard output is closed",
-      "   1  no leader was found in time, or the command of --exec cannot be started",
+      "   1  no leader or service address was found in time, or the command of --exec cannot be started",
       "  78  invalid configuration",
     ],
     options: {
       "wait": { kind: "text", placeholder: "SECONDS", summary: "Time to wait for a leader" },
+      "service": {
+        kind: "flag",
+        summary: "Prints the address of the leader's program (masterd.jobmanager.address)",
+      },
       "watch": { kind: "flag", summary: "Prints each change of the leader until Ctrl-C" },
       "exec-timeout": {
         kind: "text",
@@ -38,6 +42,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
     },
     examples: [
       ["leader --wait 30", "Print the leader; wait up to 30 s until there is one"],
+      ["leader --service", "Print host:port of the leader's program"],
       ["leader --watch", "Print each change of the leader"],
       [
         "leader --exec /etc/app/point-dns-at-leader",

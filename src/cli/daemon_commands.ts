@@ -37,6 +37,35 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     load: async () => (await import("./commands/taskmanager.ts")).taskmanager,
   },
+  "forward": {
+    summary: "Forwards a local port to the program of the current leader",
+    notes: [
+      "Connects each TCP client to the service address that the leader publishes (masterd.jobmanager.address).",
+      "When the leader changes, open connections are closed, and new ones wait for the next leader for up to",
+      "masterd.forward.hold-timeout. Workers do the same with masterd.taskmanager.forward.",
+      "",
+      "Exit codes:",
+      "   0  stopped by SIGTERM or SIGINT",
+      "   1  cannot start, for example because the port is in use",
+      "  64  invalid command line",
+      "  78  invalid configuration",
+    ],
+    options: {
+      "listen": {
+        kind: "text",
+        placeholder: "[IP:]PORT",
+        summary: "Address for clients (default IP: 127.0.0.1)",
+      },
+      ...COMMON,
+    },
+    examples: [
+      [
+        "forward --listen 127.0.0.1:7001",
+        "Let programs on this host reach the leader at port 7001",
+      ],
+    ],
+    load: async () => (await import("./commands/forward.ts")).forward,
+  },
   "run": {
     summary: "Runs a program that uses ZooKeeper, and closes its sessions when it dies",
     notes: [

@@ -8,6 +8,7 @@ import type {
 } from "../http/cluster_document.ts";
 import { formatHostPort } from "../config/host_port.ts";
 import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
+import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../http/status.ts";
 import { diagnose } from "./diagnosis/diagnosis.ts";
 import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
@@ -126,6 +127,7 @@ function leaderOf({ election: { leader, history } }: ClusterSnapshot): ClusterLe
     epoch,
     leaderSessionId,
     since: past === undefined ? null : shortText(past.publishedAt),
+    ...serviceOf(details),
   };
 }
 

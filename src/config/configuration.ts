@@ -39,6 +39,14 @@ export interface Configuration {
     /** The command of each worker. If it is not set, workers run no command. */
     readonly command?: TaskmanagerCommand;
   };
+  /** How clients reach the leader's program. */
+  readonly service: {
+    /** Its host may contain `{host}`. */
+    readonly address?: HostPort;
+    /** Where each worker accepts connections for the leader. */
+    readonly forward?: HostPort;
+    readonly holdTimeoutMs: number;
+  };
   readonly registration: {
     readonly initialTimeoutMs: number;
     readonly maxTimeoutMs: number;

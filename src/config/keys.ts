@@ -10,6 +10,7 @@ import { parseBoolean, parseChoice, parseInteger, parsePath } from "./plain_valu
 import { parseFixedPort, parsePortRange } from "./port_range.ts";
 import { parseQuorum } from "./quorum.ts";
 import { checkSshOptions, parseSshOptions } from "./ssh_options.ts";
+import { SERVICE_KEYS } from "./service_keys.ts";
 import { STATE_KEYS } from "./state_keys.ts";
 import { parseStorageUrl } from "./storage_url.ts";
 import { parseZnodePath } from "./znode_path.ts";
@@ -251,5 +252,6 @@ export const KEYS = {
     parseItems: checkSshOptions,
   }),
   ...COMMAND_KEYS,
+  ...SERVICE_KEYS,
   ...STATE_KEYS,
 } as const;

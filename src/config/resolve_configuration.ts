@@ -35,6 +35,11 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
       registrationTimeoutMs: resolver.get(KEYS.registrationTimeout),
       command: commands.taskmanager,
     },
+    service: {
+      address: resolver.get(KEYS.serviceAddress),
+      forward: resolver.get(KEYS.taskmanagerForward),
+      holdTimeoutMs: resolver.get(KEYS.forwardHoldTimeout),
+    },
     heartbeat: resolveHeartbeat(resolver),
     registration: resolveRegistration(resolver),
     shutdownTimeoutMs,

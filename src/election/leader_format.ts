@@ -191,7 +191,7 @@ export function encodeDetails({ leaderSessionId, details }: PublishedDetails): U
  */
 export function decodeDetails(bytes: Uint8Array): PublishedDetails | undefined {
   const document = parseObject(bytes);
-  const { leaderSessionId, host, webuiPort, rpcPort, epoch, version } = document;
+  const { leaderSessionId, host, webuiPort, rpcPort, epoch, version, serviceAddress } = document;
   if (typeof leaderSessionId !== "string" || typeof host !== "string") return undefined;
   if (!isPort(webuiPort) || !isPort(rpcPort)) return undefined;
   if (typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
@@ -203,6 +203,14 @@ export function decodeDetails(bytes: Uint8Array): PublishedDetails | undefined {
       rpcPort,
       epoch: BigInt(epoch),
       version: typeof version === "string" ? version : "unknown",
+      ...(isServiceAddress(serviceAddress) ? { serviceAddress } : {}),
     },
   };
+}
+
+// Any ZooKeeper client may have written it, and it is passed on to terminals, files and commands.
+function isServiceAddress(value: unknown): value is string {
+  if (typeof value !== "string") return false;
+  const match = /^(?:[A-Za-z0-9][\w.-]{0,252}|\[[\dA-Fa-f:.]{2,45}\]):(\d{1,5})$/.exec(value);
+  return match !== null && isPort(Number(match[1]));
 }

@@ -6,6 +6,15 @@ export interface LeaderAddress {
   host: string;
   webuiPort: number;
   rpcPort: number;
+  /** `host:port` of the leader's program; absent if none is configured. */
+  serviceAddress?: string;
+}
+
+/** Copies the `serviceAddress` field, which is absent from all documents if there is no address. */
+export function serviceOf(
+  { serviceAddress }: Pick<LeaderAddress, "serviceAddress"> = {},
+): Pick<LeaderAddress, "serviceAddress"> {
+  return serviceAddress === undefined ? {} : { serviceAddress };
 }
 
 /** The published information about a leader. */

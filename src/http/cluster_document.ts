@@ -41,6 +41,8 @@ export interface ClusterLeader {
   /** Decimal digits; null if the leader is not masterd. */
   epoch: string | null;
   leaderSessionId: string;
+  /** `host:port` of the leader's program; absent if it publishes none. */
+  serviceAddress?: string;
   /** By the clock of the leader itself; null while it is not in the history. */
   since: string | null;
 }

@@ -508,6 +508,7 @@ components:
         address: { type: string, description: "The published address, `http://host:port`" }
         leaderSessionId: { type: string }
         epoch: { type: [string, "null"], description: Null if the leader is not masterd }
+        serviceAddress: { type: string, description: "`host:port` of the leader's program" }
         own: { type: boolean, description: Whether this master is the leader }
         leaseLeftMs:
           type: [integer, "null"]
@@ -664,6 +665,7 @@ components:
         epoch: { type: [string, "null"] }
         leaderSessionId: { type: string }
         since: { type: [string, "null"], format: date-time }
+        serviceAddress: { type: string, description: "`host:port` of the leader's program" }
     ClusterMaster:
       type: object
       required: [

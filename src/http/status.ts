@@ -63,6 +63,8 @@ export interface LeaderStatus {
   own: boolean;
   /** How long leadership is guaranteed; null for another node, and if it has no time limit. */
   leaseLeftMs: number | null;
+  /** `host:port` of the leader's program; absent if it publishes none. */
+  serviceAddress?: string;
 }
 
 /** The state of the leader's command, and its details. */

@@ -255,7 +255,7 @@ export async function openLeaderCommand(
 
 function leaderEnvironment(
   { leaderSessionId, epoch }: Leadership,
-  { host, webuiPort, rpcPort }: LeaderAddress,
+  { host, webuiPort, rpcPort, serviceAddress }: LeaderAddress,
   confDir: string,
 ): Record<string, string> {
   return {
@@ -267,6 +267,7 @@ function leaderEnvironment(
     MASTERD_RPC_PORT: String(rpcPort),
     MASTERD_WEBUI_PORT: String(webuiPort),
     MASTERD_CONF_DIR: confDir,
+    ...(serviceAddress && { MASTERD_SERVICE_ADDRESS: serviceAddress }),
   };
 }
 

@@ -126,13 +126,12 @@ async function publish(
   { address, logger, stepTimeoutMs = 10_000 }: Candidate,
   signal: AbortSignal,
 ): Promise<void> {
-  const { host, webuiPort, rpcPort } = address;
   await withLimit((limited) => leadership.publish(address, { signal: limited }), {
     act: "Publishing the leader's address",
     timeoutMs: stepTimeoutMs,
     signal,
   });
-  logger.info("leader address published", { host, webuiPort, rpcPort, epoch: leadership.epoch });
+  logger.info("leader address published", { ...address, epoch: leadership.epoch });
 }
 
 /** Never fails: if ZooKeeper is unreachable, leadership ends with its session. */

@@ -4,6 +4,7 @@ import { runTogether } from "../async/run_together.ts";
 import { MAX_WORKERS } from "../cluster/cluster_document.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort, type HostPort } from "../config/host_port.ts";
+import { serviceAddressOn } from "../config/service_keys.ts";
 import { loadHighAvailability } from "../daemon/high_availability/open.ts";
 import type {
   HighAvailabilityServices,
@@ -98,7 +99,12 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     ...options,
     answer: rpcAnswer({ configuration, workers, state, clusterToken }),
   }));
-  const address = { host, webuiPort: web.port, rpcPort: rpc.port };
+  const address = {
+    host,
+    webuiPort: web.port,
+    rpcPort: rpc.port,
+    ...serviceAddressOn(host, configuration.service.address),
+  };
   const master: Master = new Master({
     ...options,
     address,

@@ -1,7 +1,7 @@
 import { formatHostPort } from "../config/host_port.ts";
 import type { ConnectionState } from "../daemon/high_availability/services.ts";
 import { VERSION } from "../daemon/version.ts";
-import type { LeaderInformation } from "../election/leadership.ts";
+import { type LeaderInformation, serviceOf } from "../election/leadership.ts";
 import type {
   LeaderStatus,
   NodeStatus,
@@ -18,6 +18,7 @@ export interface NodeFacts {
   webuiPort: number;
   /** 0 while no port is bound. */
   rpcPort: number;
+  serviceAddress?: string;
   start: StartTime;
   clusterId: string;
   role: RoleState;
@@ -63,13 +64,21 @@ export function describeNode(facts: NodeFacts): NodeStatus {
   };
 }
 
-function describeLeader({ role, leader, host, webuiPort: port }: NodeFacts): LeaderStatus | null {
+function describeLeader(facts: NodeFacts): LeaderStatus | null {
+  const { role, leader, host, webuiPort: port } = facts;
   if (role.kind === "leading" && isHeld(role.leadership)) {
     const { leaderSessionId, epoch } = role.leadership;
     const address = `http://${formatHostPort({ host, port })}`;
     const leftMs = role.leadership.deadline() - performance.now();
     const leaseLeftMs = leftMs === Infinity ? null : Math.floor(leftMs);
-    return { address, leaderSessionId, epoch: String(epoch), own: true, leaseLeftMs };
+    return {
+      address,
+      leaderSessionId,
+      epoch: String(epoch),
+      own: true,
+      leaseLeftMs,
+      ...serviceOf(facts),
+    };
   }
   if (!leader) return null;
   const epoch = leader.details ? String(leader.details.epoch) : null;
@@ -79,6 +88,7 @@ function describeLeader({ role, leader, host, webuiPort: port }: NodeFacts): Lea
     epoch,
     own: false,
     leaseLeftMs: null,
+    ...serviceOf(leader.details),
   };
 }
 

@@ -1,9 +1,11 @@
 import { join } from "node:path";
 import { aborted } from "../async/abortable.ts";
+import { AnySignal } from "../async/any_signal.ts";
 import { LatestValue } from "../async/latest_value.ts";
-import { runTogether } from "../async/run_together.ts";
+import { runTogether, type Service } from "../async/run_together.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { createDirectory } from "../daemon/file_error.ts";
+import { forwardToLeader, listenWhenFree } from "../daemon/forwarder.ts";
 import { openHighAvailabilityServices } from "../daemon/high_availability/open.ts";
 import { followLeader } from "../daemon/leader_follower.ts";
 import { announce } from "../daemon/lifetime.ts";
@@ -49,8 +51,7 @@ export async function runWorker(
     logger,
   };
   logger.info("worker started", worker);
-  await runTogether([
-    (signal) => followLeader({ services, leader, logger }, signal),
+  const work: Service[] = [
     (signal) => registerWithLeaders(leader, registrationOptions, signal),
     (signal) =>
       limitUnregistered(registration, configuration.taskmanager.registrationTimeoutMs, signal),
@@ -66,7 +67,26 @@ export async function runWorker(
             connection: services.connection.value,
           }),
       }, signal),
-  ], signal);
+  ];
+  // The forwarded port outlasts the command, which may need the leader while it stops.
+  await runTogether([
+    (signal) => followLeader({ services, leader, logger }, signal),
+    (signal) => forward(options, leader, signal),
+    async (failed) => {
+      using either = new AnySignal([signal, failed]);
+      await runTogether(work, either.signal);
+    },
+  ], new AbortController().signal);
+}
+
+async function forward(
+  { configuration: { service }, logger }: WorkerOptions,
+  leader: FollowedLeader["leader"],
+  signal: AbortSignal,
+): Promise<void> {
+  if (service.forward === undefined) return await aborted(signal);
+  using listener = await listenWhenFree(service.forward, { logger, signal });
+  await forwardToLeader(listener, { leader, holdTimeoutMs: service.holdTimeoutMs, logger }, signal);
 }
 
 async function runCommand(
@@ -74,7 +94,7 @@ async function runCommand(
   followed: FollowedLeader,
   signal: AbortSignal,
 ): Promise<void> {
-  const { confDir, taskmanager: { command }, env: { logDir, logMax } } = configuration;
+  const { confDir, taskmanager: { command }, env: { logDir, logMax, pidDir } } = configuration;
   if (command === undefined) return await aborted(signal);
   await createDirectory(logDir);
   await runWorkerCommand(
@@ -82,6 +102,7 @@ async function runCommand(
       command,
       host,
       confDir,
+      addressPath: join(pidDir, `masterd-${hostname}-${Deno.pid}.address`),
       guard: [...ownProgram(), "guard"],
       logFile: join(logDir, `masterd-taskmanager-${hostname}-command.log`),
       logKept: logMax,

@@ -8,11 +8,14 @@ import type { GuardSystem } from "../process/guard_system.ts";
 import { runWithRestarts } from "../process/restart_loop.ts";
 import { Supervisor } from "../process/supervisor.ts";
 import type { RegistrationState } from "./registration.ts";
+import { ServiceAddressFile } from "./service_address_file.ts";
 
 export interface WorkerCommandOptions {
   command: TaskmanagerCommand;
   host: string;
   confDir: string;
+  /** The path in MASTERD_SERVICE_ADDRESS_FILE. */
+  addressPath: string;
   guard: readonly string[];
   logFile: string;
   logKept: number;
@@ -41,6 +44,7 @@ export async function runWorkerCommand(
 ): Promise<void> {
   const { command: { argv, stopGraceMs, logMaxBytes }, ...others } = options;
   const { guard, logFile, logKept, logger, system } = others;
+  await using addressFile = new ServiceAddressFile(options.addressPath, logger);
   await using supervisor = new Supervisor({
     guard,
     command: { argv, stopGraceMs, logMaxBytes },
@@ -51,9 +55,11 @@ export async function runWorkerCommand(
   });
   while (!signal.aborted) {
     const known = new LatestValue(await nextLeader(followed, undefined, signal));
+    await addressFile.write(known.value.details?.serviceAddress);
     await runTogether([
       (signal) => run(supervisor, known, options, signal),
-      (signal) => handleLeaderChanges(supervisor, { ...options, followed, known }, signal),
+      (signal) =>
+        handleLeaderChanges(supervisor, { ...options, followed, known, addressFile }, signal),
     ], signal);
   }
 }
@@ -61,13 +67,14 @@ export async function runWorkerCommand(
 async function run(
   supervisor: Supervisor,
   known: LatestValue<LeaderInformation>,
-  { command, host, confDir, logger }: WorkerCommandOptions,
+  options: WorkerCommandOptions,
   signal: AbortSignal,
 ): Promise<void> {
+  const { command, logger } = options;
   const context = {
     // Evaluated at each start, so that a restarted command gets the current leader.
     get environment() {
-      return workerEnvironment(known.value, host, confDir);
+      return workerEnvironment(known.value, options);
     },
     // The command of a worker does not depend on a lease.
     deadline: () => Infinity,
@@ -85,7 +92,8 @@ async function run(
 /** Signals leader changes to the command if configured; returns when the command must be restarted. */
 async function handleLeaderChanges(
   supervisor: Supervisor,
-  { command, logger, followed, known }: WorkerCommandOptions & {
+  { command, logger, followed, known, addressFile }: WorkerCommandOptions & {
+    addressFile: ServiceAddressFile;
     followed: FollowedLeader;
     known: LatestValue<LeaderInformation>;
   },
@@ -93,9 +101,10 @@ async function handleLeaderChanges(
 ): Promise<void> {
   while (true) {
     known.set(await nextLeader(followed, known.value, signal));
-    const { address } = known.value;
+    const { address, details } = known.value;
     logger.info("the leader changed", { address, onLeaderChange: command.onLeaderChange });
     if (command.onLeaderChange === "restart") return;
+    await addressFile.write(details?.serviceAddress);
     if (command.onLeaderChange === "signal") supervisor.signal(LEADER_CHANGED_SIGNAL);
   }
 }
@@ -125,8 +134,7 @@ async function nextLeader(
 
 function workerEnvironment(
   { leaderSessionId, address, details }: LeaderInformation,
-  host: string,
-  confDir: string,
+  { host, confDir, addressPath }: WorkerCommandOptions,
 ): Record<string, string> {
   return {
     MASTERD_ROLE: "worker",
@@ -138,6 +146,10 @@ function workerEnvironment(
       MASTERD_EPOCH: String(details.epoch),
       MASTERD_RPC_PORT: String(details.rpcPort),
       MASTERD_WEBUI_PORT: String(details.webuiPort),
+    }),
+    ...(details?.serviceAddress && {
+      MASTERD_SERVICE_ADDRESS: details.serviceAddress,
+      MASTERD_SERVICE_ADDRESS_FILE: addressPath,
     }),
   };
 }

@@ -32,11 +32,21 @@ export async function leader(options: Options, context: CommandContext): Promise
   const timer = setTimeout(() => limit.abort(), Math.max(waitMs ?? 0, MIN_WAIT_MS));
   try {
     const information = await findLeader(configuration, limit.signal);
-    context.print(options.flag("json") ? leaderJson(information) : information.address);
+    if (options.flag("service") && information.details?.serviceAddress === undefined) {
+      throw new StartError(
+        "The leader publishes no service address: set masterd.jobmanager.address and restart the masters",
+      );
+    }
+    context.print(formatLeader(information, options));
     return EXIT_OK;
   } finally {
     clearTimeout(timer);
   }
+}
+
+function formatLeader(leader: LeaderInformation | undefined, options: Options): string {
+  if (options.flag("json")) return leaderJson(leader);
+  return (options.flag("service") ? leader?.details?.serviceAddress : leader?.address) ?? "none";
 }
 
 function waitOf(options: Options): number | undefined {
@@ -86,16 +96,13 @@ async function watchLeader(
   using interruption = new Interruption();
   const { signal } = interruption;
   const logger = createLogger("leader", { level: "error" });
-  const format = options.flag("json")
-    ? leaderJson
-    : (leader?: LeaderInformation) => leader?.address ?? "none";
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
   await watch({
     services,
     leaderChanges: (signal) => leaderChanges(services, { configuration, signal }),
     waitMs: waitMs === undefined ? undefined : Math.max(waitMs, MIN_WAIT_MS),
     show: async (leader) =>
-      !options.flag("watch") || await writeLine(context.output, format(leader)),
+      !options.flag("watch") || await writeLine(context.output, formatLeader(leader, options)),
     execCommand,
     onNoLeader: (reason) => context.printError(`masterd: ${reason}`),
   }, signal);

@@ -18,12 +18,13 @@ export function leaderJson(leader: LeaderInformation | undefined): string {
     webuiPort: details?.webuiPort,
     rpcPort: details?.rpcPort,
     version: details?.version,
+    serviceAddress: details?.serviceAddress,
   });
 }
 
 /** The environment variables for --exec. They are empty if there is no leader. */
 export function leaderEnvironment(leader: LeaderInformation | undefined): Record<string, string> {
-  const { host, webuiPort, rpcPort, epoch } = leader?.details ?? {};
+  const { host, webuiPort, rpcPort, epoch, serviceAddress } = leader?.details ?? {};
   return {
     MASTERD_LEADER_ADDRESS: leader?.address ?? "",
     MASTERD_LEADER_SESSION_ID: leader?.leaderSessionId ?? "",
@@ -31,6 +32,7 @@ export function leaderEnvironment(leader: LeaderInformation | undefined): Record
     MASTERD_EPOCH: String(epoch ?? ""),
     MASTERD_WEBUI_PORT: String(webuiPort ?? ""),
     MASTERD_RPC_PORT: String(rpcPort ?? ""),
+    MASTERD_SERVICE_ADDRESS: serviceAddress ?? "",
   };
 }
 

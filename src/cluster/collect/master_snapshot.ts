@@ -1,5 +1,5 @@
 import { formatHostPort, type HostPort, isIPv6 } from "../../config/host_port.ts";
-import type { LeaderInformation } from "../../election/leadership.ts";
+import { type LeaderInformation, serviceOf } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
 import type { Candidates } from "./election_reader.ts";
 import { printableLeader } from "./election_source.ts";
@@ -60,7 +60,7 @@ function knownLeader({ own, leader }: MasterView): LeaderInformation | undefined
   const { address, leaderSessionId, epoch } = own.leader;
   const { host, webuiPort, rpcPort, version } = own.node;
   const details = { host, webuiPort, rpcPort: rpcPort ?? 0, epoch: BigInt(epoch ?? 0), version };
-  return { address, leaderSessionId, details };
+  return { address, leaderSessionId, details: { ...details, ...serviceOf(own.leader) } };
 }
 
 /** All candidates in the order of the queue, then other known masters by name. */

@@ -1,7 +1,8 @@
 import { LatestValue } from "../../async/latest_value.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/host_port.ts";
-import type { LeaderInformation, Leadership } from "../../election/leadership.ts";
+import { serviceAddressOn } from "../../config/service_keys.ts";
+import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
 import { VERSION } from "../version.ts";
 import type { ConnectionState, HighAvailabilityServices } from "./services.ts";
 
@@ -22,23 +23,22 @@ export function openStandaloneServices(configuration: Configuration): HighAvaila
   };
 }
 
-function configuredLeader({ jobmanager, rest }: Configuration): LeaderInformation {
-  return leaderAt({
-    host: rest.address ?? jobmanager.rpcAddress,
+function configuredLeader({ jobmanager, rest, service }: Configuration): LeaderInformation {
+  const { rpcAddress: host, rpcPort } = jobmanager;
+  const address = {
+    host,
     webuiPort: rest.port,
-    rpcHost: jobmanager.rpcAddress,
-    rpcPort: jobmanager.rpcPort,
-  });
+    rpcPort,
+    ...serviceAddressOn(host, service.address),
+  };
+  return leaderAt(address, rest.address);
 }
 
-function leaderAt(
-  address: { host: string; webuiPort: number; rpcHost: string; rpcPort: number },
-): LeaderInformation {
-  const { host, webuiPort, rpcHost, rpcPort } = address;
+function leaderAt(address: LeaderAddress, webHost: string = address.host): LeaderInformation {
   return {
     leaderSessionId: STANDALONE_LEADER_SESSION_ID,
-    address: `http://${formatHostPort({ host, port: webuiPort })}`,
-    details: { host: rpcHost, webuiPort, rpcPort, epoch: 0n, version: VERSION },
+    address: `http://${formatHostPort({ host: webHost, port: address.webuiPort })}`,
+    details: { ...address, epoch: 0n, version: VERSION },
   };
 }
 
@@ -51,8 +51,8 @@ function standaloneLeadership(leader: LatestValue<LeaderInformation>): Leadershi
     handover: new AbortController().signal,
     deadline: () => Infinity,
     onRenewal: () => () => {},
-    publish({ host, webuiPort, rpcPort }) {
-      leader.set(leaderAt({ host, webuiPort, rpcHost: host, rpcPort }));
+    publish(address) {
+      leader.set(leaderAt(address));
       return Promise.resolve();
     },
     release,

@@ -19,6 +19,7 @@ import { chooseServer, type ServerKind } from "../zookeeper_server/server_choice
 import { checkFiles } from "./files.ts";
 import { checkHosts } from "./hosts.ts";
 import { type Findings, type Installation, joinFindings } from "./installation.ts";
+import { checkService } from "./service.ts";
 import { checkStorage } from "./storage.ts";
 
 interface PreflightOptions {
@@ -53,6 +54,7 @@ export async function runPreflight(
     { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },
     await checkStorage(installation, { signal }),
     { problems: [], warnings: checkHosts(installation, isLocal) },
+    checkService(installation, isLocal),
     await checkZooCfg(installation, options),
   ]);
   return { ...findings, zooCfg: installation.zooCfg };

@@ -7,9 +7,11 @@ const SHOWN_NAMES = 10;
 /** The status of a node as the rows of a table. */
 export function renderRows(status: NodeStatus): string {
   const { node } = status;
+  const service = status.leader?.serviceAddress;
   const rows = [
     ["Role", escapeHtml(status.role)],
     ["Leader", describeLeader(status.leader)],
+    ...(service ? [["Service", escapeHtml(service)] as const] : []),
     ["RPC port", escapeHtml(String(node.rpcPort ?? "none yet"))],
     ["ZooKeeper", escapeHtml(status.connection.kind)],
     ["Workers", String(status.workers.length)],

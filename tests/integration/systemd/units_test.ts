@@ -8,6 +8,7 @@ const DIRECTORY = new URL("../../../conf/systemd/", import.meta.url);
  * 1.5.
  */
 const MAX_EXPOSURE = {
+  "masterd-forward@.service": 20,
   "masterd-jobmanager@.service": 20,
   "masterd-taskmanager.service": 20,
   "masterd-zookeeper@.service": 16,

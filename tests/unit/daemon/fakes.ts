@@ -189,6 +189,7 @@ export function testConfiguration(
     },
     rest: { port: 8081, bindAddress: "127.0.0.1", ...changes.rest },
     taskmanager: { ...changes.taskmanager },
+    service: { holdTimeoutMs: 30_000 },
     registration: {
       initialTimeoutMs: 1000,
       maxTimeoutMs: 2000,

@@ -74,3 +74,22 @@ Deno.test("decodeDetails() returns nothing for invalid data, without an error", 
 Deno.test("decodeDetails() does not throw on a document that is nested a hundred thousand times", () => {
   assert.equal(decodeDetails(new Uint8Array(100_000).fill("[".charCodeAt(0))), undefined);
 });
+
+Deno.test("decodeDetails() keeps the leader, but not a service address other than host:port", () => {
+  const decoded = (serviceAddress: unknown) => {
+    const document = {
+      leaderSessionId: "i",
+      host: "a",
+      webuiPort: 1,
+      rpcPort: 2,
+      epoch: "3",
+      serviceAddress,
+    };
+    return decodeDetails(new TextEncoder().encode(JSON.stringify(document)))!.details
+      .serviceAddress;
+  };
+  for (const valid of ["a.example:7000", "[fd00::9]:1"]) assert.equal(decoded(valid), valid);
+  for (const invalid of [7000, "a", "a:70000", "-a:1", "a b:1", "a:1\n", "<b>:1"]) {
+    assert.equal(decoded(invalid), undefined);
+  }
+});

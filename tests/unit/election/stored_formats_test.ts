@@ -15,6 +15,20 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     }),
     '{"participant":"a:8081","version":"0.1.0","pid":7,"startedAt":"now"}',
   ],
+  "leader with a service address": [
+    encodeDetails({
+      leaderSessionId: "i",
+      details: {
+        host: "a",
+        webuiPort: 1,
+        rpcPort: 2,
+        serviceAddress: "a:7000",
+        epoch: 3n,
+        version: "v",
+      },
+    }),
+    '{"leaderSessionId":"i","host":"a","webuiPort":1,"rpcPort":2,"serviceAddress":"a:7000","epoch":"3","version":"v"}',
+  ],
   "switchover request": [
     encodeRequest({
       id: "i",

@@ -2,6 +2,7 @@ const DIRECTORY = new URL("../../../conf/systemd/", import.meta.url);
 
 /** The file names of all shipped units. */
 export const UNIT_NAMES = [
+  "masterd-forward@.service",
   "masterd-jobmanager@.service",
   "masterd-taskmanager.service",
   "masterd-zookeeper@.service",

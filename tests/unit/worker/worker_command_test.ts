@@ -24,6 +24,7 @@ function followingCommand(onLeaderChange: TaskmanagerCommand["onLeaderChange"]) 
         onLeaderChange,
       },
       host: "worker",
+      addressPath: "/nonexistent/address",
       confDir: "/conf",
       guard: ["guard"],
       logFile: "/log/command.log",

@@ -88,6 +88,7 @@ function renderLeader(leader, own, { cluster, lease, nowMs, atMs, isCurrent }) {
     own?.connection !== "none" && renderLease(lease, { atMs, isCurrent }),
     factList([
       ["Epoch", leader.epoch ?? "none: this leader is not masterd"],
+      ["Service", leader.serviceAddress ?? null],
       ["Command", describeCommand(cluster.command)],
       ["Memory", describeMemory(cluster.command)],
       ...factsOf(own, nowMs),

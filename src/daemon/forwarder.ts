@@ -1,0 +1,209 @@
+import { writeAll } from "zookeeper";
+import { abortable, withLimit } from "../async/abortable.ts";
+import { AnySignal } from "../async/any_signal.ts";
+import { backoff } from "../async/backoff.ts";
+import { delay } from "../async/delay.ts";
+import type { LatestValue } from "../async/latest_value.ts";
+import { runTogether } from "../async/run_together.ts";
+import { formatHostPort, type HostPort, readHostPort } from "../config/host_port.ts";
+import { isLoopback, isWildcard } from "../config/locality.ts";
+import type { LeaderInformation } from "../election/leadership.ts";
+import type { Fields, Logger } from "../log/logger.ts";
+import { connect } from "../process/connect.ts";
+import { StartError } from "./start_error.ts";
+
+export interface ForwardOptions {
+  leader: LatestValue<LeaderInformation | undefined>;
+  /** How long a new connection waits for a service that accepts it. */
+  holdTimeoutMs: number;
+  maxConnections?: number;
+  logger: Logger;
+}
+
+const MAX_CONNECTIONS = 10_000;
+const BUFFER_BYTES = 32 * 1024;
+const CONNECT_PAUSES = { initialMs: 20, maxMs: 500 };
+const ACCEPT_PAUSE_MS = 100;
+const LISTEN_PAUSE_MS = 1000;
+const WARNING_INTERVAL_MS = 10_000;
+
+/**
+ * Opens the port to forward.
+ * @throws {StartError}
+ */
+export function listen(address: HostPort): Deno.TcpListener {
+  try {
+    return Deno.listen({ hostname: address.host, port: address.port });
+  } catch (cause) {
+    throw new StartError(`Cannot listen on ${formatHostPort(address)}`, { cause });
+  }
+}
+
+/** Like `listen()`, but waits while the port is in use: all workers of a host have the same configuration. */
+export async function listenWhenFree(
+  address: HostPort,
+  { logger, signal }: { logger: Logger; signal: AbortSignal },
+): Promise<Deno.TcpListener> {
+  for (let attempt = 1;; attempt++) {
+    try {
+      return listen(address);
+    } catch (error) {
+      if (!((error as Error).cause instanceof Deno.errors.AddrInUse)) throw error;
+    }
+    if (attempt === 1) {
+      logger.warn("waiting for the forwarded port: another worker or program uses it", {
+        ...address,
+      });
+    }
+    await delay(LISTEN_PAUSE_MS, { signal });
+  }
+}
+
+/** Connects each client of the listener to the service of the leader, until the signal aborts. */
+export function forwardToLeader(
+  listener: Deno.TcpListener,
+  options: ForwardOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const forwarder = new Forwarder(listener, options);
+  return runTogether([
+    (signal) => forwarder.follow(signal),
+    (signal) => forwarder.accept(signal),
+  ], signal);
+}
+
+/** The service address during one leadership, or its absence between two. */
+interface Target {
+  readonly address: string | undefined;
+  readonly ended: AbortController;
+}
+
+class Forwarder {
+  readonly #listener: Deno.TcpListener;
+  readonly #options: ForwardOptions;
+  readonly #warnedAt = new Map<string, number>();
+  #target: Target = { address: undefined, ended: new AbortController() };
+
+  constructor(listener: Deno.TcpListener, options: ForwardOptions) {
+    this.#listener = listener;
+    this.#options = options;
+  }
+
+  async follow(signal: AbortSignal): Promise<void> {
+    const { leader, logger } = this.#options;
+    for await (const current of leader.changes({ signal })) {
+      const address = current?.details?.serviceAddress;
+      this.#switchTo(address);
+      if (address !== undefined) logger.info("forwarding to the leader", { address });
+      else if (current === undefined) logger.info("no leader is known: holding new connections");
+      else logger.warn("the leader publishes no service address: set masterd.jobmanager.address");
+    }
+  }
+
+  async accept(signal: AbortSignal): Promise<void> {
+    const { maxConnections = MAX_CONNECTIONS } = this.#options;
+    const connections = new Set<Promise<void>>();
+    while (!signal.aborted) {
+      try {
+        const client = await abortable(this.#listener.accept(), signal);
+        if (connections.size >= maxConnections) {
+          client.close();
+          this.#warn("too many connections: closing new ones", { maxConnections });
+          continue;
+        }
+        const served = this.#serve(client, signal).finally(() => connections.delete(served));
+        connections.add(served);
+      } catch (error) {
+        if (!signal.aborted) this.#warn("cannot accept a connection", { error: error as Error });
+        await delay(ACCEPT_PAUSE_MS, { signal }).catch(() => {});
+      }
+    }
+    await Promise.all(connections);
+  }
+
+  #switchTo(address: string | undefined): void {
+    const { ended } = this.#target;
+    this.#target = { address, ended: new AbortController() };
+    ended.abort();
+  }
+
+  async #serve(accepted: Deno.TcpConn, signal: AbortSignal): Promise<void> {
+    const { holdTimeoutMs: timeoutMs } = this.#options;
+    using client = accepted;
+    try {
+      const limit = { act: "Waiting for the leader's service", timeoutMs, signal };
+      const { connection, target } = await withLimit((signal) => this.#connect(signal), limit);
+      using service = connection;
+      using ended = new AnySignal([signal, target.ended.signal]);
+      const copied = Promise.all([copy(client, service), copy(service, client)]);
+      // A reset by either side is a normal end, too.
+      await abortable(copied, ended.signal).catch(() => {});
+    } catch (error) {
+      if (!signal.aborted) this.#warn("closing a held connection", { error: error as Error });
+    }
+  }
+
+  /** Retries until a leader's service accepts. No byte was passed on yet, so no request is repeated. */
+  async #connect(signal: AbortSignal): Promise<{ connection: Deno.TcpConn; target: Target }> {
+    const pauses = backoff(CONNECT_PAUSES);
+    while (true) {
+      signal.throwIfAborted();
+      const target = this.#target;
+      using either = new AnySignal([signal, target.ended.signal]);
+      const connection = await this.#attempt(target, either.signal);
+      if (connection !== undefined && !either.signal.aborted) return { connection, target };
+      connection?.close();
+      await delay(pauses.next().value, { signal: either.signal }).catch(() => {});
+    }
+  }
+
+  async #attempt({ address }: Target, signal: AbortSignal): Promise<Deno.TcpConn | undefined> {
+    if (address === undefined) return undefined;
+    try {
+      const { host: hostname, port } = readHostPort(address);
+      const connection = await connect({ hostname, port }, { signal });
+      if (!signal.aborted && leadsTo(this.#listener, connection)) {
+        // Each connection would open another one.
+        this.#switchTo(undefined);
+        this.#options.logger.error(
+          "the service address is the forwarded port: listen on another port",
+          { address },
+        );
+      }
+      return connection;
+    } catch (error) {
+      if (signal.aborted) return undefined;
+      this.#warn("cannot connect to the leader's service", { address, error: error as Error });
+    }
+  }
+
+  /** Thousands of connections can have the same problem. */
+  #warn(message: string, fields: Fields): void {
+    const now = performance.now();
+    if (now - (this.#warnedAt.get(message) ?? -Infinity) < WARNING_INTERVAL_MS) return;
+    this.#warnedAt.set(message, now);
+    this.#options.logger.warn(message, fields);
+  }
+}
+
+function leadsTo({ addr }: Deno.TcpListener, { localAddr, remoteAddr }: Deno.TcpConn): boolean {
+  if (remoteAddr.port !== addr.port) return false;
+  if (!isWildcard(addr.hostname)) return remoteAddr.hostname === addr.hostname;
+  return remoteAddr.hostname === localAddr.hostname || isLoopback(remoteAddr.hostname);
+}
+
+/** Copies one direction including its end, while the other may continue. A slow receiver slows down the sender. */
+async function copy(from: Deno.TcpConn, to: Deno.TcpConn): Promise<void> {
+  to.setNoDelay(true);
+  to.setKeepAlive(true);
+  const buffer = new Uint8Array(BUFFER_BYTES);
+  while (true) {
+    const count = await from.read(buffer);
+    try {
+      if (count === null) return await to.closeWrite();
+      await writeAll(to, buffer.subarray(0, count));
+    } catch {
+      return; // The receiver has closed, but its last reply may still be on the way in the other direction.
+    }
+  }
+}

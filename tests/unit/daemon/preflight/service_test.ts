@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { isLoopback } from "../../../../src/config/locality.ts";
+import {
+  parseForwardAddress,
+  SERVICE_KEYS,
+  serviceAddressOn,
+} from "../../../../src/config/service_keys.ts";
+import { checkService } from "../../../../src/daemon/preflight/service.ts";
+import { type ConfFiles, installationOf } from "./installation.ts";
+
+const ADDRESS = "masterd.jobmanager.address";
+const FORWARD = "masterd.taskmanager.forward";
+
+async function problemsOf(files: ConfFiles): Promise<string> {
+  const { problems } = await checkService(await installationOf(files), isLoopback);
+  return problems.map(({ line, message }) => `${line}: ${message}`).join("\n");
+}
+
+Deno.test("the service address contains the host of its master", async () => {
+  for (
+    const [value, host, serviceAddress] of [
+      ["7000", "a", "a:7000"],
+      ["{host}:7000 # without quotes", "fd00::1", "[fd00::1]:7000"],
+      ['"{host}.data:7000"', "a", "a.data:7000"],
+      ["[fd00::9]:7000", "a", "[fd00::9]:7000"],
+    ] as const
+  ) {
+    const { loaded } = await installationOf({ conf: `${ADDRESS}: ${value}\n` });
+    assert.deepEqual(serviceAddressOn(host, loaded.configuration.service.address), {
+      serviceAddress,
+    });
+  }
+});
+
+Deno.test("unusable addresses are rejected with an example", () => {
+  for (const text of ["0", "70000", "{host}", "{name}:1", "0.0.0.0:1", "http://a:1"]) {
+    assert.throws(() => SERVICE_KEYS.serviceAddress.parse(text, { homeDir: "/" }), /write/);
+    assert.throws(() => parseForwardAddress(text.replace("0.0.0.0", "a")), /write/);
+  }
+  assert.deepEqual(parseForwardAddress("localhost:1"), { host: "127.0.0.1", port: 1 });
+});
+
+Deno.test("checkService() finds addresses that cannot work", async () => {
+  const masters = "10.0.0.1:8081\n10.0.0.2:8081\n";
+  assert.match(await problemsOf({ conf: `${ADDRESS}: localhost:1`, masters }), /^5: other hosts/);
+  assert.match(await problemsOf({ conf: `${ADDRESS}: "{host}.a:1"`, masters }), /is an IP address/);
+  assert.match(await problemsOf({ conf: `${FORWARD}: 7001` }), /no address to forward to/);
+  const conf = `${ADDRESS}: 7000\n${FORWARD}: `;
+  assert.match(await problemsOf({ conf: `${conf}7000` }), /^6: .* needs port 7000/);
+  assert.match(await problemsOf({ conf: `${conf}8081` }), /needs port 8081/);
+  assert.match(await problemsOf({ conf: `${conf}10.0.0.1:7001` }), /not an address of this host/);
+  assert.equal(await problemsOf({ conf: `${conf}7000`, masters }), "");
+});
