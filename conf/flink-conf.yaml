@@ -91,6 +91,9 @@ rest.bind-address: localhost
 # masterd.jobmanager.health-timeout: 5 s
 # masterd.jobmanager.health-failures: 3
 
+# With hot, the command starts on every master, and must wait for its activation: see docs/program.md.
+# masterd.jobmanager.standby: cold
+
 # Time between SIGTERM and SIGKILL. It must fit into the lease; check-config rejects higher values. Default: a quarter
 # of the session timeout.
 # masterd.jobmanager.stop-grace: 2 s

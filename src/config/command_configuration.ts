@@ -10,6 +10,8 @@ export interface CommandConfiguration extends Readonly<Omit<CommandOptions, "cwd
 
 /** The command that a master runs only while it is the leader. */
 export interface JobmanagerCommand extends CommandConfiguration {
+  /** With `hot`, it is started in advance and activated by the leader. */
+  readonly standby: "cold" | "hot";
   /** The health check. Without it the command is ready as soon as it is started. */
   readonly ready?: ProbeTarget;
   readonly readyTimeoutMs: number;

@@ -33,6 +33,13 @@ export const COMMAND_KEYS = {
     parseItems: checkArgv,
     show: formatArgv,
   }),
+  jobmanagerStandby: defaulted({
+    name: "masterd.jobmanager.standby",
+    default: "cold",
+    description:
+      "cold starts the command when a master becomes the leader. hot starts it on every master, where it must wait for its activation on standard input.",
+    parse: (text) => parseChoice(text, { cold: "cold" as const, hot: "hot" as const }),
+  }),
   jobmanagerReady: optional({
     name: "masterd.jobmanager.ready",
     description:

@@ -31,6 +31,12 @@ export function resolveCommands(
   warnOfArguments(resolver, KEYS.taskmanagerCommand, taskmanager?.argv);
   const ready = jobmanager?.ready;
   if (ready?.kind === "command") warnOfArguments(resolver, KEYS.jobmanagerReady, ready.argv);
+  if (jobmanager?.standby === "hot" && ready === undefined) {
+    resolver.warn(
+      KEYS.jobmanagerStandby,
+      `a leader is published even if its command is still initializing; set ${KEYS.jobmanagerReady.name}`,
+    );
+  }
   return { jobmanager, taskmanager };
 }
 
@@ -40,6 +46,7 @@ function resolveJobmanager(
 ): JobmanagerCommand | undefined {
   const argv = resolver.get(KEYS.jobmanagerCommand);
   const command = {
+    standby: resolver.get(KEYS.jobmanagerStandby),
     ready: resolver.get(KEYS.jobmanagerReady),
     readyTimeoutMs: resolver.get(KEYS.jobmanagerReadyTimeout),
     health: {

@@ -534,7 +534,7 @@ components:
       description: Further fields describe it in more detail
       required: [kind]
       properties:
-        kind: { enum: [idle, starting, running, stopping, waiting, cooling-down] }
+        kind: { enum: [idle, starting, running, standby, stopping, waiting, cooling-down] }
         memoryBytes: { type: integer, description: Resident memory of its processes }
     State:
       type: object

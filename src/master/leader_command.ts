@@ -14,6 +14,7 @@ import type { Logger } from "../log/logger.ts";
 import type { CommandState } from "../process/command_state.ts";
 import { CoolDown } from "../process/cool_down.ts";
 import { type GuardSystem, HOST } from "../process/guard_system.ts";
+import { HotStandby } from "../process/hot_standby.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../process/restart_loop.ts";
 import { Supervisor } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
@@ -61,12 +62,13 @@ export interface StartOptions {
 const KILL_INTERVAL_MS = 1000;
 const CLOSE_LIMIT_MS = 5000;
 
-/** The command that runs only while this master leads. */
+/** The command that is active only while this master leads. */
 export class LeaderCommand implements AsyncDisposable {
   readonly state: LatestValue<CommandState> = new LatestValue<CommandState>({ kind: "idle" });
   readonly #options: LeaderCommandOptions;
   readonly #supervisor: Supervisor;
   readonly #coolDown: CoolDown;
+  #hotStandby: HotStandby | undefined;
   #workload: Workload | undefined;
   #sessions: readonly SessionCredentials[] = [];
   #closing: Promise<void> = Promise.resolve();
@@ -99,24 +101,38 @@ export class LeaderCommand implements AsyncDisposable {
     });
   }
 
+  /** With hot standbys, keeps one running until the result is disposed of. The signal is that of the master. */
+  standBy(address: LeaderAddress, signal: AbortSignal): AsyncDisposable | undefined {
+    const { command: { standby, restart }, confDir, logger } = this.#options;
+    if (standby !== "hot") return undefined;
+    this.#hotStandby ??= new HotStandby(this.#supervisor, {
+      environment: { MASTERD_ROLE: "standby", ...masterEnvironment(address, confDir) },
+      restart,
+      onState: (state) => this.#show(state),
+      logger,
+      signal,
+    });
+    return this.#hotStandby.keepRunning();
+  }
+
   /** Call this when a start is imminent, to make it faster. */
   prepare(): void {
     this.#supervisor.prepare();
   }
 
-  /** Starts the command for this leadership, and restarts it until the signal aborts or it gives up. */
+  /** Starts or activates the command for this leadership, and restarts it until the signal aborts or it gives up. */
   start(leadership: Leadership, options: StartOptions): StartedCommand {
     const { command: { restart, ready: target, readyTimeoutMs, health }, logger } = this.#options;
     const disposed = new AbortController();
     const ended = new AnySignal([options.signal, disposed.signal]);
     const ready = Promise.withResolvers<boolean>();
-    const end = runWithRestarts(this.#supervisor, this.#contextOf(leadership, options), {
+    const starter = this.#hotStandby ?? this.#supervisor;
+    const end = runWithRestarts(starter, this.#contextOf(leadership, options), {
       restart,
       health: target && { target, readyTimeoutMs, ...health },
       coolDown: this.#coolDown,
       onState: (state) => {
-        if (state.kind === "waiting") this.#options.onRestart?.();
-        this.state.set(state);
+        this.#show(state);
         if (state.kind === "running" && state.isReady) ready.resolve(true);
       },
       logger,
@@ -146,6 +162,11 @@ export class LeaderCommand implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#supervisor[Symbol.asyncDispose]();
     await this.#closing;
+  }
+
+  #show(state: CommandState): void {
+    if (state.kind === "waiting") this.#options.onRestart?.();
+    this.state.set(state);
   }
 
   #sessionsChanged(sessions: readonly SessionCredentials[]): void {
@@ -255,14 +276,24 @@ export async function openLeaderCommand(
 
 function leaderEnvironment(
   { leaderSessionId, epoch }: Leadership,
-  { host, webuiPort, rpcPort, serviceAddress }: LeaderAddress,
+  address: LeaderAddress,
   confDir: string,
 ): Record<string, string> {
+  const { host, webuiPort } = address;
   return {
     MASTERD_ROLE: "leader",
     MASTERD_EPOCH: String(epoch),
     MASTERD_LEADER_SESSION_ID: leaderSessionId,
     MASTERD_LEADER_ADDRESS: `http://${formatHostPort({ host, port: webuiPort })}`,
+    ...masterEnvironment(address, confDir),
+  };
+}
+
+function masterEnvironment(
+  { host, webuiPort, rpcPort, serviceAddress }: LeaderAddress,
+  confDir: string,
+): Record<string, string> {
+  return {
     MASTERD_HOST: host,
     MASTERD_RPC_PORT: String(rpcPort),
     MASTERD_WEBUI_PORT: String(webuiPort),

@@ -22,7 +22,7 @@ export interface Candidate {
   /** Absent where no state is kept. */
   state?: Pick<StateService, "open">;
   /** Absent where no command is configured. */
-  command?: Pick<LeaderCommand, "prepare" | "start" | "endCoolDown">;
+  command?: Pick<LeaderCommand, "standBy" | "prepare" | "start" | "endCoolDown">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
   logger: Logger;
   /** How long publishing the address, and releasing leadership, may take. */
@@ -57,10 +57,9 @@ export async function takePartInElections(
 
 /** Waits until this master is elected, leads, and then releases leadership. */
 async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<LeadershipEnd> {
-  const { services, address, role, workers, observer, logger } = candidate;
+  const { role, workers, observer, logger } = candidate;
   signal.throwIfAborted();
-  const participant = formatHostPort({ host: address.host, port: address.webuiPort });
-  const leadership = await services.campaign({ participant, signal });
+  const leadership = await standBy(candidate, signal);
   const { leaderSessionId, epoch, lost, handover } = leadership;
   using ended = new AnySignal([signal, lost, handover]);
   logger.info("leadership acquired", { leaderSessionId, epoch });
@@ -75,6 +74,16 @@ async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<Lead
     role.change({ kind: "leadership-ended" });
     await release(leadership, candidate);
   }
+}
+
+/** Waits for the election. A hot standby initializes itself meanwhile. */
+async function standBy(
+  { services, address, command }: Candidate,
+  signal: AbortSignal,
+): Promise<Leadership> {
+  await using _ = command?.standBy(address, signal);
+  const participant = formatHostPort({ host: address.host, port: address.webuiPort });
+  return await services.campaign({ participant, signal });
 }
 
 /**

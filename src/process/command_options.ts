@@ -30,4 +30,6 @@ export interface RunContext {
   onRenewal(listener: () => void): () => void;
   /** The longest stop grace period that fits before the deadline; a longer one is reduced to it. */
   readonly maxStopGraceMs?: number;
+  /** The command waits on its standard input until it is activated with another context. */
+  readonly isStandby?: boolean;
 }

@@ -61,6 +61,8 @@ export type CommandState =
     restarts: number;
     lastEnd: RunEnd | undefined;
   }
+  /** A hot standby that waits for its activation. */
+  | { kind: "standby"; pid: number; restarts: number; lastEnd: RunEnd | undefined }
   | { kind: "stopping"; pid: number }
   | { kind: "waiting"; pauseMs: number; restarts: number; lastEnd: RunEnd }
   | { kind: "cooling-down"; coolDownMs: number; reason: GiveUpReason; lastEnd: RunEnd };

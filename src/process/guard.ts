@@ -5,6 +5,7 @@ import { formatSession } from "../relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "./command_options.ts";
 import {
+  type ActivateOrder,
   decodeOrder,
   encodeLine,
   type EndCause,
@@ -129,6 +130,8 @@ class Guard implements AsyncDisposable {
       case "run":
         if (this.#state.kind !== "idle") throw new Error("A guard runs one command only");
         return this.#run(order);
+      case "activate":
+        return this.#activate(order);
       case "deadline":
         return this.#handle({ kind: "deadline", deadline: order.deadline ?? Infinity });
       case "signal":
@@ -147,6 +150,22 @@ class Guard implements AsyncDisposable {
     // The state changes first, which checks the deadline immediately before the start.
     this.#handle({ kind: "run", limit: { deadline: deadline ?? Infinity, stopGraceMs } });
     if (this.#state.kind === "running") this.#inBackground(this.#start(order));
+  }
+
+  /** Makes the same checks as a start: the command must never be active without its daemon or a deadline. */
+  #activate({ environment, deadline, stopGraceMs }: ActivateOrder): void {
+    if (Deno.ppid !== this.#daemonPid) return this.#daemonGone();
+    this.#handle({ kind: "activate", limit: { deadline: deadline ?? Infinity, stopGraceMs } });
+    if (this.#state.kind !== "running") return;
+    this.#inBackground(
+      this.#options.command.activate(environment).then(
+        () => this.#report({ kind: "activated" }),
+        (error) => {
+          this.#options.logger.error("cannot activate the command", { error });
+          this.#handle({ kind: "stop", graceMs: 0 });
+        },
+      ),
+    );
   }
 
   /** Ends an idle guard if a helper process exits, because it could no longer start or kill a command. */

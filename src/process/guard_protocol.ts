@@ -9,6 +9,7 @@ import { isWorkloadId } from "./workload.ts";
 export type GuardOrder =
   | { kind: "clock"; id: number }
   | RunOrder
+  | ActivateOrder
   | { kind: "deadline"; deadline: number | null }
   | { kind: "signal"; signal: string }
   | { kind: "stop"; graceMs: number };
@@ -27,6 +28,13 @@ export interface RunOrder {
   stopGraceMs: number;
   /** The command connects to this ensemble through a relay in the guard. */
   relay?: RelayedEnsemble;
+  /** The standard input of the command stays open for its activation. */
+  isStandby?: boolean;
+}
+
+/** Gives a standby a deadline, and then sends the variables to it. */
+export interface ActivateOrder extends Pick<RunOrder, "environment" | "deadline" | "stopGraceMs"> {
+  kind: "activate";
 }
 
 /** Why a command ended: it exited, it was stopped, or its deadline passed. */
@@ -42,6 +50,7 @@ export type GuardReport =
   | { kind: "ready"; workloadId: string; cgroup?: string }
   | { kind: "clock"; id: number; now: number }
   | { kind: "started"; pid: number }
+  | { kind: "activated" }
   | { kind: "not-started"; error: string; isPermanent: boolean }
   /** All sessions that the command has open through the relay; sent when they change. */
   | { kind: "sessions"; sessions: readonly SessionText[] }
@@ -143,7 +152,9 @@ const ORDERS: Readonly<Record<GuardOrder["kind"], Fields>> = {
     deadline: orNull(number),
     stopGraceMs: span,
     relay: optional(relay),
+    isStandby: optional(flag),
   },
+  "activate": { environment: variables, deadline: orNull(number), stopGraceMs: span },
   "deadline": { deadline: orNull(number) },
   "signal": { signal },
   "stop": { graceMs: span },
@@ -153,6 +164,7 @@ const REPORTS: Readonly<Record<GuardReport["kind"], Fields>> = {
   "clock": { id: whole, now: number },
   "ready": { workloadId, cgroup: optional(text) },
   "started": { pid: whole },
+  "activated": {},
   "not-started": { error: text, isPermanent: flag },
   "sessions": { sessions },
   "expiring": {},

@@ -22,6 +22,7 @@ export type FinishReason = "ended" | "not-started" | "too-late" | "daemon-gone" 
 export type GuardEvent =
   | { kind: "time-passed" }
   | { kind: "run"; limit: TimeLimit }
+  | { kind: "activate"; limit: TimeLimit }
   | { kind: "not-started" }
   | { kind: "deadline"; deadline: number }
   | { kind: "stop"; graceMs: number }
@@ -72,6 +73,8 @@ function afterEvent(state: GuardState, event: GuardEvent, now: number): GuardSta
       return state;
     case "run":
       return state.kind === "idle" ? afterRun(event.limit, now) : state;
+    case "activate":
+      return state.kind === "running" ? { ...state, limit: event.limit } : state;
     case "deadline":
       if (!("limit" in state)) return state;
       return { ...state, limit: { ...state.limit, deadline: event.deadline } };

@@ -52,11 +52,23 @@ export class GuardedCommand {
     // If the process is dead, the pipe is broken and the answer below is missing.
     input.write(new TextEncoder().encode(encodeLaunch(launch))).catch(() => {});
     const { value } = await this.#chunks.next();
-    await input.close().catch(() => {});
+    if (launch.isStandby) input.releaseLock();
+    else await input.close().catch(() => {});
     if (value === undefined) return { kind: "gone" };
     this.#firstOutput = value.subarray(1);
     const problem = launchProblem(String.fromCharCode(value[0]), launch);
     return problem === undefined ? { kind: "running" } : { kind: "refused", problem };
+  }
+
+  /** Sends the variables of a leader to a standby; rejects if it has closed its input. */
+  async activate(environment: Launch["environment"]): Promise<void> {
+    const lines = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
+    if (lines.some((line) => line.includes("\n"))) {
+      throw new Error("A variable contains a line break");
+    }
+    const input = this.#child.stdin.getWriter();
+    await input.write(new TextEncoder().encode(`${lines.join("\n")}\n\n`));
+    await input.close();
   }
 
   /** The standard output and error of the command, in order. */

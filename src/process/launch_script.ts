@@ -4,8 +4,9 @@ import { programProblem, REQUIRE_PROGRAM } from "./program_check.ts";
  * A POSIX shell script that reads the command to run, and then replaces itself with it. Slow preparations,
  * especially joining the cgroup, are done before the command is known.
  *
- * - Input: the working directory, or an empty string; a number and that many NAME=VALUE; a number and that
- *   many arguments. A string is encoded as a line `=STRING`; if it has several lines, all except the last
+ * - Input: the working directory, or an empty string; the file for standard input; a number and that many
+ *   NAME=VALUE; a number and that many arguments.
+ *   A string is encoded as a line `=STRING`; if it has several lines, all except the last
  *   precede it as `+LINE`. If the input ends early, the guard is dead, and no command is run.
  * - Output: one character before the output of the command: `0`, or the reason why it cannot run.
  * - All variables start with masterd_, because the shell may pass them on to the command.
@@ -36,6 +37,8 @@ ${REQUIRE_PROGRAM}
 next
 masterd_directory=$masterd_text
 next
+masterd_input=$masterd_text
+next
 masterd_left=$masterd_text
 while [ "$masterd_left" -gt 0 ]; do
   next
@@ -51,9 +54,10 @@ done
 
 if [ -n "$masterd_directory" ] && ! cd -- "$masterd_directory" >/dev/null; then refuse 5; fi
 require_program "$1"
-unset masterd_text masterd_line masterd_directories masterd_directory masterd_left
+exec <>"$masterd_input" || exit
+unset masterd_input masterd_text masterd_line masterd_directories masterd_directory masterd_left
 printf 0
-exec </dev/null 2>&1
+exec 2>&1
 exec "$@"
 `;
 
@@ -63,6 +67,8 @@ export interface Launch {
   /** Names must be valid in a shell. */
   readonly environment: Readonly<Record<string, string>>;
   readonly cwd?: string;
+  /** The command continues to read the input of the script. */
+  readonly isStandby?: boolean;
 }
 
 /** The program and arguments that run the script with this shell, in this cgroup if there is one. */
@@ -71,9 +77,12 @@ export function launcherArgv(shell: readonly string[], cgroup = ""): string[] {
 }
 
 /** Encodes the input of the script. */
-export function encodeLaunch({ command, environment, cwd = "" }: Launch): string {
+export function encodeLaunch({ command, environment, cwd = "", isStandby }: Launch): string {
   const variables = Object.entries(environment).map(([name, value]) => `${name}=${value}`);
-  const texts = [cwd, `${variables.length}`, ...variables, `${command.length}`, ...command];
+  // The script opens the pipe for writing, too. Its input then never ends, not even if the guard dies, which a
+  // careless program would mistake for its activation.
+  const input = isStandby ? "/proc/self/fd/0" : "/dev/null";
+  const texts = [cwd, input, `${variables.length}`, ...variables, `${command.length}`, ...command];
   return texts.map(encodeText).join("");
 }
 

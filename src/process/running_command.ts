@@ -50,12 +50,14 @@ type Progress =
 
 /** The command of one guard. If the guard fails, the daemon kills the command itself. */
 export class SupervisedCommand implements RunningCommand {
-  readonly #options: SupervisedCommandOptions;
+  #options: SupervisedCommandOptions;
   readonly #started = Promise.withResolvers<number>();
+  readonly #activated = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<CommandEnd>();
   readonly #finished = new AbortController();
   #progress: Progress = { kind: "starting" };
   #pid = 0;
+  #unsubscribe: () => void = () => {};
   #startableUntil = Infinity;
   #takingOver: Promise<void> | undefined;
 
@@ -86,14 +88,14 @@ export class SupervisedCommand implements RunningCommand {
     link.listen((report) => this.#handle(report));
     this.#startableUntil = context.deadline() - order.stopGraceMs;
     link.send({ ...order, kind: "run", deadline: link.toGuardTime(context.deadline()) });
-    const unsubscribe = context.onRenewal(() => this.#renew());
+    this.#unsubscribe = context.onRenewal(() => this.#renew());
     const onGone = () => void this.#takeOver("guard-died");
     link.gone.addEventListener("abort", onGone, { once: true });
     if (link.gone.aborted) onGone();
     try {
       await this.#watchGuard();
     } finally {
-      unsubscribe();
+      this.#unsubscribe();
       link.gone.removeEventListener("abort", onGone);
     }
   }
@@ -114,6 +116,18 @@ export class SupervisedCommand implements RunningCommand {
     if (!signal.aborted) return;
     await this.stop(0);
     throw signal.reason;
+  }
+
+  /** Makes a standby active, with the deadline of this context. Also resolves if the command ends instead. */
+  async activate(context: RunContext, stopGraceMs: number): Promise<void> {
+    if (this.#progress.kind === "finished") return;
+    const { link, order } = this.#options;
+    this.#options = { ...this.#options, context, order: { ...order, stopGraceMs } };
+    this.#unsubscribe();
+    this.#unsubscribe = context.onRenewal(() => this.#renew());
+    const deadline = link.toGuardTime(context.deadline());
+    link.send({ kind: "activate", environment: context.environment, deadline, stopGraceMs });
+    await Promise.race([this.#activated.promise, this.ended]);
   }
 
   signal(name: string): void {
@@ -151,6 +165,9 @@ export class SupervisedCommand implements RunningCommand {
     switch (report.kind) {
       case "started":
         return this.#becomeRunning(report.pid);
+      case "activated":
+        logger.info("command activated", { pid: this.#pid });
+        return this.#activated.resolve();
       case "not-started":
         return this.#settle(this.#startError(report.error, report.isPermanent));
       case "sessions":

@@ -1,4 +1,5 @@
 import type { SessionCredentials } from "zookeeper";
+import { abortable } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
@@ -71,6 +72,17 @@ export class Supervisor implements AsyncDisposable {
     return command;
   }
 
+  /** Activates the command that was started as a standby, unless it has exited. Rejects like `start`. */
+  async activate(context: RunContext, { signal }: { signal: AbortSignal }): Promise<void> {
+    const command = this.#running?.command;
+    if (command === undefined) return;
+    const { stopGraceMs: graceMs } = this.#order(context);
+    await untilLongEnough(context, { graceMs, now: () => this.#system.now(), signal });
+    signal.throwIfAborted();
+    this.#requireTime(context);
+    await abortable(command.activate(context, graceMs), signal);
+  }
+
   /** Sends a signal, such as "SIGHUP", to the command's own process, if one runs. */
   signal(name: string): void {
     this.#running?.command.signal(name);
@@ -105,7 +117,7 @@ export class Supervisor implements AsyncDisposable {
       ...guard,
       system: this.#system,
       context,
-      order: { ...order, environment: context.environment },
+      order: { ...order, environment: context.environment, isStandby: context.isStandby },
       logger,
       onSessions,
     });

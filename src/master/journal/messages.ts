@@ -83,6 +83,8 @@ export function commandNote(
       const fact = command.isReady ? "is ready" : "is running, but not ready yet";
       return { message: `the command ${fact}`, details: { pid, restarts } };
     }
+    case "standby":
+      return { message: "the command runs as a hot standby", details: { pid: command.pid } };
     case "stopping":
       return { message: "the command is stopping", details: { pid: command.pid } };
     case "waiting": {

@@ -21,6 +21,7 @@ const COMMANDS: readonly CommandStatus["kind"][] = [
   "idle",
   "starting",
   "running",
+  "standby",
   "stopping",
   "waiting",
   "cooling-down",

@@ -40,6 +40,7 @@ function take({ gaveUp = () => undefined, ...changes }: Changes = {}) {
     command: {
       start: (_leadership, options) =>
         fakeCommand(options, gaveUp(starts++), () => events.push("command stopped")),
+      standBy: () => undefined,
       prepare: () => {},
       endCoolDown: () => void events.push("cool-down over"),
     },
@@ -243,6 +244,7 @@ Deno.test("takePartInElections() releases leadership when the state cannot be re
     },
     command: {
       start: () => assert.fail("it must not start"),
+      standBy: () => undefined,
       prepare: () => {},
       endCoolDown: () => {},
     },
@@ -269,6 +271,7 @@ Deno.test("takePartInElections() passes access to the state to the command, and 
         assert.deepEqual(options.environment, { STATE: "here" });
         return fakeCommand(options, undefined, () => events.push("command stopped"));
       },
+      standBy: () => undefined,
       prepare: () => {},
       endCoolDown: () => {},
     },
