@@ -116,6 +116,9 @@ rest.bind-address: localhost
 # masterd.taskmanager.forward: 127.0.0.1:9001
 # masterd.forward.hold-timeout: 30 s
 
+# Addresses that move to the leader's host. The masters need CAP_NET_ADMIN and CAP_NET_RAW.
+# masterd.jobmanager.virtual-ip: 10.0.0.9/24 on eth0, fd00::9/64 on eth0
+
 # Command that runs on each worker, and what happens to it when the leader changes: restart, signal (SIGHUP) or none.
 # masterd.taskmanager.command: bin/worker --threads 4
 # masterd.taskmanager.on-leader-change: restart

@@ -158,7 +158,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
       "   0  the session is closed, or there is no session file",
       "  65  not a session file, or other users can write to it",
       "  69  ZooKeeper cannot be reached",
-      "  71  processes of the daemon's command cannot be killed",
+      "  71  processes of the daemon's command cannot be killed, or its virtual IP address cannot be removed",
       "  75  the daemon is running; nothing was changed",
     ],
     options: {
@@ -188,6 +188,10 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         placeholder: "FILE",
         values: "file",
         summary: "Session to close after the daemon died",
+      },
+      "drop-net-admin": {
+        kind: "flag",
+        summary: "Runs the command without the capability to change addresses",
       },
       "help": COMMON["help"]!,
     },

@@ -6,6 +6,7 @@ import type { StorageLocation, StorageOptions } from "../storage/options.ts";
 import type { HostPort } from "./host_port.ts";
 import type { PortRange } from "./port_range.ts";
 import type { StateConfiguration } from "./state_configuration.ts";
+import type { VirtualIp } from "./virtual_ip.ts";
 import type { ServerChoice } from "./zookeeper_server.ts";
 
 /** The validated settings from conf/flink-conf.yaml, the environment and the command line. */
@@ -43,6 +44,7 @@ export interface Configuration {
   readonly service: {
     /** Its host may contain `{host}`. */
     readonly address?: HostPort;
+    readonly virtualIps?: readonly VirtualIp[];
     /** Where each worker accepts connections for the leader. */
     readonly forward?: HostPort;
     readonly holdTimeoutMs: number;

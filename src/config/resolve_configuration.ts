@@ -37,6 +37,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     },
     service: {
       address: resolver.get(KEYS.serviceAddress),
+      virtualIps: resolver.get(KEYS.virtualIp),
       forward: resolver.get(KEYS.taskmanagerForward),
       holdTimeoutMs: resolver.get(KEYS.forwardHoldTimeout),
     },

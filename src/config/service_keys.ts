@@ -4,6 +4,7 @@ import { formatHostPort, type HostPort, parsePort, readHostPort } from "./host_p
 import { isIPv4, isIPv6 } from "./ip_address.ts";
 import { defaulted, optional } from "./key.ts";
 import { isWildcard } from "./locality.ts";
+import { parseVirtualIps } from "./virtual_ip.ts";
 
 const OWN_HOST = "{host}";
 
@@ -15,6 +16,12 @@ export const SERVICE_KEYS = {
       "Service address that the leader publishes for its program: a port, or host:port in which {host} is the name of the master.",
     parse: parseServiceAddress,
     show: formatHostPort,
+  }),
+  virtualIp: optional({
+    name: "masterd.jobmanager.virtual-ip",
+    description:
+      "IPv4 or IPv6 addresses that only the leader's host has, such as 10.0.0.9/24 on eth0; up to 8, separated by commas.",
+    parse: parseVirtualIps,
   }),
   taskmanagerForward: optional<HostPort>({
     name: "masterd.taskmanager.forward",

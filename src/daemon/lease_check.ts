@@ -3,6 +3,7 @@ import type { LoadedConfiguration } from "../config/read_configuration.ts";
 import { KEYS } from "../config/keys.ts";
 import type { ZooCfg } from "../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../election/lease.ts";
+import { UNUSABLE_LEASE_MS } from "./host_addresses.ts";
 import type { Findings } from "./preflight/installation.ts";
 
 const SESSION_TIMEOUT = KEYS.sessionTimeout.name;
@@ -27,6 +28,7 @@ export function checkLease(loaded: Loaded): Findings {
   if (!isZooKeeper(loaded)) return report;
   checkTicks(loaded, report);
   checkStopGrace(loaded, report);
+  checkVirtualIp(loaded, report);
   return report;
 }
 
@@ -125,6 +127,21 @@ function checkStopGrace(loaded: Loaded, findings: Collected): void {
   const message = "if the servers shorten the session timeout to 20 ticks: " +
     `${graceFacts(stopGraceMs, granted)}, or set the servers' maxSessionTimeout`;
   findings.warnings.push({ ...place, key: STOP_GRACE, message });
+}
+
+/** Like the grace period, the time in which the kernel removes the address must fit into the lease. */
+function checkVirtualIp({ configuration, places }: Loaded, { problems }: Collected): void {
+  const { zookeeper, service } = configuration;
+  const fits = (sessionTimeoutMs: number) =>
+    longestStopGrace({ ...zookeeper, sessionTimeoutMs }) >= UNUSABLE_LEASE_MS;
+  if (service.virtualIps === undefined || fits(zookeeper.sessionTimeoutMs)) return;
+  let seconds = Math.ceil(zookeeper.sessionTimeoutMs / 1000);
+  while (!fits(seconds * 1000)) seconds++;
+  const { name: key } = KEYS.virtualIp;
+  const message =
+    `the lease is too short: the kernel needs its last ${UNUSABLE_LEASE_MS} ms to remove the address; ` +
+    `set ${SESSION_TIMEOUT} to at least ${seconds} s`;
+  problems.push({ ...places.get(key), key, message });
 }
 
 // The default grace period depends on the session timeout, so that or the tick time is the cause then.

@@ -3,6 +3,7 @@ import { AnySignal } from "../async/any_signal.ts";
 import type { Logger } from "../log/logger.ts";
 import { formatSessionId } from "../relay/session_text.ts";
 import { killWorkload, type Workload } from "../process/workload.ts";
+import { removeAddress } from "./host_addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "./private_file.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "./start_error.ts";
@@ -26,13 +27,14 @@ export type ReleaseOutcome =
   | { kind: "no-file" }
   | { kind: "still-held" }
   | { kind: "processes-left"; reason: string }
+  | { kind: "address-left"; error: Error }
   | { kind: "unreachable"; error: Error }
   | { kind: "unusable"; reason: string };
 
 /**
  * Closes the ZooKeeper session of a dead daemon, so that another master can lead immediately. Only the lock of the
- * session file proves that the daemon is dead. Its command is killed first. This never affects another leader,
- * however late and often it is called, because it closes the session by its id.
+ * session file proves that the daemon is dead. Its command is killed and its virtual IP addresses are removed first.
+ * This never ends another leadership, however late and often it is called, because it closes the session by its id.
  */
 export async function releaseSession(
   path: string,
@@ -50,6 +52,11 @@ export async function releaseSession(
     case "processes-left":
       logger.error("not releasing the session: its command may be alive", {
         reason: outcome.reason,
+      });
+      break;
+    case "address-left":
+      logger.error("not releasing the session: cannot remove its virtual IP address", {
+        error: outcome.error,
       });
       break;
     case "released":
@@ -124,6 +131,12 @@ async function releaseLocked(
   try {
     const reason = await killAll(record.workloads, options);
     if (reason !== undefined) return { kind: "processes-left", reason };
+    try {
+      // After the kill, so that clients still receive the end of their connections.
+      await Promise.all(record.virtualIps?.map(removeAddress) ?? []);
+    } catch (error) {
+      return { kind: "address-left", error: error as Error };
+    }
     dead.resolve();
     return await closed;
   } finally {

@@ -1,4 +1,5 @@
 import { parseConnectString, type SessionCredentials } from "zookeeper";
+import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../config/virtual_ip.ts";
 import { formatSession, parseSession } from "../relay/session_text.ts";
 import { isWorkloadId, type Workload } from "../process/workload.ts";
 
@@ -10,6 +11,8 @@ export interface SessionRecord {
   sessions: readonly SessionCredentials[];
   /** The commands that may still be running. */
   workloads: readonly Workload[];
+  /** The addresses that the host may have for this daemon. */
+  virtualIps?: readonly VirtualIp[];
 }
 
 /** Much more than any record needs. */
@@ -20,10 +23,19 @@ const FORMAT = 1;
 const MAX_SESSIONS = 500;
 
 /** Encodes a record as one line. In a file, the rest of an older, longer record may follow. */
-export function encodeRecord({ quorum, sessions, workloads }: SessionRecord): Uint8Array {
+export function encodeRecord(record: SessionRecord): Uint8Array {
+  const { quorum, sessions, workloads } = record;
+  const virtualIps = record.virtualIps?.map(formatVirtualIp).join(",") || undefined;
   const [first, ...rest] = sessions.slice(0, MAX_SESSIONS).map(formatSession);
   const moreSessions = rest.length > 0 ? rest : undefined;
-  const line = JSON.stringify({ format: FORMAT, quorum, ...first, moreSessions, workloads });
+  const line = JSON.stringify({
+    format: FORMAT,
+    quorum,
+    ...first,
+    moreSessions,
+    workloads,
+    virtualIps,
+  });
   return new TextEncoder().encode(`${line}\n`);
 }
 
@@ -42,6 +54,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     quorum: quorumOf(value.quorum),
     sessions: sessionsOf(value),
     workloads: workloadsOf(value.workloads),
+    ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
   };
 }
 
@@ -83,4 +96,12 @@ function workloadsOf(value: unknown): Workload[] {
     if (!isWorkload) throw new SyntaxError("it has an invalid workload");
     return { id, cgroup };
   });
+}
+
+function virtualIpsOf(value: unknown): VirtualIp[] {
+  try {
+    return parseVirtualIps(String(value));
+  } catch (cause) {
+    throw new SyntaxError("it has an invalid virtual IP address", { cause });
+  }
 }

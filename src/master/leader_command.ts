@@ -15,6 +15,7 @@ import type { CommandState } from "../process/command_state.ts";
 import { CoolDown } from "../process/cool_down.ts";
 import { type GuardSystem, HOST } from "../process/guard_system.ts";
 import { HotStandby } from "../process/hot_standby.ts";
+import { withoutNetAdmin } from "../process/launch_script.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../process/restart_loop.ts";
 import { Supervisor } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
@@ -261,13 +262,22 @@ export async function openLeaderCommand(
   await createDirectory(logDir);
   // Without high availability, no other master can take over, so this one never stops restarting the command.
   const attempts = mode.kind === "none" ? Infinity : command.restart.attempts;
+  const hasNetAdmin = configuration.service.virtualIps !== undefined;
+  const ready: JobmanagerCommand["ready"] = hasNetAdmin && command.ready?.kind === "command"
+    ? { kind: "command", argv: [...withoutNetAdmin(), ...command.ready.argv] }
+    : command.ready;
   return new LeaderCommand({
     ...callbacks,
-    command: { ...command, restart: { ...command.restart, attempts } },
+    command: { ...command, ready, restart: { ...command.restart, attempts } },
     quorum: mode.kind === "zookeeper" ? quorum : undefined,
     confDir,
     tickTimeMs,
-    guard: [...ownProgram(), "guard", ...(sessionFile ? ["--session-file", sessionFile] : [])],
+    guard: [
+      ...ownProgram(),
+      "guard",
+      ...(sessionFile ? ["--session-file", sessionFile] : []),
+      ...(hasNetAdmin ? ["--drop-net-admin"] : []),
+    ],
     logFile: join(logDir, `masterd-jobmanager-${Deno.hostname()}-${webuiPort}-command.log`),
     logKept: logMax,
     logger: logger.named("command"),

@@ -10,6 +10,7 @@ import type { LeaderCommand } from "./leader_command.ts";
 import type { MasterObserver } from "./master_observer.ts";
 import type { LeadershipEnd, MasterRole } from "./role.ts";
 import type { FencedLeadership, StateService } from "./state/state_service.ts";
+import type { VirtualIps } from "./virtual_ips.ts";
 import type { WorkerRegistry } from "./worker_registry.ts";
 
 /** What a master needs to take part in elections. */
@@ -23,6 +24,8 @@ export interface Candidate {
   state?: Pick<StateService, "open">;
   /** Absent where no command is configured. */
   command?: Pick<LeaderCommand, "standBy" | "prepare" | "start" | "endCoolDown">;
+  /** Absent where none are configured. */
+  virtualIps?: Pick<VirtualIps, "hold">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
   logger: Logger;
   /** How long publishing the address, and releasing leadership, may take. */
@@ -88,7 +91,7 @@ async function standBy(
 
 /**
  * All steps of a leader, in order. Every step ends when the signal aborts. On return the command is stopped
- * first, then the state is closed; only after that may leadership be released.
+ * first, then the other steps are undone; only after that may leadership be released.
  */
 async function lead(
   leadership: Leadership,
@@ -100,6 +103,9 @@ async function lead(
   await using state = isFenced(leadership) ? candidate.state?.open(leadership) : undefined;
   const recovery = await state?.recover({ address, signal });
   if (recovery !== undefined && recovery.kind !== "recovered") return recovery;
+
+  await using ips = candidate.virtualIps?.hold(leadership, signal);
+  if (ips !== undefined && !await ips.ready) return await ips.end;
 
   await using command = candidate.command?.start(leadership, {
     address,
@@ -113,12 +119,11 @@ async function lead(
   role.change({ kind: "published", leadership });
   observer?.published(leadership);
 
-  if (command !== undefined) return await command.end;
-  await aborted(signal);
-  return { kind: "ended" };
+  const end = command?.end ?? aborted(signal).then((): LeadershipEnd => ({ kind: "ended" }));
+  return await Promise.race([end, ips?.end ?? end]);
 }
 
-/** Lets another master lead, because the command or the state recovery of this one failed. */
+/** Lets another master lead, because this one cannot. */
 async function coolDown(
   { reason, coolDownMs }: LeadershipEnd & { kind: "gave-up" },
   { command, logger }: Candidate,

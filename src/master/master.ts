@@ -35,6 +35,7 @@ import type { MaintenanceTimes } from "./state/maintenance.ts";
 import { openStateService } from "./state/open_state.ts";
 import type { StateService } from "./state/state_service.ts";
 import { openSwitchoverService } from "./switchover_service.ts";
+import { VirtualIps } from "./virtual_ips.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 
 export interface MasterOptions {
@@ -132,6 +133,8 @@ interface Components {
   services: HighAvailabilityServices;
   /** Runs while this master leads; undefined if none is configured. */
   command: LeaderCommand | undefined;
+  /** Held while this master leads; undefined if none are configured. */
+  virtualIps: VirtualIps | undefined;
   /** Writable while this master leads; undefined if no state is stored. */
   state: StateService | undefined;
   /** Undefined if ZooKeeper is not used. */
@@ -173,6 +176,8 @@ async function openComponents(
     onRestart: () => metrics.commandRestarts(),
   });
   stack.use(command);
+  const { virtualIps: ips } = configuration.service;
+  const virtualIps = ips && new VirtualIps({ ips, onHeld: recorder?.virtualIpsChanged, logger });
   const { zookeeper } = services;
   const state = zookeeper && await openStateService({
     configuration,
@@ -185,7 +190,7 @@ async function openComponents(
     onChange: (status) => watch.stateChanged(status),
   }, { webuiPort, stack });
   const heartbeat = zookeeper && await openHeartbeat(zookeeper, options);
-  return { services, command, state, heartbeat };
+  return { services, command, virtualIps, state, heartbeat };
 }
 
 interface MasterParts extends MasterOptions {

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { SessionCredentials } from "zookeeper";
 import type { Configuration } from "../config/configuration.ts";
+import type { VirtualIp } from "../config/virtual_ip.ts";
 import { takeOverSessionFile } from "../daemon/release_session.ts";
 import type { SessionFile } from "../daemon/session_file.ts";
 import type { Logger } from "../log/logger.ts";
@@ -33,6 +34,7 @@ export class SessionRecorder implements AsyncDisposable {
   readonly #logger: Logger;
   #credentials: SessionCredentials | undefined;
   #workload: Workload | undefined;
+  #virtualIps: readonly VirtualIp[] = [];
   #commandSessions: readonly SessionCredentials[] = [];
 
   constructor(file: SessionFile, options: { path: string; quorum: string; logger: Logger }) {
@@ -81,6 +83,17 @@ export class SessionRecorder implements AsyncDisposable {
     }
   };
 
+  /** Throws if addresses cannot be recorded, because the session must not be released while the host has them. */
+  readonly virtualIpsChanged = (ips: readonly VirtualIp[]): void => {
+    this.#virtualIps = ips;
+    try {
+      this.#write();
+    } catch (error) {
+      if (ips.length > 0) throw error;
+      this.#report("it still contains the virtual IP address", error);
+    }
+  };
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#file[Symbol.asyncDispose]();
   }
@@ -95,6 +108,7 @@ export class SessionRecorder implements AsyncDisposable {
       quorum: this.#quorum,
       sessions: [this.#credentials, ...this.#commandSessions],
       workloads: this.#workload ? [this.#workload] : [],
+      virtualIps: this.#virtualIps,
     });
   }
 }

@@ -17,14 +17,18 @@ export class GuardedCommand {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #firstOutput = new Uint8Array();
 
-  constructor(workload: Workload, tools: HostTools) {
+  constructor(workload: Workload, tools: HostTools, prefix: readonly string[] = []) {
     // Other shells than bash drop variables with names like `a.b`. With -p, bash does not run the file that
     // BASH_ENV names.
     const shell = tools.bash === undefined ? ["sh"] : [tools.bash, "-p"];
     const dyingWithGuard = tools.hasParentDeathSignal
       ? ["setpriv", "--pdeathsig", "KILL", "--"]
       : [];
-    const [program, ...args] = [...dyingWithGuard, ...launcherArgv(shell, workload.cgroup)];
+    const [program, ...args] = [
+      ...prefix,
+      ...dyingWithGuard,
+      ...launcherArgv(shell, workload.cgroup),
+    ];
     this.#child = new Deno.Command(program!, {
       args,
       env: { MASTERD_WORKLOAD_ID: workload.id },

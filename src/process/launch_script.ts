@@ -1,3 +1,4 @@
+import type { Argv } from "./command_options.ts";
 import { programProblem, REQUIRE_PROGRAM } from "./program_check.ts";
 
 /**
@@ -74,6 +75,13 @@ export interface Launch {
 /** The program and arguments that run the script with this shell, in this cgroup if there is one. */
 export function launcherArgv(shell: readonly string[], cgroup = ""): string[] {
   return [...shell, "-c", LAUNCH_SCRIPT, cgroup];
+}
+
+/** A command prefix that drops the capabilities which the daemon has for a virtual IP address. */
+export function withoutNetAdmin(): Argv {
+  // Ambient capabilities end with the inheritable ones. Root regains all that are in its bounding set.
+  const bounding = Deno.uid() === 0 ? ["--bounding-set=-net_admin"] : [];
+  return ["setpriv", "--inh-caps=-net_admin,-net_raw", ...bounding, "--"];
 }
 
 /** Encodes the input of the script. */

@@ -48,9 +48,14 @@ export class Host implements AsyncDisposable {
     return `${this.#options.directory}${name}`;
   }
 
+  /** Command prefix that runs a program as root on the host. */
+  get asRoot(): string[] {
+    return [...this.#enterUser, ...nsenter(this.#init, NAMESPACES)];
+  }
+
   /** Runs a program as root on the host. */
   async root(...words: string[]): Promise<void> {
-    await success([...this.#enterUser, ...nsenter(this.#init, NAMESPACES), ...words]);
+    await success([...this.asRoot, ...words]);
   }
 
   /** Starts the host and waits until it accepts SSH. */

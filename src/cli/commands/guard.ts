@@ -21,6 +21,7 @@ export async function guard(options: Options): Promise<number> {
     input: Deno.stdin.readable,
     output: new LineWriter(Deno.stdout),
     logger,
+    dropsNetAdmin: options.flag("drop-net-admin"),
     afterDaemonDeath: async (own, left) => {
       if (sessionFile === undefined) return;
       // Each step of the release has a timeout of its own.

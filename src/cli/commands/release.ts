@@ -38,6 +38,10 @@ function messageOf(outcome: ReleaseOutcome): string {
       return "the daemon is running and holds the lock on the session file; nothing was changed";
     case "processes-left":
       return `the session was not closed, because the command may still be running: ${outcome.reason}`;
+    case "address-left":
+      return `the virtual IP address cannot be removed; it will expire, and then the session: ${
+        describeError(outcome.error)
+      }`;
     case "unreachable":
       return `the session cannot be closed and will expire: ${describeError(outcome.error)}`;
     case "unusable":
@@ -54,6 +58,7 @@ function exitCodeOf(outcome: ReleaseOutcome): number {
     case "still-held":
       return EXIT_STILL_HELD;
     case "processes-left":
+    case "address-left":
       return EXIT_PROCESSES_LEFT;
     case "unreachable":
       return EXIT_UNREACHABLE;

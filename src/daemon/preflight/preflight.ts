@@ -54,7 +54,7 @@ export async function runPreflight(
     { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },
     await checkStorage(installation, { signal }),
     { problems: [], warnings: checkHosts(installation, isLocal) },
-    checkService(installation, isLocal),
+    await checkService(installation, isLocal),
     await checkZooCfg(installation, options),
   ]);
   return { ...findings, zooCfg: installation.zooCfg };

@@ -3,19 +3,33 @@ import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../config/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../config/locality.ts";
+import {
+  mayChangeAddresses,
+  requireLink,
+  requirePrograms,
+  requireUnused,
+} from "../host_addresses.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import type { Findings, Installation } from "./installation.ts";
 
 /** Checks the settings with which clients reach the leader's program. */
-export function checkService(installation: Installation, isLocal: LocalHostTest): Findings {
+export async function checkService(
+  installation: Installation,
+  isLocal: LocalHostTest,
+): Promise<Findings> {
   const at = ({ name: key }: Key<unknown>, messages: Iterable<string>): Problem[] =>
     [...messages].map((message) => ({ ...installation.loaded.places.get(key), key, message }));
+  const ips = await checkVirtualIps(installation, isLocal);
   return {
     problems: [
       ...at(KEYS.serviceAddress, addressProblems(installation)),
       ...at(KEYS.taskmanagerForward, forwardProblems(installation, isLocal)),
+      ...at(KEYS.virtualIp, ips.problems),
     ],
-    warnings: at(KEYS.serviceAddress, addressWarnings(installation)),
+    warnings: [
+      ...at(KEYS.serviceAddress, addressWarnings(installation)),
+      ...at(KEYS.virtualIp, ips.warnings),
+    ],
   };
 }
 
@@ -64,4 +78,29 @@ function* forwardProblems(installation: Installation, isLocal: LocalHostTest): G
   if (!canListen && workers.some(({ host }) => isLocal(host))) {
     yield `${forward.host} is not an address of this host; write 127.0.0.1:${forward.port}`;
   }
+}
+
+async function checkVirtualIps(
+  installation: Installation,
+  isLocal: LocalHostTest,
+): Promise<{ problems: Iterable<string>; warnings: string[] }> {
+  const { virtualIps = [] } = installation.loaded.configuration.service;
+  const hosts = masterHosts(installation);
+  const nodes = [...installation.masters, ...installation.workers].map(({ host }) => hostKey(host));
+  const problems = new Set(
+    virtualIps.filter(({ address }) => nodes.includes(hostKey(address)))
+      .map(({ address }) =>
+        `${address} is the address of a master or worker; write an unused address`
+      ),
+  );
+  if (virtualIps.length === 0 || !hosts.some(isLocal)) return { problems, warnings: [] };
+  for (const ip of virtualIps) {
+    await requirePrograms(ip).then(() => requireLink(ip)).then(() => requireUnused(ip))
+      .catch((error: Error) => problems.add(error.message));
+  }
+  // Only a warning, because the daemon may run as another user than this check.
+  const warning =
+    "this user lacks CAP_NET_ADMIN or CAP_NET_RAW, without which a master cannot lead; " +
+    "start masters as root, or under systemd with conf/systemd/virtual-ip.conf";
+  return { problems, warnings: problems.size > 0 || await mayChangeAddresses() ? [] : [warning] };
 }

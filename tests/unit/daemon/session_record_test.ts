@@ -121,3 +121,16 @@ for (
     );
   });
 }
+
+Deno.test("a record with virtual IP addresses keeps its format", () => {
+  const stored =
+    '{"format":1,"quorum":"a:1","workloads":[],"virtualIps":"10.0.0.9/24 on eth0,fd00::9/64 on eth1"}\n';
+  const record = decodeRecord(bytesOf(stored))!;
+  assert.deepEqual(record.virtualIps?.[1], {
+    address: "fd00::9",
+    prefixLength: 64,
+    device: "eth1",
+  });
+  assert.deepEqual(encodeRecord(record), bytesOf(stored));
+  assert.throws(() => decodeRecord(changed((fields) => fields.virtualIps = "all")), SyntaxError);
+});

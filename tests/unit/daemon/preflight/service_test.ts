@@ -5,6 +5,8 @@ import {
   SERVICE_KEYS,
   serviceAddressOn,
 } from "../../../../src/config/service_keys.ts";
+import { parseVirtualIps } from "../../../../src/config/virtual_ip.ts";
+import { checkLease } from "../../../../src/daemon/lease_check.ts";
 import { checkService } from "../../../../src/daemon/preflight/service.ts";
 import { type ConfFiles, installationOf } from "./installation.ts";
 
@@ -50,4 +52,30 @@ Deno.test("checkService() finds addresses that cannot work", async () => {
   assert.match(await problemsOf({ conf: `${conf}8081` }), /needs port 8081/);
   assert.match(await problemsOf({ conf: `${conf}10.0.0.1:7001` }), /not an address of this host/);
   assert.equal(await problemsOf({ conf: `${conf}7000`, masters }), "");
+});
+
+Deno.test("parseVirtualIps() rejects what cannot be a virtual IP address", () => {
+  for (
+    const address of [
+      "10.0.0.9",
+      "10.0.0.9/33",
+      "a/24",
+      "127.0.0.1/8",
+      "224.0.0.1/4",
+      "::1/128",
+      "ff02::1/64",
+    ]
+  ) {
+    assert.throws(() => parseVirtualIps(`${address} on eth0`), /write for example/);
+  }
+  assert.throws(() => parseVirtualIps("10.0.0.9/24 on -all"), /write for example/);
+  assert.throws(() => parseVirtualIps("fd00::9/64 on a, fd00:0::9/64 on b"), /twice/);
+});
+
+Deno.test("a virtual IP address must be unused, and needs a long enough lease", async () => {
+  const conf =
+    "masterd.jobmanager.virtual-ip: 10.0.0.9/24 on eth0\nhigh-availability.zookeeper.client.session-timeout: 5 s";
+  assert.match(await problemsOf({ conf, masters: "10.0.0.9:8081\n" }), /address of a master/);
+  const { loaded } = await installationOf({ conf });
+  assert.match(checkLease(loaded).problems[0]!.message, /at least 6 s$/);
 });

@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { childrenWithArgument, descendants, signalProcess } from "../faults/process_tree.ts";
+import { TestProcess } from "../support/process.ts";
+import { until } from "../support/until.ts";
+import type { Host } from "./host.ts";
+import { install } from "./installation.ts";
+import { rights, whyNot } from "./namespaces.ts";
+import { Network } from "./network.ts";
+
+const HOME = "/opt/masterd";
+const IPS = ["10.77.0.99", "fd77::99"];
+const CAP_NET_ADMIN = 1n << 12n;
+const CONF = {
+  "flink-conf.yaml": `high-availability: zookeeper
+high-availability.zookeeper.quorum: 10.77.0.3:2181
+high-availability.zookeeper.client.session-timeout: 10 s
+high-availability.storageDir: state
+masterd.jobmanager.virtual-ip: ${IPS[0]}/24 on eth0, ${IPS[1]}/64 on eth0
+masterd.jobmanager.command: sh -c 'grep CapPrm /proc/self/status >/opt/command; exec sleep 1000'
+masterd.jobmanager.ready: "exec: sh -c 'grep CapPrm /proc/self/status >>/opt/check'"
+`,
+  "masters": "host1:8081\nhost2:8081\n",
+  "workers": "",
+  "zoo.cfg": "tickTime=2000\nclientPort=2181\nclientPortAddress=10.77.0.3\n",
+};
+
+function start(host: Host, ...words: string[]): TestProcess {
+  const [program, ...args] = [...host.asRoot, `${HOME}/masterd`, ...words];
+  return TestProcess.start(program!, { args, env: { MASTERD_HOME: HOME, TMPDIR: "/tmp" } });
+}
+
+function logs(process: TestProcess, text: string): Promise<string> {
+  return until(() => process.text, (log) => log.includes(text));
+}
+
+function signalDaemon(master: TestProcess, signal: Deno.Signal): void {
+  signalProcess(childrenWithArgument(master.pid, "jobmanager")[0]!, signal);
+}
+
+async function ip(host: Host, words: string): Promise<string> {
+  const { code, lines, errors } = await host.run(`PATH=$PATH:/usr/sbin:/sbin ip ${words}`);
+  assert.equal(code, 0, errors);
+  return lines.join("\n");
+}
+
+async function heldBy(host: Host): Promise<string[]> {
+  const text = await ip(host, "address");
+  return IPS.filter((address) => text.includes(`${address}/`));
+}
+
+async function assertMove(from: Host, to: Host): Promise<void> {
+  await until(() => heldBy(to), (held) => held.length > 0);
+  assert.deepEqual(await heldBy(from), []);
+}
+
+Deno.test({
+  name: `only the leader's host has the virtual IP addresses${whyNot}`,
+  ignore: !rights,
+  async fn(test) {
+    await using processes = new AsyncDisposableStack();
+    await using network = await Network.start({ hosts: 3 });
+    const [one, two, client] = network.hosts as [Host, Host, Host];
+    for (const host of network.hosts) await install(host, HOME, { conf: CONF });
+    const startMaster = (host: Host, ...words: string[]) =>
+      processes.use(start(host, "jobmanager", ...words));
+    processes.use(start(client, "zookeeper"));
+    const first = startMaster(one);
+    await logs(first, "leader address published");
+    const second = startMaster(two);
+
+    await test.step("clients reach them, and neither command nor health check can change them", async () => {
+      for (const address of IPS) {
+        await until(() => client.run(`: </dev/tcp/${address}/22`), ({ code }) => code === 0);
+      }
+      for (const file of ["/opt/command", "/opt/check"]) {
+        const text = await until(() => Deno.readTextFile(one.path(file)), Boolean);
+        assert.equal(BigInt(`0x${text.split(/\s/)[1]}`) & CAP_NET_ADMIN, 0n);
+      }
+      assert.match(await ip(one, "route get fd77::98"), /src fd77::1 /);
+    });
+
+    await test.step("the kernel removes them if all processes are frozen, and the next leader announces them", async () => {
+      const frozen = descendants(first.pid);
+      for (const pid of frozen) signalProcess(pid, "SIGSTOP");
+      await assertMove(one, two);
+      for (const address of IPS) {
+        await until(
+          () => ip(client, `neighbour show ${address}`),
+          (text) => text.includes("00:00:02 "),
+        );
+      }
+      // nsenter stops itself when its child is stopped.
+      for (const pid of [...frozen, first.pid]) signalProcess(pid, "SIGCONT");
+      await logs(first, "leadership lost");
+      assert.deepEqual(await heldBy(one), []);
+      assert.match(await ip(one, "-6 route"), /fd77::\/64/);
+    });
+
+    await test.step("after kill -9, they are removed before the session is closed", async () => {
+      signalDaemon(second, "SIGKILL");
+      await assertMove(two, one);
+      await logs(second, "session released");
+    });
+
+    await test.step("a master that stops removes them", async () => {
+      signalDaemon(first, "SIGTERM");
+      assert.equal((await first.ends()).code, 0);
+      assert.deepEqual(await heldBy(one), []);
+    });
+
+    await test.step("a leader gives up without a link, and never takes an address of its host", async () => {
+      await one.root(
+        "sh",
+        "-c",
+        "ip link add front up type veth peer name back && ip link set back up",
+      );
+      const key = ["-D", "masterd.jobmanager.virtual-ip=10.78.0.99/24 on front"];
+      const master = startMaster(one, ...key);
+      await logs(master, "leader address published");
+      await one.root("ip", "link", "set", "back", "down");
+      await logs(master, "cannot hold the virtual IP address: The link of front is down");
+      await one.root("sh", "-c", "ip address add 10.78.0.99/24 dev front && ip link set back up");
+      await logs(master, "This host already has 10.78.0.99");
+      assert.match(await ip(one, "address show to 10.78.0.99"), /valid_lft forever/);
+      assert.equal((await processes.use(start(one, "check-config", ...key)).ends()).code, 78);
+    });
+  },
+});
