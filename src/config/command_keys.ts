@@ -37,7 +37,7 @@ export const COMMAND_KEYS = {
     name: "masterd.jobmanager.standby",
     default: "cold",
     description:
-      "cold starts the command when a master becomes the leader. hot starts it on every master, where it must wait for its activation on standard input.",
+      "With cold, the command starts when a master becomes the leader. With hot, it starts on every master, where it must wait for its activation on standard input.",
     parse: (text) => parseChoice(text, { cold: "cold" as const, hot: "hot" as const }),
   }),
   jobmanagerReady: optional({

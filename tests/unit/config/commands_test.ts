@@ -42,6 +42,7 @@ Deno.test("loadConfiguration() has defaults for all other settings of a command"
       logMaxBytes: 64 * 1024 * 1024,
       restart: { initialDelayMs: 1000, maxDelayMs: 30_000, attempts: 3, stableAfterMs: 60_000 },
       coolDownMs: 60_000,
+      standby: "cold",
       zookeeperPort: undefined,
     },
     taskmanager: {
@@ -77,6 +78,7 @@ Deno.test("loadConfiguration() reads every key of a command", async () => {
     restart-attempts: 9
     stable-after: 10 s
     cool-down: 11 s
+    standby: hot
     zookeeper-port: 2281
   taskmanager:
     command: python3 worker.py
@@ -98,6 +100,7 @@ Deno.test("loadConfiguration() reads every key of a command", async () => {
     logMaxBytes: 1024 * 1024,
     restart: { initialDelayMs: 7000, maxDelayMs: 8000, attempts: 9, stableAfterMs: 10_000 },
     coolDownMs: 11_000,
+    standby: "hot",
     zookeeperPort: 2281,
   });
   assert.deepEqual(configuration.taskmanager.command, {

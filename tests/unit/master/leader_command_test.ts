@@ -13,6 +13,7 @@ function leaderCommand(options: Partial<LeaderCommandOptions> = {}) {
   const command = new LeaderCommand({
     command: {
       argv: ["lead"],
+      standby: "cold",
       stopGraceMs: 0,
       logMaxBytes: 1000,
       restart: { initialDelayMs: 1, maxDelayMs: 1, attempts: 2, stableAfterMs: 60_000 },
