@@ -93,10 +93,14 @@ function causeOf(error: unknown): unknown {
 
 const encoder = new TextEncoder();
 
-// A full disk or a closed pipe must not stop the daemon, so the line is dropped.
 function writeToStderr(line: string): void {
+  writeLine(Deno.stderr, line);
+}
+
+/** Drops the line if it cannot be written: a full disk or a closed pipe must not stop the daemon. */
+export function writeLine(file: Pick<Deno.FsFile, "writeSync">, line: string): void {
   try {
-    Deno.stderr.writeSync(encoder.encode(line));
+    file.writeSync(encoder.encode(line));
   } catch {
     return;
   }

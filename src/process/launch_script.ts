@@ -16,7 +16,7 @@ import { programProblem, REQUIRE_PROGRAM } from "./program_check.ts";
 const LAUNCH_SCRIPT = `
 exec 2>/dev/null
 if [ -n "$0" ]; then echo $$ >"$0/cgroup.procs"; fi
-unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_READY_FILE MASTERD_SESSION_FILE
+unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE
 
 # Reads the next string into masterd_text.
 next() {

@@ -9,7 +9,7 @@ export interface RotatingLogOptions {
   onStatus: (error: Error | undefined) => void;
 }
 
-type OpenFile = { file: Deno.FsFile; size: number };
+type OpenFile = { file: Deno.FsFile; size: number; inode: number | null };
 
 /** A log of limited size. If it cannot be written, output is dropped, so that the command never blocks. */
 export class RotatingLog implements AsyncDisposable {
@@ -26,6 +26,7 @@ export class RotatingLog implements AsyncDisposable {
   /** Writes the bytes, or drops them. Calls must not overlap. */
   async write(bytes: Uint8Array): Promise<void> {
     try {
+      await this.#followRotation();
       for (let rest = bytes; rest.length > 0;) rest = await this.#writeSome(rest);
       this.#report(undefined);
     } catch (error) {
@@ -38,6 +39,15 @@ export class RotatingLog implements AsyncDisposable {
     this.#open?.file.close();
     this.#open = undefined;
     return Promise.resolve();
+  }
+
+  /** Another program, such as logrotate, may have renamed, deleted or truncated the file. */
+  async #followRotation(): Promise<void> {
+    const open = this.#open;
+    if (open === undefined) return;
+    const found = await Deno.stat(this.#path).catch(() => undefined);
+    if (found?.ino === open.inode) open.size = found.size;
+    else await this[Symbol.asyncDispose]();
   }
 
   /** Writes as much as fits into the file, and returns the rest. */
@@ -81,8 +91,8 @@ export function fittingPart(bytes: Uint8Array, size: number, maxBytes: number): 
 
 async function openToAppend(path: string): Promise<OpenFile> {
   const file = await Deno.open(path, { create: true, append: true });
-  const { size } = await file.stat();
-  return { file, size };
+  const { size, ino } = await file.stat();
+  return { file, size, inode: ino };
 }
 
 async function renameIfThere(from: string, to: string): Promise<void> {

@@ -239,7 +239,7 @@ Deno.test("a daemon inherits no session, directory, files or variables from the 
   assert.ok(!(await installation.noted("open-files")).includes(installation.path("run")));
   const names = (await installation.noted("environment")).map((line) => line.split("=")[0]!);
   const ours = names.filter((name) => /^(MASTERD|FLINK)_/.test(name)).sort();
-  assert.deepEqual(ours, ["MASTERD_BIN", "MASTERD_HOME", "MASTERD_READY_FILE"]);
+  assert.deepEqual(ours, ["MASTERD_BIN", "MASTERD_HOME", "MASTERD_LOG_FILE", "MASTERD_READY_FILE"]);
 });
 
 Deno.test("taskmanager.sh start limits how long it waits for another script", async () => {

@@ -9,6 +9,7 @@ import { reviewConfiguration } from "../../daemon/preflight/start_review.ts";
 import { warnOfProcessOne } from "../../daemon/process_one.ts";
 import { ServiceManager } from "../../daemon/service_manager.ts";
 import { VERSION } from "../../daemon/version.ts";
+import { DaemonLog } from "../../log/daemon_log.ts";
 import { createLogger, type Fields, type Logger } from "../../log/logger.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import type { Options } from "../options.ts";
@@ -70,9 +71,10 @@ export async function runDaemonProcess(
   daemon: (context: DaemonContext) => Service | Promise<Service>,
 ): Promise<number> {
   const { configuration } = start;
-  const logger = createLogger(name, { level: configuration.env.logLevel });
+  using log = new DaemonLog();
+  const logger = createLogger(name, { level: configuration.env.logLevel, write: log.write });
   await using serviceManager = new ServiceManager(context.environment, logger);
-  const readyFile = context.environment.MASTERD_READY_FILE;
+  const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
   const service = await daemon({
     configuration,
     logger,
@@ -83,7 +85,9 @@ export async function runDaemonProcess(
   });
   logStart(start, logger);
   const { shutdownTimeoutMs } = configuration;
-  return await runUntilStopped(service, {
+  const services = [service];
+  if (logFile) services.push((signal) => log.follow(logFile, { logger, signal }));
+  return await runUntilStopped((signal) => runTogether(services, signal), {
     shutdownTimeoutMs,
     logger,
     exit: (code) => context.exit(code),

@@ -35,7 +35,7 @@ if [[ -n $session_file ]]; then
   setsid setpriv --pdeathsig USR1 -- "$MASTERD_HOME/bin/lib/session-watch.sh" $$ "$session_file" </dev/null 3>&- &
 fi
 if [[ -n $log_file ]]; then
-  export MASTERD_READY_FILE=$ready_file
+  export MASTERD_READY_FILE=$ready_file MASTERD_LOG_FILE=$log_file
   echo "$!" >&3
   exec 3>&-
   read -r _ || exit

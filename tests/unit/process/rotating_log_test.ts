@@ -115,3 +115,15 @@ Deno.test("fittingPart() returns only whole lines if the file is not empty", () 
   assert.equal(part("abcd", 3, 3), "");
   assert.equal(part("abcd", 9, 3), "");
 });
+
+Deno.test("RotatingLog follows a rotation by another program, by renaming or by truncating", async () => {
+  await using directory = await trial({ maxBytes: 0, kept: 0 });
+  const { path } = directory;
+  await using log = new RotatingLog(path, { maxBytes: 8, kept: 1, onStatus: assert.ifError });
+  await log.write(encoder.encode("one\n"));
+  await Deno.rename(path, `${path}.old`);
+  await log.write(encoder.encode("two\n"));
+  await Deno.truncate(path);
+  await log.write(encoder.encode("three\n"));
+  assert.deepEqual(await directory.files(), { "log": "three\n", "log.old": "one\n" });
+});
