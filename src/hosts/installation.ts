@@ -97,7 +97,7 @@ function identify(daemon: ConfiguredDaemon): { variables: string[]; args: string
  * The variables that decide which cluster a daemon joins come from the operator's shell. Those of a login profile,
  * for example for a Flink on the same host, would start a master outside the cluster: a second leader.
  */
-function inCluster(argv: readonly string[], installation: Installation): string {
+export function inCluster(argv: readonly string[], installation: Installation): string {
   const { confDir, environment } = installation;
   const shared = ["HIGH_AVAILABILITY", "CONTAINER_ID"];
   const words = [

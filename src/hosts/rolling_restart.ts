@@ -22,11 +22,15 @@ export interface Restarter {
   restart(daemon: ConfiguredDaemon): Promise<HostFailure | undefined>;
 }
 
-export interface RollingRestartOptions extends ClusterDaemons, Omit<Operation, "installation"> {
+/** What to restart. */
+export interface RestartPlan extends ClusterDaemons {
   /** Restarts an unhealthy cluster, without the daemons that are unavailable. */
   readonly isForced: boolean;
   /** The time for each daemon to recover. */
   readonly timeoutMs: number;
+}
+
+export interface RollingRestartOptions extends RestartPlan, Omit<Operation, "installation"> {
   readonly cluster: ClusterMonitor;
   readonly restarter: Restarter;
 }
@@ -61,6 +65,11 @@ export class RollingRestart {
     this.#hostChecks = new HostCalls(options);
   }
 
+  /** The daemons that were restarted or may have been stopped, in this order. */
+  get touched(): ConfiguredDaemon[] {
+    return [...this.#restarted, ...(this.#current ? [this.#current] : [])];
+  }
+
   /** Checks that the restart can be completed, and changes nothing. */
   async check(): Promise<void> {
     const { isForced, servers } = this.#options;
@@ -90,6 +99,53 @@ export class RollingRestart {
     output.printError(
       `To continue, start stopped daemons with ${scripts}, then repeat the rolling restart.`,
     );
+  }
+
+  /**
+   * Restarts the daemons that a failed restart has touched, in a cluster that may be unhealthy. It continues after
+   * failures, but gives up neither the leader nor the quorum. Returns the daemons that were not restarted.
+   */
+  async recover(touched: readonly ConfiguredDaemon[]): Promise<ConfiguredDaemon[]> {
+    const { masters, cluster, output } = this.#options;
+    const leader = masters[(await cluster.roles()).indexOf("leader")];
+    const rank = (daemon: ConfiguredDaemon) =>
+      ["server", "master", "leader", "worker"].indexOf(daemon === leader ? "leader" : daemon.kind);
+    // Reversed, because the last one is probably down.
+    for (const daemon of touched.toReversed().sort((a, b) => rank(a) - rank(b))) {
+      try {
+        if (daemon.kind === "server") await this.#recoverServer(daemon);
+        else if (daemon.kind === "master") await this.#recoverMaster(daemon);
+        else await this.#restart(daemon);
+        this.#finish(daemon);
+      } catch (error) {
+        if (!(error instanceof OperationError)) throw error;
+        output.printError(`[ERROR] ${error.message}`);
+      }
+    }
+    return touched.filter((daemon) => !this.#restarted.includes(daemon));
+  }
+
+  async #recoverServer(server: ServerDaemon): Promise<void> {
+    const { servers = [], cluster } = this.#options;
+    const ensemble = await cluster.ensemble();
+    if (ensemble.servers.get(server.id)?.isServing) {
+      this.#rejectProblems(
+        ensembleProblems(ensemble, servers),
+        `The quorum may need ${daemonName(server)}.`,
+      );
+    }
+    await this.#restart(server);
+    await this.#until(
+      `${daemonName(server)} did not recover`,
+      async () => ensembleProblems(await cluster.ensemble(), [server]).length === 0,
+    );
+  }
+
+  async #recoverMaster(master: MasterDaemon): Promise<void> {
+    const hasOthers = this.#options.masters.length > 1;
+    if (hasOthers && await this.#settledRole(master) === "leader") await this.#switchOver(master);
+    await this.#restart(master);
+    await this.#untilActive(master);
   }
 
   async #checkMasters(): Promise<void> {
@@ -187,12 +243,16 @@ export class RollingRestart {
 
   async #restartMaster(master: MasterDaemon, role: MasterRole | undefined): Promise<void> {
     await this.#restart(master, role);
+    await this.#untilActive(master);
+    this.#finish(master);
+    await this.#untilHealthy(master);
+  }
+
+  async #untilActive(master: MasterDaemon): Promise<void> {
     await this.#until(
       `${daemonName(master)} did not become leader or standby in a cluster with one leader`,
       async () => isActive(await this.#settledRole(master)),
     );
-    this.#finish(master);
-    await this.#untilHealthy(master);
   }
 
   async #switchOver(leader: MasterDaemon): Promise<void> {

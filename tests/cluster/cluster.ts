@@ -24,6 +24,8 @@ export interface ClusterOptions {
   servers: readonly string[];
   /** Distinguishes clusters that share a ZooKeeper. */
   clusterId?: string;
+  /** The command of the leader; by default the recorder. */
+  command?: readonly string[];
   /** More lines for flink-conf.yaml. */
   conf?: string;
 }
@@ -122,7 +124,7 @@ export class Cluster {
 function configuration(
   { shared }: Network,
   record: string,
-  { sessionTimeoutMs = 4000, servers, clusterId = "/cluster", conf = "" }: ClusterOptions,
+  { sessionTimeoutMs = 4000, servers, clusterId = "/cluster", command, conf = "" }: ClusterOptions,
 ): string {
   return `high-availability: zookeeper
 high-availability.zookeeper.quorum: ${servers.map((host) => `${host}:2181`).join(",")}
@@ -130,7 +132,7 @@ high-availability.zookeeper.client.session-timeout: ${sessionTimeoutMs} ms
 masterd.zookeeper.tick-time: ${TICK_MS} ms
 high-availability.cluster-id: ${clusterId}
 high-availability.storageDir: ${shared}/storage
-masterd.jobmanager.command: ${JSON.stringify(["perl", RECORDER, record])}
+masterd.jobmanager.command: ${JSON.stringify(command ?? ["perl", RECORDER, record])}
 ${conf}`;
 }
 

@@ -1,17 +1,18 @@
+import type { Configuration } from "../../config/configuration.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
 import { monitorCluster } from "../../hosts/cluster_monitor.ts";
 import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import { configuredMasters, configuredServers, configuredWorkers } from "../../hosts/host.ts";
-import { RollingRestart, scriptRestarter } from "../../hosts/rolling_restart.ts";
+import { type RestartPlan, RollingRestart, scriptRestarter } from "../../hosts/rolling_restart.ts";
+import { SystemdUnits } from "../../hosts/systemd_restarter.ts";
 import type { CommandContext } from "../command_context.ts";
-import { loadFor } from "../configuration_files.ts";
+import { findDirectories, loadFor } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import { runOperation } from "../host_operation.ts";
 import type { Options } from "../options.ts";
 
 /** Restarts all daemons without downtime. */
 export async function rollingRestart(options: Options, context: CommandContext): Promise<number> {
-  const timeoutMs = 1000 * (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? 60);
   const loaded = await loadFor(options, context);
   const { configuration } = loaded;
   if (configuration.highAvailability.mode.kind === "none") {
@@ -20,20 +21,14 @@ export async function rollingRestart(options: Options, context: CommandContext):
     );
   }
   requireLease(loaded);
+  const plan = await restartPlanFor({ options, context, configuration });
   return await runOperation({ options, context, configuration }, async (operation) => {
     await using cluster = await monitorCluster(configuration, operation);
-    const restart = new RollingRestart({
+    const restarter = new SystemdUnits().restarter(scriptRestarter(operation), {
       ...operation,
-      masters: await configuredMasters(configuration),
-      workers: await configuredWorkers(configuration),
-      servers: options.flag("zookeeper")
-        ? await configuredServers(operation.installation)
-        : undefined,
-      isForced: options.flag("force"),
-      timeoutMs,
-      cluster,
-      restarter: scriptRestarter(operation),
+      ...plan,
     });
+    const restart = new RollingRestart({ ...operation, ...plan, cluster, restarter });
     await restart.check();
     try {
       await restart.run();
@@ -45,4 +40,23 @@ export async function rollingRestart(options: Options, context: CommandContext):
       throw error;
     }
   });
+}
+
+/** Reads `--zookeeper`, `--force` and the daemons of the configuration. */
+export async function restartPlanFor(
+  { options, context, configuration }: {
+    options: Options;
+    context: CommandContext;
+    configuration: Configuration;
+  },
+): Promise<RestartPlan> {
+  return {
+    timeoutMs: 1000 * (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? 60),
+    masters: await configuredMasters(configuration),
+    workers: await configuredWorkers(configuration),
+    servers: options.flag("zookeeper")
+      ? await configuredServers(findDirectories(options, context))
+      : undefined,
+    isForced: options.flag("force"),
+  };
 }

@@ -198,3 +198,35 @@ Deno.test("RollingRestart restarts a ZooKeeper server only while all others serv
   );
   assert.deepEqual(cluster.steps, ["z1"]);
 });
+
+const MASTERS = ["m1", "m2"].map((name) => masterOn(name));
+const START_FAILED = { exitCode: 1, reason: "does not start" };
+
+Deno.test("recover() restarts only what a failed restart has touched", async () => {
+  const cluster = new SimulatedCluster(["leader", "standby"]);
+  const failed = cluster.rollingRestart({ masters: MASTERS });
+  cluster.onRestart = () => START_FAILED;
+  await assert.rejects(failed.run());
+  cluster.onRestart = () => {};
+  assert.deepEqual(await cluster.rollingRestart({ masters: MASTERS }).recover(failed.touched), []);
+  assert.deepEqual(cluster.steps, ["m2", "m2"]);
+});
+
+Deno.test("recover() starts a stopped master before it moves leadership", async () => {
+  const cluster = new SimulatedCluster(["unreachable", "leader"]);
+  cluster.onRestart = (name) => {
+    if (name === "master m1:8081") cluster.masterRoles[0] = "standby";
+  };
+  assert.deepEqual(await cluster.rollingRestart({ masters: MASTERS }).recover(MASTERS), []);
+  assert.deepEqual(cluster.steps, ["m1", "switchover", "m2"]);
+});
+
+Deno.test("recover() stops neither the last master nor a server that the quorum needs", async () => {
+  const cluster = new SimulatedCluster(["unreachable", "leader"]);
+  cluster.serverStates[2] = "not serving";
+  cluster.onRestart = () => START_FAILED;
+  const touched = [...SERVERS, ...MASTERS];
+  const restart = cluster.rollingRestart({ masters: MASTERS, servers: SERVERS });
+  assert.deepEqual(await restart.recover(touched), touched);
+  assert.deepEqual(cluster.steps, ["z3", "m1"]);
+});

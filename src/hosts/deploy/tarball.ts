@@ -1,0 +1,90 @@
+import { OperationError } from "../errors.ts";
+import { localHost } from "../host.ts";
+import type { Operation } from "../installation.ts";
+import { printableLine, quoted, runShell } from "../ssh.ts";
+import { type Manifest, parseSums, readManifest } from "./manifest.ts";
+
+/** Files of a tarball that no daemon needs. */
+const DOCUMENTATION = [
+  "docs",
+  "conf.example",
+  "README.md",
+  "CHANGELOG.md",
+  "LICENSE",
+  "VERSION",
+  "SHA256SUMS",
+];
+
+/** Unpacks a tarball of `make dist` into a temporary directory, verifies it, and lists `masterd` and `bin`. */
+export async function unpackTarball(
+  file: string,
+  operation: Operation,
+): Promise<Manifest & AsyncDisposable> {
+  const directory = await Deno.makeTempDir({ prefix: "masterd-upgrade-" }).catch((cause) => {
+    throw new OperationError(
+      `Cannot unpack ${file}: ${cause.message}. Set TMPDIR to another directory.`,
+      { cause },
+    );
+  });
+  const remove = () => Deno.remove(directory, { recursive: true });
+  try {
+    operation.output.progress(`unpacking ${file}`);
+    // The modes must not depend on the umask, because daemons may run as another user.
+    const tar = `TAR_OPTIONS= tar -xpf ${quoted(file)} --no-same-owner --strip-components=1 -C ${
+      quoted(directory)
+    }`;
+    const problem = await problemOf(tar, operation);
+    if (problem !== undefined) throw new OperationError(`Cannot unpack ${file}: ${problem}`);
+    return {
+      ...await verify(file, { directory, signal: operation.signal }),
+      [Symbol.asyncDispose]: remove,
+    };
+  } catch (error) {
+    await remove();
+    throw error;
+  }
+}
+
+/** Copies the manual and the examples of an unpacked tarball into the local installation. */
+export async function copyDocumentation(
+  { sourceDir }: Manifest,
+  operation: Operation,
+): Promise<void> {
+  const names = await Array.fromAsync(Deno.readDir(sourceDir), ({ name }) => name);
+  const paths = names.filter((name) => DOCUMENTATION.includes(name)).map((name) =>
+    `${sourceDir}/${name}`
+  );
+  const words = [...paths, operation.installation.homeDir].map(quoted).join(" ");
+  const problem = await problemOf(`cp -rf --preserve=mode ${words}`, operation);
+  if (problem !== undefined) {
+    operation.output.printError(`[WARN] Cannot update the documentation: ${problem}`);
+  }
+}
+
+async function verify(
+  file: string,
+  { directory, signal }: { directory: string; signal: AbortSignal },
+): Promise<Manifest> {
+  const read = (name: string) => Deno.readTextFile(`${directory}/${name}`).catch(() => "");
+  const version = (await read("VERSION")).trim();
+  const expected = parseSums(await read("SHA256SUMS"));
+  if (!/^\d[\w.+-]{0,63}$/.test(version) || !expected.has("masterd")) {
+    throw new OperationError(
+      `${file} is not a tarball of masterd: it has no valid VERSION and SHA256SUMS.`,
+    );
+  }
+  const manifest = await readManifest(directory, { parts: ["masterd", "bin"], version, signal });
+  const actual = new Map(manifest.files.map(({ path, sha256 }) => [path, sha256]));
+  const damaged = [...actual.keys(), ...expected.keys().filter((path) => path.startsWith("bin/"))]
+    .find((path) => actual.get(path) !== expected.get(path));
+  if (damaged === undefined) return manifest;
+  throw new OperationError(
+    `${file} is damaged: ${printableLine(damaged)} does not match SHA256SUMS.`,
+  );
+}
+
+/** Runs a local command. If it fails, its first message names the cause. */
+async function problemOf(command: string, operation: Operation): Promise<string | undefined> {
+  const { errors, failure } = await runShell(localHost(), command, operation);
+  return failure && printableLine(errors.find((line) => line !== "") ?? failure.reason);
+}

@@ -1,0 +1,182 @@
+import type { Configuration } from "../../config/configuration.ts";
+import { monitorCluster } from "../cluster_monitor.ts";
+import { OperationError } from "../errors.ts";
+import type { ConfiguredDaemon, Host } from "../host.ts";
+import { inCluster, type Operation, requireInstallation } from "../installation.ts";
+import {
+  daemonName,
+  type Restarter,
+  type RestartPlan,
+  RollingRestart,
+  scriptRestarter,
+} from "../rolling_restart.ts";
+import { printableLine, runShell } from "../ssh.ts";
+import { SystemdUnits } from "../systemd_restarter.ts";
+import { Deployment, type Target } from "./deployment.ts";
+import { StepError } from "./shell_session.ts";
+import { readLayout, readProcesses } from "./survey.ts";
+import { copyDocumentation, unpackTarball } from "./tarball.ts";
+import { linkVersion, versionOf, versionRunBy } from "./versions.ts";
+
+export interface UpgradeOptions {
+  readonly tarball: string;
+  /** Including the local host. */
+  readonly hosts: readonly Host[];
+  readonly configuration: Configuration;
+  /** If it is not set, only the files are replaced. */
+  readonly restartPlan?: RestartPlan;
+}
+
+const DAEMON_COMMANDS = ["jobmanager", "taskmanager", "zookeeper", "run"];
+
+/** Replaces `masterd` and `bin` on all hosts and restarts the daemons. It remembers what a rollback must undo. */
+export class Upgrade {
+  readonly #options: UpgradeOptions;
+  readonly #units = new SystemdUnits();
+  #targets: readonly Target[] = [];
+  #restart: RollingRestart | undefined;
+
+  constructor(options: UpgradeOptions) {
+    this.#options = options;
+  }
+
+  /** Throws at the first failure. Call `rollBack()` then. */
+  async run(operation: Operation): Promise<void> {
+    const { tarball, hosts } = this.#options;
+    const { installation, output } = operation;
+    await using manifest = await unpackTarball(tarball, operation);
+    await using rolling = await this.#openRestart(operation);
+    this.#restart = rolling?.restart;
+    await this.#restart?.check();
+    output.print(`Installing ${manifest.id} in ${installation.homeDir}.`);
+    await using deployment = new Deployment(hosts, operation);
+    try {
+      await deployment.stage(manifest);
+      this.#targets = deployment.targets;
+      await deployment.forEach((target) =>
+        checkConfiguration(target, { ...operation, stagedDir: deployment.stagedDir })
+      );
+      await deployment.switch();
+    } finally {
+      deployment.printSummary();
+    }
+    const { exitCode } = deployment;
+    if (exitCode !== 0) throw new OperationError("Not all hosts could be upgraded.", { exitCode });
+    await this.#restart?.run();
+    await deployment.forEach(reportOldDaemons);
+    await deployment.prune();
+    await copyDocumentation(manifest, operation);
+    output.print(`Upgraded to ${manifest.id}.`);
+  }
+
+  /** Restores the files, then the daemons. It opens new connections, because Ctrl-C also ends ssh. */
+  async rollBack(operation: Operation): Promise<void> {
+    const { output } = operation;
+    const switched = new Map(
+      this.#targets.flatMap(({ host, layout, progress }) =>
+        progress.kind === "switched" || progress.kind === "switching"
+          ? [[host, { version: progress.change.version, previous: versionOf(layout, "previous") }]]
+          : []
+      ),
+    );
+    const touched = this.#restart?.touched ?? [];
+    if (switched.size === 0 && touched.length === 0) {
+      return output.printError("Nothing was changed.");
+    }
+    output.printError("Rolling back.");
+    await using deployment = new Deployment([...switched.keys()], operation);
+    await deployment.stagePrevious((host, layout) =>
+      versionOf(layout, "current") === switched.get(host)!.version
+    );
+    await deployment.switch({ isPartial: true });
+    deployment.printSummary();
+    const failed = [
+      ...switched.keys().filter((host) => deployment.hasFailed(host)).map(({ name }) =>
+        `the files on ${name}`
+      ),
+      ...(await this.#recover(touched.filter(({ host }) => !deployment.hasFailed(host)), operation))
+        .map(daemonName),
+    ];
+    if (failed.length > 0) {
+      return output.printError(
+        `[ERROR] Not rolled back: ${failed.join(", ")}. Fix the cause, start stopped daemons, ` +
+          "and run masterd upgrade with the old or the new tarball.",
+      );
+    }
+    // Otherwise `deploy-cluster.sh --rollback` would return to the failed version.
+    await deployment.forEach(({ host, session }) =>
+      session.run(linkVersion("previous", switched.get(host)!.previous))
+    );
+    await deployment.prune();
+    output.printError("Rolled back: all hosts have the version that they had before this command.");
+  }
+
+  /** Returns the daemons that were not restarted. */
+  async #recover(
+    daemons: readonly ConfiguredDaemon[],
+    operation: Operation,
+  ): Promise<ConfiguredDaemon[]> {
+    await using rolling = await this.#openRestart(operation);
+    return await rolling?.restart.recover(daemons) ?? [];
+  }
+
+  async #openRestart(
+    operation: Operation,
+  ): Promise<{ restart: RollingRestart } & AsyncDisposable | undefined> {
+    const { configuration, restartPlan } = this.#options;
+    if (restartPlan === undefined) return undefined;
+    const cluster = await monitorCluster(configuration, operation);
+    const options = { ...operation, ...restartPlan };
+    const restarter = this.#units.restarter(anyVersionRestarter(operation), options);
+    return {
+      restart: new RollingRestart({ ...options, cluster, restarter }),
+      [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+    };
+  }
+}
+
+/** Lets the new binary check the configuration of a host, in the environment that the scripts give to daemons. */
+async function checkConfiguration(
+  { host, progress }: Target,
+  { stagedDir, ...operation }: Operation & { stagedDir: string },
+): Promise<void> {
+  const { installation } = operation;
+  const { homeDir, properties } = installation;
+  if (progress.kind === "shared") return;
+  const binary = progress.kind === "ready"
+    ? `${homeDir}/${stagedDir}/masterd`
+    : `${homeDir}/masterd`;
+  const argv = [
+    `MASTERD_HOME=${homeDir}`,
+    binary,
+    "check-config",
+    ...properties.flatMap((text) => ["-D", text]),
+  ];
+  const script = `${requireInstallation(installation)}; ${inCluster(argv, installation)}`;
+  const { errors, failure } = await runShell(host, script, operation);
+  if (failure !== undefined) throw new StepError(failure, errors);
+}
+
+/** Compares no version numbers: the deployment has compared checksums, and this program may have another version. */
+function anyVersionRestarter(operation: Operation): Restarter {
+  const installation = { ...operation.installation, version: "" };
+  return {
+    ...scriptRestarter({ ...operation, installation }),
+    check: () => Promise.resolve(undefined),
+  };
+}
+
+/** Looks at the executables, because two builds can have the same version number. */
+async function reportOldDaemons({ session }: Target, print: (line: string) => void): Promise<void> {
+  const layout = await readLayout(session);
+  for (const process of await readProcesses(session)) {
+    const version = versionRunBy(layout, process);
+    if (version === undefined || version === versionOf(layout, "current")) continue;
+    if (!DAEMON_COMMANDS.includes(process.command)) continue;
+    print(
+      `masterd ${process.command} (pid: ${process.pid}) keeps version ${
+        printableLine(version)
+      } until it is restarted.`,
+    );
+  }
+}

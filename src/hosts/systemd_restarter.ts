@@ -1,0 +1,91 @@
+import type { ConfiguredDaemon, Host } from "./host.ts";
+import { HostCalls } from "./host_calls.ts";
+import type { Operation } from "./installation.ts";
+import type { Restarter, RestartPlan } from "./rolling_restart.ts";
+import { type HostFailure, quoted, runShell } from "./ssh.ts";
+
+const PREFIX = "masterd-unit";
+
+/** Knows which daemons of a cluster are run by the units of conf/systemd. */
+export class SystemdUnits {
+  /** Found before the first restart, because a unit whose restart has failed may look unused. */
+  readonly #units = new Map<ConfiguredDaemon, string>();
+
+  /** Restarts units with systemctl, and all other daemons with `scripts`. */
+  restarter(scripts: Restarter, operation: Operation & RestartPlan): Restarter {
+    return {
+      check: async (host) => await scripts.check(host) ?? await this.#findUnits(host, operation),
+      restart: async (daemon) => {
+        const unit = this.#units.get(daemon);
+        if (unit === undefined) return await scripts.restart(daemon);
+        const calls = new HostCalls(operation);
+        await calls.run([{
+          host: daemon.host,
+          command: restartCommand(unit, operation.timeoutMs),
+        }]);
+        return calls.failureOf(daemon.host);
+      },
+    };
+  }
+
+  async #findUnits(
+    host: Host,
+    operation: Operation & RestartPlan,
+  ): Promise<HostFailure | undefined> {
+    const { homeDir, properties } = operation.installation;
+    const { masters, workers, servers = [] } = operation;
+    const daemons = [...masters, ...workers, ...servers].filter((daemon) =>
+      daemon.host.key === host.key
+    );
+    const script = surveyScript(daemons.flatMap((daemon) => unitOf(daemon) ?? []), homeDir);
+    const { output, failure } = await runShell(host, script, operation);
+    for (
+      const [prefix, unit, state, enablement, access] of output.map((line) => line.split("\t"))
+    ) {
+      const daemon = daemons.find((daemon) => unitOf(daemon) === unit);
+      const isInUse = state === "failed" ? enablement === "enabled" : state !== "inactive";
+      if (prefix !== PREFIX || daemon === undefined || !isInUse) continue;
+      if (access !== "allowed") {
+        const reason = `No permission to restart ${unit}: log in as root, ` +
+          `or allow \`sudo systemctl restart ${unit}\` without a password.`;
+        return { exitCode: 1, reason };
+      }
+      if (properties.length > 0) {
+        operation.output.printError(`[WARN] -D and -z do not apply to ${unit} on ${host.name}.`);
+      }
+      this.#units.set(daemon, unit!);
+    }
+    return failure;
+  }
+}
+
+function unitOf(daemon: ConfiguredDaemon): string | undefined {
+  switch (daemon.kind) {
+    case "master":
+      return `masterd-jobmanager@${daemon.port}.service`;
+    case "worker":
+      return daemon.instance === 0 ? "masterd-taskmanager.service" : undefined;
+    case "server":
+      return `masterd-zookeeper@${daemon.id}.service`;
+  }
+}
+
+/** Prints a line for each unit of this installation. A unit with another directory belongs to another cluster. */
+function surveyScript(units: readonly string[], homeDir: string): string {
+  return [
+    'show() { systemctl show --value --property "$1" "$unit" 2>/dev/null; }',
+    'access() { ((EUID == 0)) || sudo -n -l systemctl restart "$unit" &>/dev/null && echo allowed; }',
+    `for unit in ${units.map(quoted).join(" ")}`,
+    `do [[ $(show WorkingDirectory) -ef ${quoted(homeDir)} ]] || continue`,
+    `printf '\\n${PREFIX}\\t%s\\t%s\\t%s\\t%s\\n' "$unit" "$(show ActiveState)" "$(show UnitFileState)" "$(access)"`,
+    "done",
+  ].join("; ");
+}
+
+function restartCommand(unit: string, timeoutMs: number): string {
+  const message = `[ERROR] ${unit} did not start: see journalctl -u ${unit}`;
+  return `timeout --foreground ${
+    timeoutMs / 1000
+  } $( ((EUID == 0)) || echo sudo -n) systemctl restart ${unit} || ` +
+    `{ echo ${quoted(message)} >&2; false; }`;
+}
