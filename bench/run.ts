@@ -1,5 +1,5 @@
 /**
- * Runs all benchmarks, or only the one named by the argument: `state`, `cluster`, `status`,
+ * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
  * `failover`, `relay` or `quorum`. The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
@@ -17,6 +17,7 @@ import { measureHandovers } from "./handover.ts";
 import { printRelay } from "./relay/run.ts";
 import { printQuorum } from "./zookeeper_server/run.ts";
 import { printState } from "./state/run.ts";
+import { printStorage } from "./state/storage.ts";
 import { median } from "./statistics.ts";
 import { printStatusLoad } from "./status/run.ts";
 import { formatTable } from "./table.ts";
@@ -74,6 +75,7 @@ const ROWS: readonly Row[] = [
 
 async function main(): Promise<void> {
   if (Deno.args.includes("state")) return await printOnlyState();
+  if (Deno.args.includes("storage")) return await printStorage();
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);
   if (Deno.args.includes("status")) return await printOnlyStatus();
   if (Deno.args.includes("failover")) return await printPhases(BINARY);

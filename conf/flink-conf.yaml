@@ -46,6 +46,10 @@ high-availability.zookeeper.client.session-timeout: 10 s
 # Entries that the command needs, separated by commas. A master that cannot read one of them gives up leadership.
 # masterd.state.required: checkpoint, topology
 
+# Files and directories that are restored before the leader's command starts, and saved when they change.
+# masterd.jobmanager.files: /var/lib/queue/jobs.json, /var/lib/queue/keys/
+# masterd.jobmanager.files-interval: 1 s
+
 # Timeout for checking the state before a new leader starts its command.
 # masterd.state.recover-timeout: 10 s
 

@@ -7,7 +7,7 @@ import type {
 } from "./configuration.ts";
 import { KEYS } from "./keys.ts";
 import { resolveCommands } from "./resolve_commands.ts";
-import { resolveState } from "./resolve_state.ts";
+import { resolveFiles, resolveState } from "./resolve_state.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
 import { joinZnodePath } from "./znode_path.ts";
 
@@ -19,7 +19,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   const zookeeper = resolveZooKeeper(resolver, { clusterId, isZooKeeper });
   const shutdownTimeoutMs = resolver.get(KEYS.shutdownTimeout);
   const commands = resolveCommands(resolver, { ...zookeeper, shutdownTimeoutMs });
-  return {
+  const configuration: Configuration = {
     confDir,
     highAvailability,
     zookeeper,
@@ -50,6 +50,8 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
     env: resolveEnv(resolver),
   };
+  const files = resolveFiles(resolver, configuration);
+  return files ? { ...configuration, state: { ...configuration.state, files } } : configuration;
 }
 
 function resolveRest(resolver: SettingResolver): Configuration["rest"] {

@@ -1,8 +1,14 @@
-import type { HighAvailabilityConfiguration } from "./configuration.ts";
+import { join } from "node:path";
+import type { Configuration, HighAvailabilityConfiguration } from "./configuration.ts";
 import type { Key } from "./key.ts";
+import { contains } from "./saved_files.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
 import { MAX_ZOOKEEPER_BLOB_BYTES, type StorageOptions } from "../storage/options.ts";
-import type { StateConfiguration } from "./state_configuration.ts";
+import {
+  FILE_PART_BYTES,
+  type FilesConfiguration,
+  type StateConfiguration,
+} from "./state_configuration.ts";
 import { STATE_KEYS as KEYS } from "./state_keys.ts";
 
 // Without the keys that can also be set for other programs: for those, a warning would be wrong.
@@ -13,6 +19,7 @@ const STATE_ONLY_KEYS: readonly Key<unknown>[] = [
   KEYS.stateMaxSize,
   KEYS.stateCollectGrace,
   KEYS.stateRecoverTimeout,
+  KEYS.files,
 ];
 
 export function resolveState(
@@ -33,6 +40,35 @@ export function resolveState(
   if (storageDir?.scheme === "s3") checkCredentials(resolver);
   if (!isHdfs) resolver.warnOfUnused(HDFS_KEYS, "an hdfs:// storageDir");
   return { storage, state };
+}
+
+/** Resolves the files that follow the leader, which depend on all directories of masterd. */
+export function resolveFiles(
+  resolver: SettingResolver,
+  { confDir, env: { logDir, pidDir }, highAvailability: { storageDir }, state }: Configuration,
+): FilesConfiguration | undefined {
+  const paths = resolver.get(KEYS.files);
+  if (paths === undefined || paths.size === 0) {
+    if (!resolver.isSet(KEYS.files)) resolver.warnOfUnused([KEYS.filesInterval], KEYS.files.name);
+    return undefined;
+  }
+  if (state.maxBytes < FILE_PART_BYTES) {
+    resolver.addProblem(
+      KEYS.stateMaxSize,
+      `is too small for ${KEYS.files.name}; write 256 kb or more`,
+    );
+  }
+  const storagePath = storageDir?.scheme === "file" ? storageDir.path : undefined;
+  for (const path of paths.values()) {
+    const own = [confDir, logDir, pidDir, storagePath].find((own) => own && contains(path, own));
+    if (own === undefined) continue;
+    resolver.addProblem(
+      KEYS.files,
+      `${path} contains files of masterd (${own}); write a path that only the command uses`,
+    );
+  }
+  const backupDir = join(logDir, "masterd-replaced-files");
+  return { paths, intervalMs: resolver.get(KEYS.filesInterval), backupDir };
 }
 
 function resolveLimits(

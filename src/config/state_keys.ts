@@ -6,6 +6,7 @@ import { warnOfListenAddress } from "./listen_address.ts";
 import { parseMemorySize } from "./memory_size.ts";
 import { parseBoolean, parseInteger, parsePath, parseSecret, parseText } from "./plain_values.ts";
 import { parseEndpoint } from "./s3_endpoint.ts";
+import { parseSavedPaths } from "./saved_files.ts";
 
 /** The names of an S3 setting in Flink's Hadoop plug-in, which accepts `s3a.*` and `fs.s3a.*`. */
 const hadoopNames = (...names: readonly string[]) =>
@@ -142,6 +143,19 @@ export const STATE_KEYS = {
     name: "masterd.state.recover-timeout",
     default: "10 s",
     description: "Timeout for checking the state before a new leader starts its command.",
+    parse: parsePositiveDuration,
+  }),
+  files: optional({
+    name: "masterd.jobmanager.files",
+    description:
+      "Files and directories that follow the leader, separated by commas: restored before its command starts, and saved when they change.",
+    parse: parseSavedPaths,
+    show: (paths) => [...paths.values()].join(", "),
+  }),
+  filesInterval: defaulted({
+    name: "masterd.jobmanager.files-interval",
+    default: "1 s",
+    description: "Interval between checks of masterd.jobmanager.files for changes.",
     parse: parsePositiveDuration,
   }),
   tokenFile: optional({

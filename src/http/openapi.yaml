@@ -552,6 +552,15 @@ components:
           type: string,
           description: "The last error of the storage, until it works again",
         }
+        files:
+          type: object
+          description: The last save of masterd.jobmanager.files
+          required: [count, bytes, saveAgeMs]
+          additionalProperties: false
+          properties:
+            count: { type: integer }
+            bytes: { type: integer }
+            saveAgeMs: { type: integer, description: A crash loses the changes of this time }
     StateAccess:
       type: object
       description: Whether this standby can read the state; absent if it does not know

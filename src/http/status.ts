@@ -52,6 +52,16 @@ export interface StateStatus {
   brokenCount: number;
   /** The last error of the storage, until it works again. */
   lastError?: string;
+  /** Absent unless files follow the leader. */
+  files?: FilesStatus;
+}
+
+/** The last save of the files that follow the leader. */
+export interface FilesStatus {
+  count: number;
+  bytes: number;
+  /** A crash loses the changes of this time. A check that finds no change counts as a save. */
+  saveAgeMs: number;
 }
 
 export interface LeaderStatus {

@@ -79,6 +79,11 @@ export class ZooKeeperServer implements AsyncDisposable {
     return `127.0.0.1:${this.port}`;
   }
 
+  /** Contains the configuration and the data. */
+  get directory(): string {
+    return this.#directory;
+  }
+
   /** Undefined while the server is down. */
   get pid(): number | undefined {
     return this.#process?.pid;

@@ -9,10 +9,11 @@ import {
   publishedLeader,
   withEpoch,
 } from "../../cluster/snapshot.ts";
-import { shortText } from "../../cluster/text.ts";
+import { counted, shortText } from "../../cluster/text.ts";
 import type { WorkerCount } from "../../cluster/collect/worker_count.ts";
 import { formatHostPort } from "../../config/host_port.ts";
-import { type Paint, styledTitles, table } from "../state/table.ts";
+import type { FilesStatus } from "../../http/status.ts";
+import { formatSize, type Paint, styledTitles, table } from "../state/table.ts";
 import { PLAIN, type Style } from "../style.ts";
 
 /** The tables, then the summary. */
@@ -20,15 +21,18 @@ export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN):
   return [...tables(snapshot, style), summary(snapshot)].join("\n\n");
 }
 
-/** The masters, the workers and the last failovers. */
+/** The masters, the workers, the last failovers and the saved files. */
 export function tables(
-  { masters, workers, failovers = [] }: ClusterSnapshot,
+  snapshot: ClusterSnapshot,
   style: Style,
 ): string[] {
+  const { masters, workers, failovers = [] } = snapshot;
+  const files = actingLeader(snapshot)?.status.state?.files;
   return [
     table(MASTER_TITLES, masters.map(masterRow), masterPaint(masters, style)),
     ...(workers === undefined ? [] : [workerTable(workers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
+    ...(files === undefined ? [] : [filesLine(files)]),
   ];
 }
 
@@ -80,6 +84,7 @@ export function formatJson({ snapshot, problems, notes }: ClusterStatus): string
       others: [...workers.others].map(([host, registered]) => ({ host, registered })),
     },
     failovers: failovers ?? null,
+    files: actingLeader(snapshot)?.status.state?.files,
     problems,
     notes,
   });
@@ -171,6 +176,12 @@ export function summary(snapshot: ClusterSnapshot): string {
   const epoch = status.leader?.epoch;
   const leads = `${name} leads${epoch ? ` (epoch ${epoch})` : ""}`;
   return `${cluster}: ${leads}; workers: ${registered}`;
+}
+
+function filesLine({ count, bytes, saveAgeMs }: FilesStatus): string {
+  return `${counted(count, "file")} (${formatSize(bytes)}) saved ${
+    (saveAgeMs / 1000).toFixed(1)
+  } s ago`;
 }
 
 function leaderJson(snapshot: ClusterSnapshot) {

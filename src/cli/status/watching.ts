@@ -62,7 +62,7 @@ async function writeLines(
   let last: string | undefined;
   for await (const status of statuses(cluster, options)) {
     const line = isJson ? formatJson(status) : changeLine(status);
-    const key = isJson ? withoutLeases(line) : line;
+    const key = isJson ? withoutTimes(line) : line;
     if (key === last) continue;
     last = key;
     const dated = isJson ? line : `${new Date().toISOString()} ${line}`;
@@ -70,9 +70,9 @@ async function writeLines(
   }
 }
 
-/** The renewal of a lease is not a change. */
-function withoutLeases(document: string): string {
-  return document.replace(/"leaseLeftMs":\d+/g, '"leaseLeftMs":0');
+/** The renewal of a lease is not a change, and neither is the age of a save. */
+function withoutTimes(document: string): string {
+  return document.replace(/"(leaseLeftMs|saveAgeMs)":\d+/g, '"$1":0');
 }
 
 function changeLine({ snapshot, problems }: ClusterStatus): string {

@@ -160,7 +160,7 @@ function parseWorker(worker: Record<string, unknown>): WorkerStatus {
 }
 
 function parseState(state: Record<string, unknown>): StateStatus | null {
-  const { kind, entries, broken, brokenCount, lastError } = state;
+  const { kind, entries, broken, brokenCount, lastError, files } = state;
   const health = HEALTHS.find((known) => known === kind);
   if (health === undefined) return null;
   const named = Array.isArray(broken) ? broken.slice(0, MAX_BROKEN) : [];
@@ -172,7 +172,12 @@ function parseState(state: Record<string, unknown>): StateStatus | null {
     )),
     brokenCount: countOr(named.length, brokenCount),
     ...(isText(lastError) ? { lastError: shortText(lastError) } : {}),
+    ...(files ? { files: parseFiles(fields(files)) } : {}),
   };
+}
+
+function parseFiles({ count, bytes, saveAgeMs }: Record<string, unknown>): StateStatus["files"] {
+  return { count: countOr(0, count), bytes: countOr(0, bytes), saveAgeMs: countOr(0, saveAgeMs) };
 }
 
 function parseStateAccess(

@@ -87,7 +87,10 @@ export const HOST_RULES: readonly Rule[] = [
           `${name} reports a problem with its state: ${stateProblem(status)}`
         ),
       ),
-    advice: () => "Run `masterd state fsck` to list the broken entries",
+    advice: (masters) =>
+      masters.some(({ status: { state } }) => state?.files && state.lastError)
+        ? "Fix this before the leader changes: the next one gets the files of the last save"
+        : "Run `masterd state fsck` to list the broken entries",
   }),
   rule({
     name: "state-unreadable",

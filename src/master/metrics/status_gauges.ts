@@ -135,6 +135,7 @@ class StateGauges {
   readonly #entries: OptionalGauge;
   readonly #broken: OptionalGauge;
   readonly #readable: OptionalGauge;
+  readonly #saveAge: OptionalGauge;
 
   constructor(registry: Registry) {
     this.#health = new StateSet(registry, {
@@ -150,6 +151,10 @@ class StateGauges {
       name: "masterd_state_broken_entries",
       help: "Entries of the state that cannot be read; absent unless this master leads.",
     });
+    this.#saveAge = new OptionalGauge(registry, {
+      name: "masterd_files_save_age_seconds",
+      help: "Age of the last save of masterd.jobmanager.files; absent unless this master leads.",
+    });
     this.#readable = new OptionalGauge(registry, {
       name: "masterd_state_readable",
       help:
@@ -161,6 +166,7 @@ class StateGauges {
     this.#health.show(state?.kind);
     this.#entries.show(state?.entries);
     this.#broken.show(state?.brokenCount);
+    this.#saveAge.show(inSeconds(state?.files?.saveAgeMs));
     const isReadable = stateAccess?.kind === "readable" ? 1 : 0;
     this.#readable.show(stateAccess?.isNeeded ? isReadable : undefined);
   }

@@ -21,6 +21,8 @@ export interface StateApiOptions {
     signal: AbortSignal,
   ) => Promise<Pick<StateReader, "list" | "get" | "history" | "follow">>;
   leader: () => LeaderPlace | null;
+  /** True for the entries of saved files. Changing one would prevent the next restore. */
+  isManaged?: (name: string) => boolean;
   /** Aborts when this master stops. */
   stopping: AbortSignal;
 }
@@ -95,6 +97,7 @@ export class StateApi implements StateCalls {
     content: Bytes,
     call: StateCall & { expect?: Expectation },
   ): Promise<{ entry: Entry; isNew: boolean }> {
+    this.#refuseManaged(name);
     const source = new Source(content);
     const { expect } = call;
     return await this.#write(
@@ -105,15 +108,24 @@ export class StateApi implements StateCalls {
     });
   }
 
-  delete(name: string, call: StateCall & { expect?: Expectation }): Promise<void> {
+  async delete(name: string, call: StateCall & { expect?: Expectation }): Promise<void> {
+    this.#refuseManaged(name);
     const { expect } = call;
-    return this.#write(call, (state) => state.delete(name, { expect }));
+    await this.#write(call, (state) => state.delete(name, { expect }));
   }
 
   collect(
     { graceMs, isDryRun, ...call }: StateCall & { graceMs?: number; isDryRun: boolean },
   ): Promise<Collection> {
     return this.#write(call, (state) => state.collect({ graceMs, isDryRun }));
+  }
+
+  #refuseManaged(name: string): void {
+    if (!this.#options.isManaged?.(name)) return;
+    throw new StateError(
+      "invalid-name",
+      `${name} is reserved while masterd.jobmanager.files is set`,
+    );
   }
 
   async #read<T>(

@@ -13,6 +13,8 @@ import { StateReader } from "../../state/state_reader.ts";
 import { StateStore, type StateStoreOptions } from "../../state/state_store.ts";
 import { fencedStorage } from "../../state/zookeeper_storage.ts";
 import type { Storage } from "../../storage/storage.ts";
+import { isFilesEntry } from "../files/archive.ts";
+import { LeaderFiles } from "../files/leader_files.ts";
 import type { LeadershipEnd } from "../role.ts";
 import { type FencedStore, LeaderState } from "./leader_state.ts";
 import { LeadershipToken } from "./leadership_token.ts";
@@ -46,7 +48,7 @@ export type FencedLeadership = Leadership & Required<Pick<Leadership, "fence">>;
 /** The state during one leadership. */
 export interface OpenedState extends AsyncDisposable {
   /**
-   * Checks the state before it is used. Returns the environment variables with which a command accesses the
+   * Checks the state and restores the files. Returns the environment variables with which a command accesses the
    * state, or the reason why this master must not lead.
    */
   recover(options: { address: LeaderAddress; signal: AbortSignal }): Promise<StateRecovery>;
@@ -66,6 +68,7 @@ export class StateService implements AsyncDisposable {
   readonly #stopping = new AbortController();
   readonly #coolDown: CoolDown;
   #leaderState: LeaderState | undefined;
+  #files: LeaderFiles | undefined;
   #access: StateAccess | undefined;
   #token: TokenDigest | undefined;
   #nextToken: LeadershipToken;
@@ -79,13 +82,17 @@ export class StateService implements AsyncDisposable {
       leaderState: () => this.#leaderState,
       openReader: (signal) => this.#openReader(signal),
       leader: () => placeOf(options.leader()),
+      isManaged: (name) => this.#files !== undefined && isFilesEntry(name),
       stopping: this.#stopping.signal,
     });
   }
 
   /** The health of the state; null unless this master leads. */
   get status(): StateStatus | null {
-    return this.#leaderState?.status ?? null;
+    const status = this.#leaderState?.status ?? null;
+    const { status: files, error } = this.#files ?? {};
+    if (status === null || files === undefined) return status;
+    return { ...status, files, ...(error && { kind: "degraded", lastError: error }) };
   }
 
   /** Whether this master could read the state as the leader; undefined if it leads, or does not know. */
@@ -104,9 +111,10 @@ export class StateService implements AsyncDisposable {
     throw notLeading(placeOf(this.#options.leader()));
   }
 
-  /** Opens the state for this leadership; disposing of the result closes it. */
+  /** Opens the state for this leadership; disposing of the result saves the files and closes it. */
   open(leadership: FencedLeadership): OpenedState {
     const leaderState = this.#openLeaderState(leadership);
+    const files = this.#files = this.#openFiles(leaderState, leadership);
     let token: LeadershipToken | undefined;
     this.#token = undefined;
     this.#leaderState = leaderState;
@@ -114,7 +122,8 @@ export class StateService implements AsyncDisposable {
       recover: async ({ address, signal }) => {
         const recovered = leaderState.recover(signal);
         token = this.#writeToken();
-        const outcome = await recovered;
+        let outcome = await recovered;
+        if (files && outcome.kind === "recovered") outcome = await files.restore(signal);
         if (outcome.kind === "interrupted") return { kind: "ended" };
         if (outcome.kind === "refused") {
           const { reason } = outcome;
@@ -126,7 +135,9 @@ export class StateService implements AsyncDisposable {
       },
       [Symbol.asyncDispose]: async () => {
         await token?.[Symbol.asyncDispose]();
+        await files?.[Symbol.asyncDispose]();
         await leaderState[Symbol.asyncDispose]();
+        this.#files = undefined;
         this.#leaderState = undefined;
       },
     };
@@ -168,6 +179,12 @@ export class StateService implements AsyncDisposable {
       onStorageFailure,
       onChange,
     });
+  }
+
+  #openFiles(state: LeaderState, { epoch }: Leadership): LeaderFiles | undefined {
+    const { configuration: { state: { files: configuration } }, logger } = this.#options;
+    const onChange = () => this.#options.onChange?.(this.status!);
+    return configuration && new LeaderFiles({ configuration, state, epoch, logger, onChange });
   }
 
   #openStore(access: Pick<StateStoreOptions, "zk" | "fence" | "storage">): StateStore {

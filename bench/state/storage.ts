@@ -1,0 +1,135 @@
+/** Measures what saved files lose in a failover, and servers whose storage `zookeeper:` is at its limits. */
+import assert from "node:assert/strict";
+import { randomBytes, randomInt } from "node:crypto";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { NodeStatus } from "../../src/http/status.ts";
+import { MasterdHome } from "../../tests/integration/daemon/masterd_home.ts";
+import { StateApiClient, TOKEN } from "../../tests/integration/daemon/state_cluster.ts";
+import { freePort } from "../../tests/support/ports.ts";
+import { until } from "../../tests/support/until.ts";
+import type { ZooKeeperKind } from "../../tests/support/zookeeper_kind.ts";
+import { ZooKeeperServer } from "../../tests/support/zookeeper_server.ts";
+import { cpuMs, residentMegabytes } from "../resource_usage.ts";
+
+const MIB = 1024 * 1024;
+/** As the start scripts run Apache ZooKeeper. */
+const SERVER = { tickTimeMs: 2000, jvmOptions: ["-Xmx256m", "-XX:+UseSerialGC"] };
+const CHANGE_EVERY_MS = 20;
+const REWRITES = 50;
+
+export async function printStorage(): Promise<void> {
+  for (const count of [1, 100, 10_000]) await printLosses(count);
+  for (const kind of ["apache", "embedded"] as const) await printLimits(kind);
+}
+
+/** A master on an empty host. */
+async function startMaster(server: ZooKeeperServer) {
+  const port = freePort();
+  const home = await MasterdHome.create({
+    "conf/flink-conf.yaml": `high-availability: zookeeper
+high-availability.zookeeper.quorum: ${server.address}
+high-availability.zookeeper.client.session-timeout: 10 s
+high-availability.storageDir: zookeeper:
+masterd.jobmanager.command: sleep infinity
+masterd.jobmanager.files: data
+masterd.token-file: token
+`,
+    "conf/masters": `localhost:${port}\n`,
+    "token": TOKEN,
+  });
+  await Deno.chmod(`${home.homeDir}/token`, 0o600);
+  const process = home.start("jobmanager", "--host", "localhost", "--webui-port", String(port));
+  await process.waitForLine((line) => line.includes("leadership acquired"));
+  const electedAt = performance.now();
+  await process.waitForLine((line) => line.includes("files restored"));
+  return {
+    process,
+    restoreMs: performance.now() - electedAt,
+    data: `${home.homeDir}/data`,
+    status: async (): Promise<NodeStatus> =>
+      (await fetch(`http://localhost:${port}/api/v1/status`)).json(),
+    [Symbol.asyncDispose]: () => home[Symbol.asyncDispose](),
+  };
+}
+
+/** Replaces a file with 100 bytes that contain the current time, and returns that time. */
+function change(directory: string, file: number): number {
+  const now = performance.now();
+  Deno.writeTextFileSync(`${directory}.next`, String(now).padEnd(100));
+  Deno.renameSync(`${directory}.next`, `${directory}/${file}`);
+  return now;
+}
+
+export async function printLosses(count: number): Promise<void> {
+  await using server = await ZooKeeperServer.start(SERVER);
+  await using masters = new AsyncDisposableStack();
+  let leader = masters.use(await startMaster(server));
+  Deno.mkdirSync(leader.data);
+  for (let file = 0; file < count; file++) change(leader.data, file);
+  await until(leader.status, ({ state }) => state?.files?.count === count);
+  await sleep(10_000);
+  const before = await cpuMs(leader.process.pid);
+  await sleep(5000);
+  console.log(
+    `${count} files: ${(await cpuMs(leader.process.pid) - before) / 50} % CPU without changes`,
+  );
+
+  for (const fault of ["kill", "kill", "kill", "stop"] as const) {
+    const changes: { file: number; at: number }[] = [];
+    for (let left = randomInt(400, 500); left > 0; left--) {
+      await sleep(CHANGE_EVERY_MS);
+      const file = randomInt(count);
+      changes.push({ file, at: change(leader.data, file) });
+    }
+    const faultAt = performance.now();
+    const { saveAgeMs } = (await leader.status()).state!.files!;
+    await leader.process[fault]();
+    leader = masters.use(await startMaster(server));
+    const restored = Array.from(
+      { length: count },
+      (_, file) => Number(Deno.readTextFileSync(`${leader.data}/${file}`)),
+    );
+    assert.ok(restored.every((at) => at > 0));
+    const lossMs = faultAt - (changes.find(({ file, at }) => at > restored[file]!)?.at ?? faultAt);
+    console.log(
+      `  ${fault}: lost ${lossMs.toFixed()} ms, age of the save ${saveAgeMs} ms, ` +
+        `restored in ${leader.restoreMs.toFixed()} ms`,
+    );
+    assert.ok(lossMs <= (fault === "stop" ? 0 : saveAgeMs + CHANGE_EVERY_MS));
+  }
+}
+
+export async function printLimits(kind: ZooKeeperKind): Promise<void> {
+  await using server = await ZooKeeperServer.start({ ...SERVER, kind });
+  await using master = await startMaster(server);
+  const { node } = await master.status();
+  const api = new StateApiClient(
+    `http://localhost:${node.rpcPort}/rpc/v1/leaderships/current/state`,
+    TOKEN,
+  );
+  const idle = await residentMegabytes(server.pid!);
+  const content = randomBytes(4 * MIB);
+  for (const name of ["a", "b", "c"]) await api.put(name, content);
+  const startedAt = performance.now();
+  for (let round = 0; round < REWRITES; round++) {
+    const { status, text } = await api.put("rewritten", content);
+    assert.ok(status < 300, text);
+    assert.equal(await api.lengthOf("rewritten"), content.length);
+  }
+  const seconds = (performance.now() - startedAt) / 1000;
+  const { peakMegabytes } = await residentMegabytes(server.pid!);
+  const du = await new Deno.Command("du", { args: ["-sm", server.directory] }).output();
+  console.log(
+    `${kind}: ${
+      4 * REWRITES
+    } MiB in ${seconds.toFixed()} s; memory ${idle.nowMegabytes.toFixed()} MB, ` +
+      `peak ${peakMegabytes.toFixed()} MB; disk ${
+        parseInt(new TextDecoder().decode(du.stdout))
+      } MiB`,
+  );
+  await api.put("d", content);
+  for (const length of [4 * MIB, 4 * MIB + 1]) {
+    const { status, text } = await api.put("e", new Uint8Array(length));
+    console.log(`  ${status} ${text.trim()}`);
+  }
+}
