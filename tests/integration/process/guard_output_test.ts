@@ -13,14 +13,14 @@ Deno.test("a guard logs the command's stdout and stderr in the order of writing"
 Deno.test("excessive output fills neither disk nor memory, and does not delay the deadline", async () => {
   await using guard = await TestGuard.start();
   const [logMaxBytes, logKept] = [500_000, 2];
+  const startMs = performance.now();
   const deadline = await guard.later(2500);
   await guard.run("yes & yes >&2", { deadline, stopGraceMs: 0, logMaxBytes, logKept });
   await until(() => Deno.stat(`${guard.logFile}.2`), () => true);
   const before = await residentKiB(guard.pid);
   const { cause } = await guard.report("ended");
-  const endedAt = await guard.later(0).catch(() => NaN);
   assert.equal(cause, "deadline");
-  assert.ok(!(endedAt < deadline));
+  assert.ok(performance.now() - startMs >= 2500);
   assert.ok(before < 400_000, `${before} KiB`);
   await guard.ended;
   const files = await Array.fromAsync(Deno.readDir(guard.directory));
