@@ -48,14 +48,15 @@ export class Host implements AsyncDisposable {
     return `${this.#options.directory}${name}`;
   }
 
-  /** Command prefix that runs a program as root on the host. */
-  get asRoot(): string[] {
-    return [...this.#enterUser, ...nsenter(this.#init, NAMESPACES)];
+  /** Starts a program as root on the host. It is a child of the returned process. */
+  start(...words: string[]): TestProcess {
+    const [program, ...args] = [...this.#asRoot, "env", "TMPDIR=/tmp", `PATH=${PATH}`, ...words];
+    return TestProcess.start(program!, { args });
   }
 
   /** Runs a program as root on the host. */
   async root(...words: string[]): Promise<void> {
-    await success([...this.asRoot, ...words]);
+    await success([...this.#asRoot, ...words]);
   }
 
   /** Starts the host and waits until it accepts SSH. */
@@ -110,9 +111,14 @@ export class Host implements AsyncDisposable {
     await this.#atSwitch("link", "set", this.#port, "down");
   }
 
+  /** Drops all packets from and to the host, while its link stays up. */
+  async isolate(): Promise<void> {
+    await this.#atSwitch("link", "set", this.#port, "nomaster");
+  }
+
   /** Connects the host to the switch again. */
   async plug(): Promise<void> {
-    await this.#atSwitch("link", "set", this.#port, "up");
+    await this.#atSwitch("link", "set", this.#port, "master", "switch", "up");
   }
 
   /** Cuts the power: all processes die without any network traffic. */
@@ -131,6 +137,10 @@ export class Host implements AsyncDisposable {
 
   get #enterUser(): string[] {
     return enter(this.#options.switchProcess);
+  }
+
+  get #asRoot(): string[] {
+    return [...this.#enterUser, ...nsenter(this.#init, NAMESPACES)];
   }
 
   get #asUser(): string[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { childrenWithArgument, descendants, signalProcess } from "../faults/process_tree.ts";
-import { TestProcess } from "../support/process.ts";
+import type { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
 import type { Host } from "./host.ts";
 import { install } from "./installation.ts";
@@ -25,8 +25,7 @@ masterd.jobmanager.ready: "exec: sh -c 'grep CapPrm /proc/self/status >>/opt/che
 };
 
 function start(host: Host, ...words: string[]): TestProcess {
-  const [program, ...args] = [...host.asRoot, `${HOME}/masterd`, ...words];
-  return TestProcess.start(program!, { args, env: { MASTERD_HOME: HOME, TMPDIR: "/tmp" } });
+  return host.start("env", `MASTERD_HOME=${HOME}`, `${HOME}/masterd`, ...words);
 }
 
 function logs(process: TestProcess, text: string): Promise<string> {
