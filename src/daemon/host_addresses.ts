@@ -105,11 +105,13 @@ export async function announceAddress(
   await run(argv, signal);
 }
 
-/** Rejects if a program for this address is missing. */
-export async function requirePrograms({ address }: VirtualIp): Promise<void> {
-  const announcer = isIPv6(address) ? ["ndptool", "libndp-tools"] : ["arping", "iputils-arping"];
+/** Rejects if a program or the link for this address is missing, or if the address is in use. */
+export async function requireUsable(ip: VirtualIp): Promise<void> {
+  const announcer = isIPv6(ip.address) ? ["ndptool", "libndp-tools"] : ["arping", "iputils-arping"];
   const script = 'command -v "$1" || { echo "$1 is missing; install the package $2" >&2; exit 1; }';
   for (const names of [["ip", "iproute2"], announcer]) await runScript(script, names);
+  await requireLink(ip);
+  await requireUnused(ip);
 }
 
 /** Whether the programs that this process starts have CAP_NET_ADMIN and CAP_NET_RAW. */

@@ -481,6 +481,9 @@ components:
           description: The stored state; null if this master is not the leader, or stores no state
           anyOf: [{ $ref: "#/components/schemas/State" }, { type: "null" }]
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
+        virtualIpProblem:
+          type: string
+          description: Why this master cannot add or announce the virtual IP address; absent if it can
         rejectedWorkers:
           type: integer
           description: Workers that this leader rejects because it has the maximum; absent if it rejects none

@@ -31,6 +31,8 @@ export interface NodeStatus {
   stateAccess?: StateAccess;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;
+  /** Why this master cannot add or announce the virtual IP address; absent if it can. */
+  virtualIpProblem?: string;
 }
 
 /** Whether a standby could use the stored state if it became the leader. */

@@ -242,6 +242,7 @@ class Master {
       commandMemory: commandMemory.of(command?.state.value),
       state: state?.status ?? null,
       stateAccess: state?.access,
+      virtualIpProblem: this.#components?.virtualIps?.problem,
       rejectedWorkers: workers.rejectedCount,
     });
   }
@@ -269,6 +270,7 @@ class Master {
       (signal) => heartbeat?.follow(signal) ?? aborted(signal),
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
+      (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
       (signal) => announce(ready, `http://${formatHostPort({ host, port })}`, signal),
       (signal) =>
         reportToServiceManager(serviceManager, {

@@ -35,12 +35,13 @@ export interface NodeFacts {
   /** Whether this standby can read the state. */
   stateAccess?: StateAccess;
   rejectedWorkers?: number;
+  virtualIpProblem?: string;
 }
 
 /** The status of a master, as the HTTP API returns it. */
 export function describeNode(facts: NodeFacts): NodeStatus {
   const { host, webuiPort, rpcPort, start, clusterId, connection, workers, command } = facts;
-  const { commandMemory: memory, stateAccess, rejectedWorkers } = facts;
+  const { commandMemory: memory, stateAccess, rejectedWorkers, virtualIpProblem } = facts;
   return {
     node: {
       host,
@@ -60,6 +61,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     command: command ? { ...command, ...(memory ? { memoryBytes: memory } : {}) } : null,
     state: facts.state,
     ...(stateAccess ? { stateAccess } : {}),
+    ...(virtualIpProblem ? { virtualIpProblem } : {}),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
   };
 }

@@ -6,9 +6,11 @@ import {
   announceAddress,
   EXPIRY_SLACK_MS,
   MAX_LIFETIME_S,
+  mayChangeAddresses,
   removeAddress,
   requireLink,
   requireUnused,
+  requireUsable,
   UNUSABLE_LEASE_MS,
 } from "../daemon/host_addresses.ts";
 import type { Leadership } from "../election/leadership.ts";
@@ -36,6 +38,7 @@ type Lease = Pick<Leadership, "deadline" | "lost">;
 const RENEWAL_INTERVAL_MS = 1000;
 const MAX_FAILURES = 3;
 const LEASE_POLL_MS = 20;
+const CHECK_INTERVAL_MS = 10_000;
 const COOL_DOWN_MS = 5000;
 /** Announcements can be lost, so they are repeated: twice soon, then at the long interval. */
 const ANNOUNCEMENT_PAUSES_MS = [200, 1000];
@@ -47,9 +50,30 @@ export class VirtualIps {
   readonly #coolDown = new CoolDown(COOL_DOWN_MS);
   /** By this time the kernel has removed the addresses by itself. */
   #goneAt = -Infinity;
+  #problem: string | undefined;
 
   constructor(options: VirtualIpsOptions) {
     this.#options = options;
+  }
+
+  /** Why this host could not add or announce the addresses, according to the last check. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** Checks the host regularly, so that operators learn of a problem before a failover. */
+  async watch(signal: AbortSignal): Promise<void> {
+    while (true) {
+      try {
+        for (const ip of this.#options.ips) await requireUsable(ip);
+        this.#problem = await mayChangeAddresses()
+          ? undefined
+          : "It lacks CAP_NET_ADMIN or CAP_NET_RAW";
+      } catch (error) {
+        this.#problem = describeError(asError(error));
+      }
+      await delay(CHECK_INTERVAL_MS, { signal });
+    }
   }
 
   /** Adds and renews the addresses. The signal only interrupts the start: a stopping command still needs them. */

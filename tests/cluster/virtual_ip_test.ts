@@ -121,6 +121,10 @@ Deno.test({
       await one.root("sh", "-c", "ip address add 10.78.0.99/24 dev front && ip link set back up");
       await logs(master, "This host already has 10.78.0.99");
       assert.match(await ip(one, "address show to 10.78.0.99"), /valid_lft forever/);
+      const status = () => client.run(`MASTERD_HOME=${HOME} ${HOME}/masterd status`);
+      await until(status, ({ errors }) => errors.includes("host1:8081 cannot use the virtual IP"), {
+        intervalMs: 3000,
+      });
       assert.equal((await processes.use(start(one, "check-config", ...key)).ends()).code, 78);
     });
   },

@@ -24,6 +24,7 @@ export interface MasterStatus
     clockStepMs: number | null;
   };
   role: Role | undefined;
+  virtualIpProblem?: string;
   /** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
   connection:
     & { kind: string }
@@ -96,7 +97,7 @@ export function parseMasterStatus(
   { maxWorkers = MAX_WORKERS }: { maxWorkers?: number } = {},
 ): MasterStatus | undefined {
   const { node, clusterId, role, leader, connection, workers, command, state } = fields(document);
-  const { stateAccess, rejectedWorkers } = fields(document);
+  const { stateAccess, rejectedWorkers, virtualIpProblem } = fields(document);
   const access = parseStateAccess(fields(stateAccess));
   const { host, webuiPort, rpcPort, pid, version, startedAt, now, clockStepMs } = fields(node);
   if (!isText(host) || !isPort(webuiPort) || !Number.isSafeInteger(pid)) return undefined;
@@ -121,6 +122,9 @@ export function parseMasterStatus(
     command: command === null ? null : parseCommand(fields(command)),
     state: parseState(fields(state)),
     ...(access === undefined ? {} : { stateAccess: access }),
+    ...(isText(virtualIpProblem)
+      ? { virtualIpProblem: shortText(virtualIpProblem, MAX_PROBLEM) }
+      : {}),
     ...(isNumber(rejectedWorkers) ? { rejectedWorkers } : {}),
   };
 }

@@ -12,6 +12,7 @@ import {
 } from "../snapshot.ts";
 import { isSameName, listed } from "../text.ts";
 import { type Finding, printable } from "./finding.ts";
+import { VIRTUAL_IP_ADVICE, virtualIpFailure } from "./problems.ts";
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */
@@ -98,6 +99,8 @@ function ownObstacle(
       "Let it read high-availability.storageDir of the leader; it checks that again by itself",
     );
   }
+  const ipFailure = virtualIpFailure(status);
+  if (ipFailure) return no("virtual-ip-unusable", `${name} ${ipFailure}`, VIRTUAL_IP_ADVICE);
   const pause = seenElection(snapshot)?.pause;
   if (pause === undefined) return undefined;
   const sentence =

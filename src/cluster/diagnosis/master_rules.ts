@@ -12,7 +12,14 @@ import {
 import { listed } from "../text.ts";
 import { commandFailure, commandOf } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
-import { describeRejection, problemsOfKinds, rejectingLeader, sentenceOf } from "./problems.ts";
+import {
+  describeRejection,
+  problemsOfKinds,
+  rejectingLeader,
+  sentenceOf,
+  VIRTUAL_IP_ADVICE,
+  virtualIpFailure,
+} from "./problems.ts";
 import { connectAdvice, isAway, isCutOff } from "./unreachable_masters.ts";
 
 /** Findings about the masters, and about the leader's command. */
@@ -88,6 +95,14 @@ export const MASTER_RULES: readonly Rule[] = [
       "cool-down ends",
     advice: ([first]) =>
       `Read the end of ${commandLog(first!)}; restarting that master ends the cool-down`,
+  }),
+  rule({
+    name: "virtual-ip-unusable",
+    severity: "warning",
+    when: (snapshot) => some(answering(snapshot).filter(({ status }) => status.virtualIpProblem)),
+    sentence: (masters) =>
+      listed(masters.map(({ name, status }) => `${name} ${virtualIpFailure(status)}`)),
+    advice: () => VIRTUAL_IP_ADVICE,
   }),
   rule({
     name: "masters-busy",

@@ -122,7 +122,7 @@ function masterProblem(
     case "foreign":
       return { kind: "master-foreign", message: `${name} is not there: ${master.answer.fact}` };
     case "master": {
-      const fact = notReadyReason(master.answer.status);
+      const fact = notReadyReason(master.answer.status) ?? virtualIpFailure(master.answer.status);
       if (fact === undefined) return undefined;
       return { kind: "master-not-ready", message: `${name} ${fact}` };
     }
@@ -140,6 +140,13 @@ function unreachableReason(
   const text = `does not answer${cause}`;
   if (mode !== "zookeeper" || election.kind !== "seen") return text;
   return `${text} (${isRegistered ? "registered" : "not registered"} in ZooKeeper)`;
+}
+
+export const VIRTUAL_IP_ADVICE = "Run `masterd check-config` on that host, and fix what it reports";
+
+/** Completes a sentence about a master; undefined if it has no problem with the address. */
+export function virtualIpFailure({ virtualIpProblem }: MasterStatus): string | undefined {
+  return virtualIpProblem && `cannot use the virtual IP address: ${virtualIpProblem}`;
 }
 
 function notReadyReason(status: MasterStatus): string | undefined {

@@ -3,12 +3,7 @@ import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../config/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../config/locality.ts";
-import {
-  mayChangeAddresses,
-  requireLink,
-  requirePrograms,
-  requireUnused,
-} from "../host_addresses.ts";
+import { mayChangeAddresses, requireUsable } from "../host_addresses.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import type { Findings, Installation } from "./installation.ts";
 
@@ -95,8 +90,7 @@ async function checkVirtualIps(
   );
   if (virtualIps.length === 0 || !hosts.some(isLocal)) return { problems, warnings: [] };
   for (const ip of virtualIps) {
-    await requirePrograms(ip).then(() => requireLink(ip)).then(() => requireUnused(ip))
-      .catch((error: Error) => problems.add(error.message));
+    await requireUsable(ip).catch((error: Error) => problems.add(error.message));
   }
   // Only a warning, because the daemon may run as another user than this check.
   const warning =

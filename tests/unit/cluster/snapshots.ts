@@ -26,6 +26,7 @@ export interface Reported {
   command?: CommandCondition & { memoryBytes?: number } | null;
   stateProblem?: string;
   stateAccess?: StateAccess;
+  virtualIpProblem?: string;
   rejectedWorkers?: number;
   version?: string;
   pid?: number;
@@ -36,7 +37,7 @@ export interface Reported {
 
 /** The answer of a master. */
 export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } {
-  const { stateAccess, rejectedWorkers } = more;
+  const { stateAccess, rejectedWorkers, virtualIpProblem } = more;
   const { role, session, stateProblem, command, workerHosts = [], name = "?:8081" } = more;
   const { host, port } = parseHostPort(name === "?:8081" ? "unnamed:8081" : name);
   const isLeader = role === "leader";
@@ -74,6 +75,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
       ...{ kind: "degraded", entries: 1, broken: [], brokenCount: 1 },
       lastError: stateProblem,
     },
+    ...(virtualIpProblem === undefined ? {} : { virtualIpProblem }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),
   };

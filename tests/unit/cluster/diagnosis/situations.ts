@@ -334,6 +334,11 @@ export const SITUATIONS: readonly [
     /^b:8081 has no connection to ZooKeeper \(suspended\) and cannot lead$/,
   ],
   [
+    "virtual-ip-unusable",
+    { masters: [LEADER, master("b:8081", reports({ virtualIpProblem: "no link" }))] },
+    /^b:8081 cannot use the virtual IP address: no link$/,
+  ],
+  [
     "masters-busy",
     { masters: [LEADER, master("b:8081", reports({ role: "stopping" }))] },
     /^b:8081 is stopping$/,
