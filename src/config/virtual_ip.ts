@@ -10,7 +10,7 @@ export interface VirtualIp {
   readonly device: string;
 }
 
-/** Each address costs two processes per second. */
+/** Each announcement of each address starts a process. */
 const MAX_ADDRESSES = 8;
 /** Unspecified, loopback, multicast and reserved addresses, as `normalHost()` writes them. */
 const NOT_UNICAST = /^(?:(?:0|127|22[4-9]|2[3-5]\d)\.|\[::|\[ff\w\w:)/;

@@ -4,6 +4,7 @@
  */
 import { withLimit } from "../async/abortable.ts";
 import { isIPv6 } from "../config/ip_address.ts";
+import { normalHost } from "../config/locality.ts";
 import type { VirtualIp } from "../config/virtual_ip.ts";
 import type { Argv } from "../process/command_options.ts";
 
@@ -22,31 +23,47 @@ const REMOVE_ATTEMPTS = 3;
 /** Users other than root often lack these directories in their PATH. */
 const WITH_SBIN = "PATH=$PATH:/usr/sbin:/sbin";
 
+/** Runs each argument as a command of `ip`. Failover waits for every process, so one handles all addresses. */
+const BATCH_SCRIPT = `IFS='
+'
+commands="$*"
+exec ip -oneline -batch - <<END
+$commands
+END
+`;
+
 /**
  * A lifetime is relative, so a daemon that is frozen after calculating one would add the address for too long. This
  * script therefore reads the clock before it asks for the remaining centiseconds, and subtracts the time until the
- * answer. It prints the lifetime, or nothing if less than a second is left. $1 is the preferred lifetime, or empty.
+ * answer. It prints the lifetime, or nothing if less than a second is left.
+ * Its arguments are commands of `ip`, to which it appends the lifetime.
  */
 const ADD_SCRIPT = `
 read -r asked _ </proc/uptime && echo && read -r left && read -r now _ </proc/uptime || exit
 seconds=$(((left - \${now%.*}\${now#*.} + \${asked%.*}\${asked#*.}) / 100))
 [ "$seconds" -ge 1 ] || exit 0
-preferred=\${1:-$seconds} && shift
 echo "$seconds"
-exec ip address replace "$@" valid_lft "$seconds" preferred_lft "$preferred"
-`;
+for command; do
+  case $command in *preferred_lft) command="$command $seconds" ;; esac
+  shift && set -- "$@" "$command valid_lft $seconds"
+done
+${BATCH_SCRIPT}`;
 
 /**
- * Adds or renews an address, so that the kernel removes it before the deadline, a time of `performance.now()`. Returns
- * its lifetime in milliseconds, or 0 if the deadline is too close and nothing was changed.
+ * Adds or renews addresses, so that the kernel removes them before the deadline, a time of `performance.now()`. Returns
+ * their lifetime in milliseconds, or 0 if the deadline is too close and nothing was changed.
  */
-export async function addAddress(ip: VirtualIp, deadline: () => number): Promise<number> {
+export async function addAddresses(
+  ips: readonly VirtualIp[],
+  deadline: () => number,
+): Promise<number> {
   // IPv6: without `nodad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
   // its own connections. Without `noprefixroute`, the route to the host's network could expire with it.
-  const args = isIPv6(ip.address)
-    ? ["0", ...words(ip), "nodad", "noprefixroute"]
-    : ["", ...words(ip)];
-  const seconds = await runScript(ADD_SCRIPT, args, {
+  const commands = ips.map((ip) => {
+    const flags = isIPv6(ip.address) ? "nodad noprefixroute preferred_lft 0" : "preferred_lft";
+    return `address replace ${words(ip)} ${flags}`;
+  });
+  const seconds = await runScript(ADD_SCRIPT, commands, {
     answer: () => {
       const leftMs = Math.max(0, deadline() - performance.now() - EXPIRY_SLACK_MS);
       return `${Math.floor(Math.min(leftMs, MAX_LIFETIME_S * 1000) / 10)}\n`;
@@ -55,43 +72,44 @@ export async function addAddress(ip: VirtualIp, deadline: () => number): Promise
   return Number(seconds) * 1000;
 }
 
-/** Removes an address if masterd has added it; rejects if it may still exist. */
-export async function removeAddress(ip: VirtualIp): Promise<void> {
+/** Removes those of the addresses that masterd has added; rejects if one may still exist. */
+export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> {
   for (let attempt = 1;; attempt++) {
     try {
-      if (await addressOwner(ip) === "masterd") {
-        await run(["ip", "address", "delete", ...words(ip)]);
-      }
+      const shown = await runIp(ips.map(({ address }) => `address show to ${address}`));
+      const own = ips.filter((ip) => ownerOf(ip, shown) === "masterd");
+      await runIp(own.map((ip) => `address delete ${words(ip)}`));
       return;
     } catch (error) {
-      // The address may just have expired, or systemd has sent SIGTERM to all processes.
+      // An address may just have expired, or systemd has sent SIGTERM to all processes.
       if (attempt === REMOVE_ATTEMPTS) throw error;
     }
   }
 }
 
-/** Who has added the address to this host; undefined if no interface has it. */
-export async function addressOwner(
-  { address }: VirtualIp,
-): Promise<"masterd" | "host" | undefined> {
-  const text = await run(["ip", "-oneline", "address", "show", "to", address]);
-  const lifetimes = [...text.matchAll(/valid_lft (\w+)/g)].map(([, word]) => parseInt(word!));
-  if (lifetimes.length === 0) return undefined;
-  return lifetimes.every((seconds) => seconds <= MAX_LIFETIME_S) ? "masterd" : "host";
-}
-
-/** Rejects if the host has the address for another purpose: masterd would take it away. */
-export async function requireUnused(ip: VirtualIp): Promise<void> {
-  if (await addressOwner(ip) !== "host") return;
-  throw new Error(
-    `This host already has ${ip.address}; remove it there, or write an unused address`,
+/** Rejects if an interface has no link, or if the host has an address for another purpose: it would lose it. */
+export async function requireAvailable(ips: readonly VirtualIp[]): Promise<void> {
+  const shown = await runIp(
+    ips.flatMap(({ address, device }) => [`link show dev ${device}`, `address show to ${address}`]),
   );
+  const taken = ips.find((ip) => ownerOf(ip, shown) === "host");
+  if (taken !== undefined) {
+    throw new Error(
+      `This host already has ${taken.address}; remove it there, or write an unused address`,
+    );
+  }
+  for (const [, device, flags] of shown.matchAll(/^\d+: ([^\s:@]+)\S* <(\S*)>/gm)) {
+    if (!flags!.includes("LOWER_UP")) throw new Error(`The link of ${device} is down`);
+  }
 }
 
-/** Rejects if the interface does not exist or has no link. */
-export async function requireLink({ device }: VirtualIp): Promise<void> {
-  const text = await run(["ip", "-oneline", "link", "show", "dev", device]);
-  if (!text.includes("LOWER_UP")) throw new Error(`The link of ${device} is down`);
+/** Who has added an address, according to the output of `ip address show`; undefined if no interface has it. */
+function ownerOf({ address }: VirtualIp, shown: string): "masterd" | "host" | undefined {
+  const lifetimes = [...shown.matchAll(/ inet6? ([^\s/]+).* valid_lft (\w+)/g)]
+    .filter(([, found]) => normalHost(found!) === normalHost(address))
+    .map(([, , lifetime]) => lifetime === "forever" ? Infinity : parseInt(lifetime!));
+  if (lifetimes.length === 0) return undefined;
+  return Math.max(...lifetimes) <= MAX_LIFETIME_S ? "masterd" : "host";
 }
 
 /** Updates the neighbor caches of other hosts, which the kernel does not do. */
@@ -110,8 +128,7 @@ export async function requireUsable(ip: VirtualIp): Promise<void> {
   const announcer = isIPv6(ip.address) ? ["ndptool", "libndp-tools"] : ["arping", "iputils-arping"];
   const script = 'command -v "$1" || { echo "$1 is missing; install the package $2" >&2; exit 1; }';
   for (const names of [["ip", "iproute2"], announcer]) await runScript(script, names);
-  await requireLink(ip);
-  await requireUnused(ip);
+  await requireAvailable([ip]);
 }
 
 /** Whether the programs that this process starts have CAP_NET_ADMIN and CAP_NET_RAW. */
@@ -121,8 +138,12 @@ export async function mayChangeAddresses(): Promise<boolean> {
   return (BigInt(`0x${mask}`) & both) === both;
 }
 
-function words({ address, prefixLength, device }: VirtualIp): string[] {
-  return [`${address}/${prefixLength}`, "dev", device];
+function words({ address, prefixLength, device }: VirtualIp): string {
+  return `${address}/${prefixLength} dev ${device}`;
+}
+
+async function runIp(commands: readonly string[]): Promise<string> {
+  return commands.length === 0 ? "" : await runScript(BATCH_SCRIPT, commands);
 }
 
 function run(argv: Argv, signal?: AbortSignal): Promise<string> {
@@ -143,7 +164,7 @@ async function runScript(
     stdout: "piped",
     stderr: "piped",
   }).spawn();
-  const act = `"${args.join(" ").trim()}"`;
+  const act = `"${args.join(" ")}"`;
   const { success, code, stdout, stderr } = await withLimit(async (signal) => {
     signal.throwIfAborted();
     if (answer) await reply(child, answer);
@@ -154,7 +175,7 @@ async function runScript(
   });
   const decoder = new TextDecoder();
   if (success) return decoder.decode(stdout).trim();
-  throw new Error(decoder.decode(stderr).trim() || `${act} failed with exit code ${code}`);
+  throw new Error(decoder.decode(stderr).split("\n")[0] || `${act} failed with exit code ${code}`);
 }
 
 async function reply(child: Deno.ChildProcess, answer: () => string): Promise<void> {

@@ -3,7 +3,7 @@ import { AnySignal } from "../async/any_signal.ts";
 import type { Logger } from "../log/logger.ts";
 import { formatSessionId } from "../relay/session_text.ts";
 import { killWorkload, type Workload } from "../process/workload.ts";
-import { removeAddress } from "./host_addresses.ts";
+import { removeAddresses } from "./host_addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "./private_file.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "./start_error.ts";
@@ -133,7 +133,7 @@ async function releaseLocked(
     if (reason !== undefined) return { kind: "processes-left", reason };
     try {
       // After the kill, so that clients still receive the end of their connections.
-      await Promise.all(record.virtualIps?.map(removeAddress) ?? []);
+      await removeAddresses(record.virtualIps ?? []);
     } catch (error) {
       return { kind: "address-left", error: error as Error };
     }

@@ -2,14 +2,13 @@ import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import { formatVirtualIp, type VirtualIp } from "../config/virtual_ip.ts";
 import {
-  addAddress,
+  addAddresses,
   announceAddress,
   EXPIRY_SLACK_MS,
   MAX_LIFETIME_S,
   mayChangeAddresses,
-  removeAddress,
-  requireLink,
-  requireUnused,
+  removeAddresses,
+  requireAvailable,
   requireUsable,
   UNUSABLE_LEASE_MS,
 } from "../daemon/host_addresses.ts";
@@ -102,7 +101,7 @@ export class VirtualIps {
 
   async #acquire(lease: Lease, signal: AbortSignal): Promise<void> {
     const { ips, onHeld, logger } = this.#options;
-    await Promise.all(ips.flatMap((ip) => [requireUnused(ip), requireLink(ip)]));
+    await requireAvailable(ips);
     onHeld?.(ips);
     await this.#renew(lease, signal);
     logger.info("virtual IP address added", { addresses: ips.map(formatVirtualIp).join(", ") });
@@ -118,7 +117,7 @@ export class VirtualIps {
       await delay(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), { signal });
       try {
         lifetimeMs = await this.#renew(lease, signal);
-        await Promise.all(ips.map(requireLink));
+        await requireAvailable(ips);
         failures = 0;
         this.#coolDown.reset();
       } catch (error) {
@@ -150,10 +149,7 @@ export class VirtualIps {
       this.#goneAt = Math.max(this.#goneAt, time);
       return time;
     };
-    const additions = this.#options.ips.map((ip) => addAddress(ip, deadline));
-    // If one fails, no other may still be running when the addresses are removed.
-    await Promise.allSettled(additions);
-    return Math.min(...await Promise.all(additions));
+    return await addAddresses(this.#options.ips, deadline);
   }
 
   async #announce(signal: AbortSignal): Promise<never> {
@@ -175,7 +171,7 @@ export class VirtualIps {
     try {
       // Later, the addresses may belong to another master on this host.
       if (performance.now() < this.#goneAt) {
-        await Promise.all(ips.map(removeAddress));
+        await removeAddresses(ips);
         logger.info("virtual IP address removed");
       }
     } catch (error) {
