@@ -64,6 +64,7 @@ export function generalHelp(commands: CommandTable, style: Style = PLAIN): strin
 
 /** Examples for new users. */
 export const FIRST_STEPS: readonly Example[] = [
+  ["init host1 host2 host3", "Check three hosts and write their configuration"],
   ["check-config", "Check the configuration and print the effective settings"],
   ["status --wait 60", "Wait until the cluster is healthy and show its status"],
   ["leader", "Print the address of the leader"],

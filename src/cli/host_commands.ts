@@ -8,6 +8,62 @@ const HOST_NOTES = [
 
 /** Commands that act on all hosts of a cluster. */
 export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
+  "init": {
+    summary: "Checks hosts and writes the configuration for them",
+    notes: [
+      "Each host gets a master and a worker; without hosts, this one gets two masters and a worker. ZooKeeper runs",
+      "on the first three hosts, or on the first one if there are fewer. -D and -z are written to flink-conf.yaml.",
+      "",
+      "Exits with 1 and writes nothing if a host has an error, or if your changes to a file would be lost.",
+    ],
+    operands: { usage: "[[USER@]HOST[:PORT]...]", min: 0, max: Infinity },
+    options: {
+      "command": {
+        kind: "text",
+        placeholder: "COMMAND",
+        summary: "Command that runs only on the leader",
+      },
+      "ready": {
+        kind: "text",
+        placeholder: "CHECK",
+        summary: "Health check of that command: a port, a URL or a command",
+      },
+      "worker-command": {
+        kind: "text",
+        placeholder: "COMMAND",
+        summary: "Command that runs on each worker",
+      },
+      "worker": {
+        kind: "list",
+        placeholder: "HOST",
+        summary: "Host of a worker, instead of those of the masters; can be repeated",
+      },
+      "storage-dir": {
+        kind: "text",
+        placeholder: "URL",
+        values: "directory",
+        summary: "Storage of the state (default for several hosts: zookeeper:)",
+      },
+      "zookeeper": {
+        kind: "text",
+        placeholder: "HOST:PORT,...",
+        summary: "Uses existing ZooKeeper servers; needs -z",
+      },
+      "zookeeper-port": {
+        kind: "text",
+        placeholder: "PORT",
+        summary: "Client port of the cluster's own servers (default: 2181)",
+      },
+      "skip-checks": { kind: "flag", summary: "Does not contact the hosts" },
+      "dry-run": { kind: "flag", summary: "Only prints the files" },
+      ...COMMON,
+    },
+    examples: [
+      ["init", "Configure a cluster on this host"],
+      ["init host1 host2 host3 --command /opt/app/master --ready 7000", "Configure three hosts"],
+    ],
+    load: async () => (await import("./commands/init.ts")).init,
+  },
   "start-cluster": {
     summary: "Starts the masters and workers on all hosts",
     scriptUsage: "start-cluster.sh [--wait[=seconds]] [-D key=value]... [-z cluster-id]",

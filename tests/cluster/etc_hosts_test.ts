@@ -1,18 +1,8 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
-import type { Host } from "./host.ts";
+import { writeDebianHosts } from "./host_problems.ts";
 import { rights, whyNot } from "./namespaces.ts";
 import { Network } from "./network.ts";
-
-/** Maps the host's own name to the loopback address, as the installer of Debian and Ubuntu does. */
-async function writeDebianHosts(host: Host): Promise<void> {
-  const path = host.path("/etc/hosts");
-  const others = (await Deno.readTextFile(path)).split("\n").filter((line) =>
-    !line.endsWith(` ${host.name}`)
-  );
-  const own = `127.0.1.1 ${host.name}.example.com ${host.name}`;
-  await Deno.writeTextFile(path, [own, ...others].join("\n"));
-}
 
 Deno.test({
   name: `check-config shows the fix for an /etc/hosts that prevents a quorum${whyNot}`,

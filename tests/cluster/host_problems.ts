@@ -99,3 +99,13 @@ async function fillDisk(host: Host, directory: string): Promise<void> {
   await host.root("mount", "-t", "tmpfs", "-o", "size=4k,mode=0777", "tmpfs", directory);
   await host.run(`yes > '${directory}/filler' 2>/dev/null || true`);
 }
+
+/** Maps the host's own name to the loopback address, as the installer of Debian and Ubuntu does. */
+export async function writeDebianHosts(host: Host): Promise<void> {
+  const path = host.path("/etc/hosts");
+  const others = (await Deno.readTextFile(path)).split("\n").filter((line) =>
+    !line.endsWith(` ${host.name}`)
+  );
+  const own = `127.0.1.1 ${host.name}.example.com ${host.name}`;
+  await Deno.writeTextFile(path, [own, ...others].join("\n"));
+}

@@ -1,0 +1,68 @@
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { listed } from "../../cluster/text.ts";
+import { findConfFile, hasConfFile } from "../../config/conf_file.ts";
+import { SECRET_NAME } from "../../config/secrets.ts";
+import { OperationError } from "../errors.ts";
+
+export interface GeneratedFile {
+  readonly name: string;
+  readonly text: string;
+  /** Whether it stays as it is: `text` may then contain changes by the user. */
+  readonly isKept: boolean;
+}
+
+/**
+ * Compares new files with those in the directory. A file can be replaced if it equals the example or matches the
+ * checksum in its first line. An edited file is kept if init would write the same as last time. Any other edited file
+ * is an error, because a mix of files for different hosts can result in two clusters.
+ */
+export async function compareFiles(
+  bodies: Readonly<Record<string, string>>,
+  confDir: string,
+): Promise<GeneratedFile[]> {
+  const files: GeneratedFile[] = [];
+  // A new flink-conf.yaml would hide this file.
+  const edited = await hasConfFile(confDir, "config.yaml") ? ["config.yaml"] : [];
+  for (const [name, body] of Object.entries(bodies)) {
+    const old = (await findConfFile(confDir, name))?.text;
+    const example = (await findConfFile(`${confDir}.example`, name))?.text;
+    if (old?.includes(header(body))) {
+      files.push({ name, text: old, isKept: true });
+    } else if (old === undefined || old === example || isUnchanged(old)) {
+      files.push({ name, text: `${header(body)}\n${body}`, isKept: false });
+    } else {
+      edited.push(name);
+    }
+  }
+  if (edited.length === 0) return files;
+  throw new OperationError(
+    `Nothing was written, because your changes to ${listed(edited)} in ${confDir} would be lost. ` +
+      "Move these files away, or edit them yourself: --dry-run prints what init would write.",
+  );
+}
+
+/** Replaces the files only after all are written, so that a full disk changes nothing. */
+export async function writeFiles(files: readonly GeneratedFile[], confDir: string): Promise<void> {
+  const draftOf = (name: string) => join(confDir, `.${name}.${Deno.pid}`);
+  try {
+    await Deno.mkdir(confDir, { recursive: true });
+    for (const { name, text } of files) {
+      const hasSecret = SECRET_NAME.test(text) || text.includes("authorization");
+      await Deno.writeTextFile(draftOf(name), text, hasSecret ? { mode: 0o600 } : {});
+    }
+    for (const { name } of files) await Deno.rename(draftOf(name), join(confDir, name));
+  } catch (cause) {
+    await Promise.allSettled(files.map(({ name }) => Deno.remove(draftOf(name))));
+    throw new OperationError(`Cannot write to ${confDir}: ${(cause as Error).message}`, { cause });
+  }
+}
+
+function isUnchanged(text: string): boolean {
+  return text.startsWith(`${header(text.slice(text.indexOf("\n") + 1))}\n`);
+}
+
+function header(body: string): string {
+  const checksum = createHash("sha256").update(body).digest("hex").slice(0, 12);
+  return `# Written by masterd init (${checksum}), which does not overwrite your changes.`;
+}

@@ -1,0 +1,86 @@
+import { join, resolve } from "node:path";
+import type { Configuration } from "../../config/configuration.ts";
+import {
+  configuredServers,
+  configuredWorkers,
+  distinctHosts,
+  type Host,
+  listedMasters,
+} from "../host.ts";
+import type { HostNeeds } from "./host_facts.ts";
+import { PEER_PORTS } from "./plan.ts";
+
+/** Programs that the scripts and the deployment use, and their Debian packages. */
+export const TOOLS: ReadonlyMap<string, string> = new Map([
+  ["flock", "util-linux"],
+  ["setsid", "util-linux"],
+  ["xargs", "findutils"],
+  ["grep", "grep"],
+]);
+
+/** What a configuration needs from each of its hosts. */
+export async function hostNeeds(
+  configuration: Configuration,
+  { homeDir, clientPort }: { homeDir: string; clientPort: number },
+): Promise<HostNeeds[]> {
+  const { confDir, env, highAvailability, jobmanager, taskmanager, zookeeper } = configuration;
+  const masters = await listedMasters(configuration);
+  const workers = await configuredWorkers(configuration);
+  const servers = await configuredServers({ confDir, homeDir });
+  const names = new Set([
+    ...masters.map(({ host }) => host.name),
+    ...zookeeper.servers.map(({ host }) => host),
+  ]);
+  const storage = highAvailability.storageDir;
+  const isEnsemble = servers.length > 1;
+  const serverPorts = [
+    {
+      port: clientPort,
+      remedy: "choose another with --zookeeper-port, or use that ZooKeeper with --zookeeper",
+    },
+    ...(isEnsemble ? PEER_PORTS : []).map((port) => ({
+      port,
+      remedy: "use that ZooKeeper with --zookeeper",
+    })),
+  ];
+  return distinctHosts([...masters, ...workers, ...servers].map(({ host }) => host)).map((host) => {
+    const isHere = (daemon: { host: Host }) => daemon.host.key === host.key;
+    const server = servers.find(isHere);
+    const storageDir = masters.some(isHere) && storage?.scheme === "file"
+      ? storage.path
+      : undefined;
+    const commands = [
+      masters.some(isHere) ? jobmanager.command : undefined,
+      workers.some(isHere) ? taskmanager.command : undefined,
+    ];
+    const programs = commands.flatMap((command) =>
+      command ? ownProgram(command.argv[0], homeDir) : []
+    );
+    const directories = [env.pidDir, env.logDir, storageDir, server && join(homeDir, "state")];
+    return {
+      host,
+      homeDir,
+      names: [...names],
+      ports: [
+        ...masters.filter(isHere).map(({ port }) => ({
+          port,
+          remedy: "choose another with HOST:PORT",
+        })),
+        ...server ? serverPorts : [],
+      ],
+      directories: [...new Set([homeDir, ...directories.filter((path) => path !== undefined)])],
+      programs: [...new Set([...TOOLS.keys(), ...programs])],
+      server: server && { id: server.id, kind: isEnsemble ? "apache" : zookeeper.server },
+      storageDir,
+    };
+  });
+}
+
+/** The program, unless the deployment copies it to the host. */
+function ownProgram(program: string, homeDir: string): string[] {
+  const path = program.includes("/") ? resolve(homeDir, program) : program;
+  const isDeployed = ["masterd", "bin", "conf"].some((name) =>
+    `${path}/`.startsWith(join(homeDir, name, "/"))
+  );
+  return isDeployed ? [] : [path];
+}

@@ -1,0 +1,118 @@
+import { formatAddress, formatHost, formatHostPort } from "../../config/host_port.ts";
+import { lookUpKey } from "../../config/key_lookup.ts";
+import { KEYS } from "../../config/keys.ts";
+import { hostKey, isLoopback } from "../../config/locality.ts";
+import type { SshHost } from "../../config/logins.ts";
+import { parseYamlList } from "../../config/yaml_inline.ts";
+
+/** The cluster that the user asks for. */
+export interface ClusterRequest {
+  /** By default two on this host. */
+  readonly masters: readonly (SshHost & { readonly port?: number })[];
+  /** By default one on each host of a master. */
+  readonly workers: readonly SshHost[];
+  readonly clientPort: number;
+  /** They override the defaults. With a quorum, the cluster gets no ZooKeeper servers of its own. */
+  readonly settings: readonly (readonly [key: string, value: string])[];
+}
+
+export type ConfFiles = Readonly<
+  Record<"flink-conf.yaml" | "masters" | "workers" | "zoo.cfg", string>
+>;
+
+export const WEB_PORT = 8081;
+export const PEER_PORTS = [2888, 3888] as const;
+const ENSEMBLE_SIZE = 3;
+const LOCAL_MASTERS = [WEB_PORT, WEB_PORT + 1].map((port) => ({ host: "localhost", port }));
+
+/** Assigns daemons to the hosts, and returns the configuration files. */
+export function planCluster(request: ClusterRequest): ConfFiles {
+  const { clientPort } = request;
+  const masters = request.masters.length > 0 ? request.masters : LOCAL_MASTERS;
+  const masterHosts = distinct(masters);
+  const workers = request.workers.length > 0 ? request.workers : masterHosts;
+  const hosts = distinct([...masters, ...workers]).map(({ host }) => host);
+  const isPrivate = hosts.every(isLoopback);
+  const given = new Map(request.settings.map(([key, value]) => [currentName(key), value]));
+  // Two servers are worse than one, because both are needed for a quorum.
+  const serverCount = hosts.length < ENSEMBLE_SIZE ? 1 : ENSEMBLE_SIZE;
+  const servers = given.has(KEYS.quorum.name) ? [] : hosts.slice(0, serverCount);
+  const bindKeys = isPrivate ? [KEYS.bindHost, KEYS.restBindAddress] : [];
+  const settings = new Map([
+    [KEYS.highAvailability.name, "zookeeper"],
+    [KEYS.quorum.name, servers.map((host) => formatHostPort({ host, port: clientPort })).join()],
+    [KEYS.sessionTimeout.name, "10 s"],
+    [KEYS.clusterId.name, "/cluster_one"],
+    [KEYS.storageDir.name, masterHosts.length > 1 ? "zookeeper:" : "state/recovery"],
+    [KEYS.managed.name, "true"],
+    ...bindKeys.map(({ name }) => [name, hosts[0]!] as const),
+    ...given,
+  ]);
+  const webPort = given.has(KEYS.restPort.name) ? undefined : WEB_PORT;
+  return {
+    "flink-conf.yaml": text([
+      "# docs/configuration.md describes all keys. `masterd check-config` prints their values.",
+      ...[...settings].map(([key, value]) => `${key}: ${yamlValue(value)}`),
+    ]),
+    "masters": text([
+      "# One master per line: host:port of its status page.",
+      ...masters.map((master) => hostLine(master, master.port ?? webPort)),
+    ]),
+    "workers": text(["# One worker per line: its host.", ...workers.map((host) => hostLine(host))]),
+    "zoo.cfg": text(zooCfgLines(servers, { clientPort, isPrivate })),
+  };
+}
+
+function zooCfgLines(
+  servers: readonly string[],
+  { clientPort, isPrivate }: { clientPort: number; isPrivate: boolean },
+): string[] {
+  const isEnsemble = servers.length > 1;
+  const ensembleLines = [
+    "# Debian maps the name of a host to 127.0.1.1, where the other servers cannot reach it.",
+    "quorumListenOnAllIPs=true",
+  ];
+  // A single server has the ID, and therefore the data directory, of the one in conf.example.
+  const firstId = isEnsemble ? 1 : 0;
+  return [
+    "# The ZooKeeper servers that masterd starts. Server N stores its data in state/zookeeper-N.",
+    "tickTime=2000",
+    "initLimit=10",
+    "syncLimit=5",
+    "maxClientCnxns=1000",
+    "snapSizeLimitInKb=262144",
+    "autopurge.purgeInterval=1",
+    "admin.enableServer=false",
+    "4lw.commands.whitelist=srvr,ruok",
+    `clientPort=${clientPort}`,
+    ...isPrivate ? [`clientPortAddress=${servers[0] ?? "localhost"}`] : [],
+    ...isEnsemble ? ensembleLines : [],
+    ...servers.map((host, index) =>
+      `server.${firstId + index}=${formatHost(host)}:${PEER_PORTS.join(":")}`
+    ),
+  ];
+}
+
+function hostLine({ host, user, sshPort }: SshHost, port?: number): string {
+  const option = sshPort === undefined ? "" : ` ssh-port=${sshPort}`;
+  return `${user === undefined ? "" : `${user}@`}${formatAddress({ host, port })}${option}`;
+}
+
+function distinct(hosts: readonly SshHost[]): SshHost[] {
+  return [...Map.groupBy(hosts, ({ host }) => hostKey(host)).values()].map(([first]) => first!);
+}
+
+function currentName(key: string): string {
+  const meaning = lookUpKey(key);
+  return meaning.kind === "known" ? meaning.name : key;
+}
+
+function yamlValue(value: string): string {
+  const items = value.endsWith("]") ? parseYamlList(value) : undefined;
+  const isPlain = /^[\w/][\w/.,:=@ -]*$/.test(value) && !/:( |$)| $|^null$/i.test(value);
+  return isPlain ? value : JSON.stringify(items ?? value);
+}
+
+function text(lines: readonly string[]): string {
+  return lines.map((line) => `${line}\n`).join("");
+}

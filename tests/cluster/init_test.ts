@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { cp, rm } from "node:fs/promises";
+import { until } from "../support/until.ts";
+import type { Host } from "./host.ts";
+import { writeDebianHosts } from "./host_problems.ts";
+import { install } from "./installation.ts";
+import { rights, whyNot } from "./namespaces.ts";
+import { Network } from "./network.ts";
+
+const EXAMPLE = new URL("../../conf", import.meta.url).pathname;
+const STAGE = "/home/masterd";
+
+async function leaderAmong(hosts: readonly Host[]): Promise<Host> {
+  const runsCommand = (host: Host) => [...host.processes().values()].includes("sleep 600");
+  return (await until(() => hosts.filter(runsCommand), (found) => found.length === 1))[0]!;
+}
+
+Deno.test({
+  name: `four commands lead from a tarball to a failover on three hosts${whyNot}`,
+  ignore: !rights,
+  async fn() {
+    await using network = await Network.start({ hosts: 3 });
+    await Promise.all(network.hosts.map(writeDebianHosts));
+    const operator = network.host(1);
+    const succeed = async (command: string, host = operator) => {
+      const outcome = await host.run(command, { limitS: 240 });
+      assert.equal(outcome.code, 0, `${command}\n${outcome.lines.join("\n")}\n${outcome.errors}`);
+      return outcome;
+    };
+    await install(operator, STAGE, { conf: {} });
+    await rm(operator.path(`${STAGE}/conf`), { recursive: true });
+    await cp(EXAMPLE, operator.path(`${STAGE}/conf.example`), { recursive: true });
+    await succeed("tar -czf masterd.tar.gz masterd");
+    const inHome = (command: string, host = operator) =>
+      succeed(`cd /opt/masterd && ${command}`, host);
+
+    await succeed("tar -xzf masterd.tar.gz -C /opt");
+    const { lines, errors } = await inHome(
+      "./masterd init host1 host2 host3 --command 'sleep 600'",
+    );
+    assert.match(errors, /^host2: note: its own name resolves to 127\.0\.1\.1/m);
+    assert.equal(lines.at(-1), "Next: bin/start-cluster.sh --wait");
+    await inHome("bin/start-cluster.sh --wait");
+    const first = await leaderAmong(network.hosts);
+    await inHome("echo 42 | ./masterd state put answer -", first);
+    await first.kill();
+
+    const second = await leaderAmong(network.hosts.filter((host) => host !== first));
+    assert.deepEqual((await inHome("./masterd state get answer", second)).lines, ["42"]);
+  },
+});

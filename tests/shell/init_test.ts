@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { appendFile, readFile, rename } from "node:fs/promises";
+import { freePort } from "../support/ports.ts";
+import { SilentServer } from "../support/silent_server.ts";
+import { fakeSsh, Installation, type Outcome, run } from "./installation.ts";
+
+async function unpacked(): Promise<Installation> {
+  const installation = await Installation.create("a home");
+  await rename(installation.path("conf"), installation.path("conf.example"));
+  return installation;
+}
+
+function init(installation: Installation, args: string[], variables = {}): Promise<Outcome> {
+  const environment = { ...variables, MASTERD_HOME: installation.home };
+  return run(installation.path("masterd"), ["init", ...args], { environment });
+}
+
+Deno.test("init replaces its own files, but never a change by the user", async () => {
+  await using installation = await unpacked();
+  const args = ["--zookeeper-port", `${freePort()}`, `localhost:${freePort()}`];
+  const first = await init(installation, args);
+  assert.equal(first.code, 0, first.errors);
+  assert.equal(first.lines.at(-1), `Next: '${installation.path("bin")}'/start-cluster.sh --wait`);
+  const read = (name: string) => readFile(installation.path("conf", name), "utf8");
+  await appendFile(installation.path("conf", "flink-conf.yaml"), "env.log.max: 3\n");
+  const edited = await read("flink-conf.yaml");
+
+  const second = await init(installation, [...args, `localhost:${freePort()}`]);
+  assert.match(second.lines[1]!, /^Wrote masters in /);
+  const masters = await read("masters");
+  const third = await init(installation, [...args, "--command", "true"]);
+  assert.equal(third.code, 1);
+  assert.match(third.errors, /your changes to flink-conf\.yaml in .* would be lost/);
+  assert.deepEqual([await read("flink-conf.yaml"), await read("masters")], [edited, masters]);
+});
+
+Deno.test("init reports the problems of all hosts and writes nothing", async () => {
+  await using installation = await unpacked();
+  await using server = SilentServer.start();
+  const { environment } = await fakeSsh(installation);
+  const args = [`localhost:${server.port}`, "--worker", "ann@dark1 ssh-port=2222"];
+  const { code, errors } = await init(installation, args, environment);
+  assert.equal(code, 1);
+  assert.match(errors, new RegExp(`^localhost: error: port ${server.port} is in use`, "m"));
+  assert.match(errors, /^dark1: error: unreachable: .*ssh-copy-id -p 2222 ann@dark1/m);
+  assert.equal((await init(installation, ["--command", "/no/program"])).code, 78);
+  assert.equal((await init(installation, ["host1,host2"])).code, 64);
+  assert.ok(!(await installation.files(installation.home)).includes("conf"));
+});

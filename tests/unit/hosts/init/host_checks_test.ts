@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { checkHost, type InspectedHost } from "../../../../src/hosts/init/host_checks.ts";
+import { parseFacts } from "../../../../src/hosts/init/host_facts.ts";
+
+function healthy(name: string, address: string): InspectedHost {
+  return {
+    host: { name, isLocal: false, key: name },
+    homeDir: "/m",
+    names: ["a", "b"],
+    ports: [{ port: 8081, remedy: "" }],
+    directories: [],
+    programs: [],
+    server: { id: 1, kind: "apache" },
+    storageDir: "/nfs",
+    identity: name,
+    uid: 1000,
+    user: "ann",
+    architecture: Deno.build.arch,
+    glibc: "2.27",
+    clockOffsetMs: 0,
+    freeBytes: 2e9,
+    addresses: [address],
+    ...resolving(["10.0.0.1"]),
+    usedPorts: [22],
+    unwritable: [],
+    missingPrograms: [],
+    hasJava: true,
+    apache: "installed",
+    isInstalled: false,
+    serverIds: [1],
+  };
+}
+
+function resolving(a: string[], b = ["10.0.0.2"]): Pick<InspectedHost, "resolved"> {
+  return { resolved: new Map(Object.entries({ a, b })) };
+}
+
+const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
+  ["no problem", {}],
+  ["an old glibc", { glibc: "2.9" }, /^error: .*found 2\.9/],
+  ["no glibc", { glibc: undefined }, /^error: .*found none/],
+  ["another architecture", { architecture: "riscv64" }, /^error: .*not on riscv64/],
+  ["a wrong clock", { clockOffsetMs: -60_000 }, /^warning: the clock is 60 s behind/],
+  ["a used port", { usedPorts: [8081] }, /^error: port 8081/],
+  ["a full disk", { freeBytes: 0 }, /^error: only 0 MB/],
+  ["a missing tool", { missingPrograms: ["flock"] }, /^error: .*install util-linux/],
+  ["no write access", { unwritable: ["/m", "/m/log"] }, /^error: .*install -d -o ann \/m$/],
+  ["another UID and shared storage", { uid: 999 }, /^warning: .*UID 999, but 1000 on a/],
+  ["another UID and no shared storage", { uid: 999, storageDir: undefined }],
+  ["no Java", { hasJava: false }, /^error: Java is missing/],
+  ["no ZooKeeper", { apache: "absent" }, /^error: Apache ZooKeeper is missing/],
+  ["the embedded server", { server: { id: 1, kind: "auto" }, apache: "absent", hasJava: false }],
+  ["data of another server", { serverIds: [0] }, /^warning: .*state\/zookeeper-0/],
+  ["two names", { identity: "a" }, /^error: this is the same host as a/],
+  ["an unknown name", resolving([]), /^error: cannot resolve a.*"10\.0\.0\.1 a"/],
+  ["127.0.1.1 for itself", resolving(["10.0.0.1"], ["127.0.1.1"]), /^note: /],
+  ["127.0.1.1 for another host", resolving(["127.0.1.1"]), /^error: a resolves to 127/],
+  ["swapped addresses", resolving(["10.0.0.2"]), /^error: a resolves to 10\.0\.0\.2/],
+  ["an unknown address", resolving(["192.0.2.1"]), /^warning: .*unless NAT/],
+];
+
+for (const [what, change, expected] of CASES) {
+  Deno.test(`checkHost() ${expected ? "reports" : "accepts"} a host with ${what}`, () => {
+    const host = { ...healthy("b", "10.0.0.2"), ...change };
+    const findings = checkHost(host, [healthy("a", "10.0.0.1"), host]);
+    assert.equal(findings.length, expected ? 1 : 0);
+    if (expected) assert.match(`${findings[0]!.severity}: ${findings[0]!.message}`, expected);
+  });
+}
+
+Deno.test("parseFacts() does not mistake a slow call for a wrong clock", () => {
+  const offsetAt = (seconds: number) =>
+    parseFacts(["time 1", `masterd-fact time ${seconds}`], {
+      calledMs: 100_000,
+      answeredMs: 130_000,
+    }).clockOffsetMs;
+  assert.deepEqual([90, 115, 140].map(offsetAt), [-10_000, 0, 10_000]);
+});

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { parseFlinkConf } from "../../../../src/config/flink_conf.ts";
+import {
+  type ClusterRequest,
+  type ConfFiles,
+  planCluster,
+} from "../../../../src/hosts/init/plan.ts";
+
+function plan(hosts: string[], more: Partial<ClusterRequest> = {}): ConfFiles {
+  const masters = hosts.map((host) => ({ host }));
+  return planCluster({ masters, workers: [], clientPort: 2181, settings: [], ...more });
+}
+
+const servers = (files: ConfFiles) => files["zoo.cfg"].match(/^server.*(?=:2888:3888$)/gm) ?? [];
+
+Deno.test("planCluster() without hosts accepts only local connections", () => {
+  const files = plan([]);
+  assert.match(files.masters, /\nlocalhost:8081\nlocalhost:8082\n$/);
+  assert.match(files["flink-conf.yaml"], /^rest.bind-address: localhost$/m);
+  assert.match(files["zoo.cfg"], /^clientPortAddress=localhost$/m);
+});
+
+Deno.test("planCluster() uses one or three ZooKeeper servers, also on hosts of workers", () => {
+  assert.deepEqual(servers(plan(["a", "b", "A"])), ["server.0=a"]);
+  const files = plan(["a", "fd00::2"], { workers: [{ host: "c", user: "ann" }, { host: "d" }] });
+  assert.deepEqual(servers(files), ["server.1=a", "server.2=[fd00::2]", "server.3=c"]);
+  assert.match(files.workers, /\nann@c\nd\n$/);
+  assert.match(files["flink-conf.yaml"], /storageDir: "zookeeper:"/);
+  assert.deepEqual(
+    servers(plan(["a"], { settings: [["high-availability.zookeeper.quorum", "z:1"]] })),
+    [],
+  );
+});
+
+Deno.test("planCluster() writes values that are read back unchanged", async () => {
+  for (
+    const value of [
+      "a #b",
+      "a: b",
+      "x\nrest.port: 1",
+      `'a' "b" \\`,
+      "[::1]:2181",
+      "{host}:7",
+      "null",
+      "*",
+    ]
+  ) {
+    const text = plan([], { settings: [["some.key", value]] })["flink-conf.yaml"];
+    assert.equal((await parseFlinkConf(text, "file")).entries.at(-1)!.value, value);
+  }
+});
