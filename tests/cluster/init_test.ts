@@ -40,7 +40,15 @@ Deno.test({
     );
     assert.match(errors, /^host2: note: its own name resolves to 127\.0\.1\.1/m);
     assert.equal(lines.at(-1), "Next: bin/start-cluster.sh --wait");
-    await inHome("bin/start-cluster.sh --wait");
+    await inHome("bin/start-cluster.sh --wait=120");
+    // A server that announces 127.0.1.1 cannot join after those with higher IDs.
+    await inHome("bin/zookeeper.sh stop && bin/zookeeper.sh start 1");
+    await until(
+      () => operator.run("cd /opt/masterd && ./masterd quorum-status"),
+      ({ lines }) => lines.filter((line) => / (leader|follower) /.test(line)).length === 3,
+      { intervalMs: 1000 },
+    );
+    await inHome("bin/cluster-status.sh --wait 120");
     const first = await leaderAmong(network.hosts);
     await inHome("echo 42 | ./masterd state put answer -", first);
     await first.kill();

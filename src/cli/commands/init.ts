@@ -59,6 +59,7 @@ export async function init(options: Options, context: CommandContext): Promise<n
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
     // The checks can take long enough for somebody to edit a file.
     const changed = (await compareFiles(bodies, confDir)).filter(({ isKept }) => !isKept);
+    await warnOfNewStorage(configuration, { ...directories, context });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
     const names = listed(changed.map(({ name }) => name));
@@ -184,6 +185,23 @@ async function checkHosts(
     `Nothing was written. Fix the ${
       counted(errors, "error")
     } above and repeat the command, or add --skip-checks.`,
+  );
+}
+
+async function warnOfNewStorage(
+  { highAvailability: { storageDir } }: Configuration,
+  { context, ...directories }: Directories & { context: CommandContext },
+): Promise<void> {
+  const old = await readConfiguration({
+    ...directories,
+    environment: context.environment,
+    dynamicProperties: [],
+  });
+  const oldUrl = old.configuration.highAvailability.storageDir?.url;
+  if (oldUrl === undefined || oldUrl === storageDir?.url) return;
+  context.printError(
+    `warning: the storage changes from ${oldUrl}; if it contains entries, keep it with --storage-dir, ` +
+      "or move them with `masterd state move`",
   );
 }
 

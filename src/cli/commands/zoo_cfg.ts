@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { completeZooCfg } from "../../config/zoo_cfg/apache_server.ts";
+import { completeZooCfg, type DataDirectories } from "../../config/zoo_cfg/apache_server.ts";
 import { formatProblem, type Problem } from "../../config/config_error.ts";
 import { loadZooCfg } from "../../config/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
@@ -8,6 +8,8 @@ import { parseJavaProperties } from "../../config/zoo_cfg/java_properties.ts";
 import { clientListener, findZooServer, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { isWildcard } from "../../config/locality.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
+import { withoutOwnLoopback } from "../../config/zoo_cfg/etc_hosts.ts";
+import { readEtcHosts } from "../../daemon/local_host.ts";
 import {
   claimDataDirectory,
   isOwnDirectory,
@@ -49,7 +51,7 @@ export async function zooCfg(options: Options, context: CommandContext): Promise
     context.print(server);
   } else {
     const directories = await dataDirectoriesOf(parsed, { peerId, homeDir, isInstalled: false });
-    const completed = completeZooCfg(parsed, { peerId, ...directories });
+    const completed = completeForHost(parsed, { peerId, ...directories });
     const field = options.text("field");
     context.print(field === undefined ? completed.trimEnd() : settingOf(completed, field));
   }
@@ -81,6 +83,13 @@ function describe(server: ApacheServer | "embedded"): string[] {
     `ready_answer\t${answer}`,
     ...server.javaOptions.map((option) => `java_option\t${option}`),
   ];
+}
+
+function completeForHost(zooCfg: ZooCfg, server: DataDirectories & { peerId: number }): string {
+  return completeZooCfg(
+    withoutOwnLoopback(zooCfg, { ...server, etcHosts: readEtcHosts() }),
+    server,
+  );
 }
 
 async function serverOf(
@@ -117,7 +126,7 @@ async function install(
 ): Promise<ApacheServer> {
   const directories = await dataDirectoriesOf(zooCfg, { peerId, homeDir, isInstalled: true });
   const { dataDir, dataLogDir } = directories;
-  const completed = completeZooCfg(zooCfg, { peerId, ...directories });
+  const completed = completeForHost(zooCfg, { peerId, ...directories });
   warn(reviewZooCfg(zooCfg), context);
   warnOfDirectory(zooCfg, { homeDir, dataDir }, context);
   await refuseEmbeddedData(dataDir);

@@ -44,6 +44,31 @@ export function checkEtcHosts(
   });
 }
 
+/**
+ * Replaces the name of a server with 0.0.0.0, for its own use, if `quorumListenOnAllIPs` is meant to make up for a
+ * loopback line. That setting is not enough: a server tells those with a higher ID the address of its name, at which
+ * they connect back, so it cannot join after them. For 0.0.0.0, they use the name in their own file.
+ */
+export function withoutOwnLoopback(
+  zooCfg: ZooCfg,
+  { peerId, etcHosts }: { peerId: number; etcHosts: string },
+): ZooCfg {
+  const isSet = (key: string) => zooCfg.settings.get(key)?.toLowerCase() === "true";
+  // With reconfiguration, the servers adopt the addresses in the file of their leader.
+  if (!isSet("quorumListenOnAllIPs") || isSet("reconfigEnabled")) return zooCfg;
+  const lines = parseLines(etcHosts);
+  const isLocal = ({ host }: { host: string }) => isLoopback(addressOf(host, lines));
+  if (zooCfg.servers.every(isLocal)) return zooCfg;
+  const servers = zooCfg.servers.map((server) => {
+    if (server.id !== peerId) return server;
+    const endpoints = server.endpoints.map((one) =>
+      isLocal(one) ? { ...one, host: "0.0.0.0" } : one
+    );
+    return { ...server, endpoints };
+  });
+  return { ...zooCfg, servers };
+}
+
 /** The name of a host with its domain, if /etc/hosts lists it next to the short one. */
 export function fullHostname(text: string, hostname: string): string {
   const names = lineOf(hostname, parseLines(text))?.names ?? [];

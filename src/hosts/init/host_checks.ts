@@ -38,7 +38,11 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): H
 }
 
 /** Explains how to get access to a host whose call failed. */
-export function accessFinding({ name, user, sshPort }: Host, { reason }: HostFailure): HostFinding {
+export function accessFinding(
+  { name, user, sshPort }: Host,
+  { reason, isUnreachable }: HostFailure,
+): HostFinding {
+  if (!isUnreachable) return error(reason);
   const login = `${sshPort ? `-p ${sshPort} ` : ""}${user ? `${user}@` : ""}${name}`;
   return error(
     `${reason.replace(/\.$/, "")}. \`ssh ${login} true\` must work without a question; ` +

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { formatProblem } from "../../../../src/config/config_error.ts";
-import { checkEtcHosts } from "../../../../src/config/zoo_cfg/etc_hosts.ts";
+import { checkEtcHosts, withoutOwnLoopback } from "../../../../src/config/zoo_cfg/etc_hosts.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 
 const DEBIAN = "127.0.0.1\tlocalhost\n127.0.1.1\thost1.example.com\thost1 # by the installer\n";
@@ -83,3 +83,15 @@ for (
     assert.deepEqual(check(hosts, options), []);
   });
 }
+
+Deno.test("withoutOwnLoopback() replaces only the own name of a server that listens on all addresses", () => {
+  const hostsOf = (peerId: number, settings: string) => {
+    const zooCfg = parseZooCfg(`server.1=host1\nserver.2=host2\n${settings}`, "zoo.cfg");
+    const { servers } = withoutOwnLoopback(zooCfg, { peerId, etcHosts: DEBIAN });
+    return servers.map(({ endpoints }) => endpoints[0]!.host).join();
+  };
+  assert.equal(hostsOf(1, "quorumListenOnAllIPs=true"), "0.0.0.0,host2");
+  assert.equal(hostsOf(2, "quorumListenOnAllIPs=true"), "host1,host2");
+  assert.equal(hostsOf(1, "quorumListenOnAllIPs=true\nreconfigEnabled=true"), "host1,host2");
+  assert.equal(hostsOf(1, ""), "host1,host2");
+});
