@@ -5,6 +5,7 @@ import { backoff } from "../async/backoff.ts";
 import { delay } from "../async/delay.ts";
 import type { LatestValue } from "../async/latest_value.ts";
 import { runTogether } from "../async/run_together.ts";
+import { Semaphore } from "../async/semaphore.ts";
 import { formatHostPort, type HostPort, readHostPort } from "../config/host_port.ts";
 import { isLoopback, isWildcard } from "../config/locality.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
@@ -20,8 +21,10 @@ export interface ForwardOptions {
   logger: Logger;
 }
 
-const MAX_CONNECTIONS = 10_000;
-const BUFFER_BYTES = 32 * 1024;
+const MAX_CONNECTIONS = 4000;
+/** Further held connections wait without retrying, and do not flood a new leader. */
+const MAX_CONNECTING = 32;
+const BUFFER_BYTES = 16 * 1024;
 const CONNECT_PAUSES = { initialMs: 20, maxMs: 500 };
 const ACCEPT_PAUSE_MS = 100;
 const LISTEN_PAUSE_MS = 1000;
@@ -82,6 +85,9 @@ class Forwarder {
   readonly #listener: Deno.TcpListener;
   readonly #options: ForwardOptions;
   readonly #warnedAt = new Map<string, number>();
+  readonly #connecting = new Semaphore(MAX_CONNECTING);
+  /** Closes the connections to the target. Thousands of listeners on one signal would take quadratic time. */
+  readonly #forwarded = new Set<AbortController>();
   #target: Target = { address: undefined, ended: new AbortController() };
 
   constructor(listener: Deno.TcpListener, options: ForwardOptions) {
@@ -102,7 +108,7 @@ class Forwarder {
 
   async accept(signal: AbortSignal): Promise<void> {
     const { maxConnections = MAX_CONNECTIONS } = this.#options;
-    const connections = new Set<Promise<void>>();
+    const connections = new Map<AbortController, Promise<void>>();
     while (!signal.aborted) {
       try {
         const client = await abortable(this.#listener.accept(), signal);
@@ -111,33 +117,41 @@ class Forwarder {
           this.#warn("too many connections: closing new ones", { maxConnections });
           continue;
         }
-        const served = this.#serve(client, signal).finally(() => connections.delete(served));
-        connections.add(served);
+        const closing = new AbortController();
+        connections.set(
+          closing,
+          this.#serve(client, closing).finally(() => connections.delete(closing)),
+        );
       } catch (error) {
         if (!signal.aborted) this.#warn("cannot accept a connection", { error: error as Error });
         await delay(ACCEPT_PAUSE_MS, { signal }).catch(() => {});
       }
     }
-    await Promise.all(connections);
+    for (const closing of connections.keys()) closing.abort(signal.reason);
+    await Promise.all(connections.values());
   }
 
   #switchTo(address: string | undefined): void {
     const { ended } = this.#target;
     this.#target = { address, ended: new AbortController() };
     ended.abort();
+    for (const closing of this.#forwarded) closing.abort(ended.signal.reason);
   }
 
-  async #serve(accepted: Deno.TcpConn, signal: AbortSignal): Promise<void> {
+  async #serve(accepted: Deno.TcpConn, closing: AbortController): Promise<void> {
+    const { signal } = closing;
     const { holdTimeoutMs: timeoutMs } = this.#options;
     using client = accepted;
     try {
       const limit = { act: "Waiting for the leader's service", timeoutMs, signal };
       const { connection, target } = await withLimit((signal) => this.#connect(signal), limit);
       using service = connection;
-      using ended = new AnySignal([signal, target.ended.signal]);
+      if (target !== this.#target) return;
+      this.#forwarded.add(closing);
       const copied = Promise.all([copy(client, service), copy(service, client)]);
       // A reset by either side is a normal end, too.
-      await abortable(copied, ended.signal).catch(() => {});
+      await abortable(copied, signal).catch(() => {});
+      this.#forwarded.delete(closing);
     } catch (error) {
       if (!signal.aborted) this.#warn("closing a held connection", { error: error as Error });
     }
@@ -145,6 +159,7 @@ class Forwarder {
 
   /** Retries until a leader's service accepts. No byte was passed on yet, so no request is repeated. */
   async #connect(signal: AbortSignal): Promise<{ connection: Deno.TcpConn; target: Target }> {
+    using _turn = await this.#connecting.take(signal);
     const pauses = backoff(CONNECT_PAUSES);
     while (true) {
       signal.throwIfAborted();
