@@ -13,6 +13,8 @@ export interface LeaderFilesOptions {
   configuration: FilesConfiguration;
   state: Entries & Pick<LeaderState, "ended">;
   epoch: bigint;
+  /** The size of the storage, if it has a limit. */
+  maxTotalBytes?: number;
   logger: Logger;
   /** Called when saving starts to fail, and when it works again; must not throw. */
   onChange?: () => void;
@@ -146,7 +148,7 @@ export class LeaderFiles implements AsyncDisposable {
   async #save(options: { signal: AbortSignal }): Promise<void> {
     const startedAt = performance.now();
     const found = await this.#scan(options);
-    const size = measure([...found.values()].flat());
+    const size = measure([...found.values()].flat(), this.#options.maxTotalBytes);
     const manifest = new Map<string, (readonly string[])[]>();
     const archives = new Map<string, Archive>();
     const parts = new Map<string, Uint8Array>();
@@ -206,11 +208,22 @@ async function pack(
 }
 
 /** Counts the regular files. Throws beyond the limits, before any file is read. */
-function measure(all: readonly LocalFile[]): { count: number; bytes: number } {
+function measure(
+  all: readonly LocalFile[],
+  maxTotalBytes = Infinity,
+): { count: number; bytes: number } {
   if (all.length > MAX_FILES) throw new Error(`there are more than ${MAX_FILES}`);
   const files = all.filter(({ stat }) => stat.isFile);
   const bytes = files.reduce((sum, { stat }) => sum + stat.size, 0);
   if (bytes > MAX_BYTES) throw tooLarge(bytes);
+  // A save needs room next to the previous one. Attempts that cannot fit would make other writes fail.
+  if (bytes > maxTotalBytes / 2) {
+    throw new Error(
+      `they have ${
+        Math.ceil(bytes / 2 ** 20)
+      } MiB, more than half of masterd.storage.zookeeper.max-size`,
+    );
+  }
   return { count: files.length, bytes };
 }
 

@@ -182,9 +182,11 @@ export class StateService implements AsyncDisposable {
   }
 
   #openFiles(state: LeaderState, { epoch }: Leadership): LeaderFiles | undefined {
-    const { configuration: { state: { files: configuration } }, logger } = this.#options;
+    const { configuration: { state: { files: configuration, maxTotalBytes } }, logger } =
+      this.#options;
     const onChange = () => this.#options.onChange?.(this.status!);
-    return configuration && new LeaderFiles({ configuration, state, epoch, logger, onChange });
+    return configuration &&
+      new LeaderFiles({ configuration, state, epoch, maxTotalBytes, logger, onChange });
   }
 
   #openStore(access: Pick<StateStoreOptions, "zk" | "fence" | "storage">): StateStore {

@@ -17,6 +17,9 @@ Deno.test("files are saved after the command has stopped, and restored before it
   await untilSaved();
   assert.match((await home.run("status")).text, /1 file \(8 B\) saved \d+\.\d s ago/);
   assert.equal((await (await cluster.caller(port)).call("DELETE", "/masterd.files")).status, 400);
+  await Deno.truncate(`${home.homeDir}/data`, 65 * 2 ** 20);
+  const { state } = await cluster.untilStatus(port, ({ state }) => state?.kind === "degraded");
+  assert.match(state!.lastError!, /^Cannot save the files: /);
   await first.stop();
 
   await Deno.remove(`${home.homeDir}/data`);

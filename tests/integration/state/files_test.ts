@@ -34,7 +34,13 @@ async function createHosts(server: ZooKeeperServer) {
     const paths = new Map([["data", `${root}/${host}/data`]]);
     const configuration = { paths, intervalMs, backupDir: `${root}/${host}/backup` };
     const logger = createLogger("files", { write: () => {} });
-    return new LeaderFiles({ configuration, state, epoch: ++epoch, logger });
+    return new LeaderFiles({
+      configuration,
+      state,
+      epoch: ++epoch,
+      maxTotalBytes: 2 ** 25,
+      logger,
+    });
   };
   const run = async (host: string, script: string) => {
     const args = ["-ec", `mkdir -p ${host}; cd ${host}; ${script}`];
@@ -125,6 +131,8 @@ Deno.test("LeaderFiles", async (t) => {
     await files.restore(testTimeout());
     await hosts.run("a", "truncate -s 65M data");
     await until(() => files.error, (error) => /65 MiB, and the limit is 64 MiB/.test(error ?? ""));
+    await hosts.run("a", "truncate -s 17M data");
+    await until(() => files.error, (error) => /17 MiB, more than half/.test(error ?? ""));
     await hosts.run("a", "echo newer >next; mv next data");
     await until(() => files.error, (error) => error === "Cannot save the files: full");
     assert.equal(await hosts.lead("b", "cat data"), "old");
