@@ -55,12 +55,9 @@ export async function missingFile(
   name: string,
   advice: string,
 ): Promise<ConfigError> {
-  if (await hasOnlyExample(confDir)) {
-    const message = "does not exist yet; create it with `masterd init [HOST...]`, " +
-      `or as a copy of ${confDir}.example`;
-    return new ConfigError([{ file: confDir, message }]);
-  }
-  const message = `no such file in ${confDir}; ${advice}`;
+  const message = await hasOnlyExample(confDir)
+    ? `${confDir} does not exist yet; create it with \`masterd init [HOST...]\`, or as a copy of conf.example`
+    : `no such file in ${confDir}; ${advice}`;
   return new ConfigError([{ file: displayName(confDir, name), message }]);
 }
 

@@ -25,6 +25,12 @@ export async function upgrade(options: Options, context: CommandContext): Promis
         "Change to the directory that you want to upgrade, or set MASTERD_HOME.",
     );
   }
+  const { MASTERD_BIN } = context.environment;
+  if (MASTERD_BIN && MASTERD_BIN !== `${directories.homeDir}/masterd`) {
+    throw new OperationError(
+      `The daemons would run ${MASTERD_BIN} instead of the new binary: unset MASTERD_BIN.`,
+    );
+  }
   const { configuration } = await loadFor(options, context);
   if (isRestarting && configuration.highAvailability.mode.kind === "none") {
     throw new OperationError(

@@ -1,4 +1,5 @@
 import { withLimit } from "../../async/abortable.ts";
+import { delay } from "../../async/delay.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import {
@@ -31,6 +32,7 @@ export interface SessionOptions {
 const END_OF_STEP = "\0/masterd: end of step/\0";
 const CLOSE_TIMEOUT_MS = 10_000;
 const DRAIN_TIMEOUT_MS = 3000;
+const SIGNAL_DELAY_MS = 100;
 const MAX_OUTPUT = 32 * 1024 * 1024;
 const encoder = new TextEncoder();
 
@@ -96,7 +98,8 @@ export class ShellSession implements AsyncDisposable {
     }
     if (output === undefined) {
       await this.#close(CLOSE_TIMEOUT_MS);
-      signal.throwIfAborted();
+      // Ctrl-C reaches ssh, too, which may exit before this process handles the signal.
+      await delay(SIGNAL_DELAY_MS, { signal });
       throw this.#failure((await this.#child.status).code);
     }
     // Without these empty steps, the shell assumes that this host has died, and releases its locks.

@@ -63,9 +63,14 @@ export class Upgrade {
     const { exitCode } = deployment;
     if (exitCode !== 0) throw new OperationError("Not all hosts could be upgraded.", { exitCode });
     await this.#restart?.run();
-    await deployment.forEach(reportOldDaemons);
-    await deployment.prune();
-    await copyDocumentation(manifest, operation);
+    try {
+      await deployment.forEach(reportOldDaemons);
+      await deployment.prune();
+      await copyDocumentation(manifest, operation);
+    } catch (error) {
+      // The upgrade is complete, so Ctrl-C only ends the cleanup.
+      if (!operation.signal.aborted) throw error;
+    }
     output.print(`Upgraded to ${manifest.id}.`);
   }
 
@@ -89,6 +94,10 @@ export class Upgrade {
       versionOf(layout, "current") === switched.get(host)!.version
     );
     await deployment.switch({ isPartial: true });
+    // Otherwise `deploy-cluster.sh --rollback` would return to the failed version.
+    await deployment.forEach(({ host, session }) =>
+      session.run(linkVersion("previous", switched.get(host)!.previous))
+    );
     deployment.printSummary();
     const failed = [
       ...switched.keys().filter((host) => deployment.hasFailed(host)).map(({ name }) =>
@@ -103,10 +112,6 @@ export class Upgrade {
           "and run masterd upgrade with the old or the new tarball.",
       );
     }
-    // Otherwise `deploy-cluster.sh --rollback` would return to the failed version.
-    await deployment.forEach(({ host, session }) =>
-      session.run(linkVersion("previous", switched.get(host)!.previous))
-    );
     await deployment.prune();
     output.printError("Rolled back: all hosts have the version that they had before this command.");
   }

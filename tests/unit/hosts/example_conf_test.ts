@@ -39,6 +39,6 @@ Deno.test("createConfFromExample() does not create a directory with another name
 Deno.test("reading the configuration of a fresh tarball explains how to create it", async () => {
   await using tarball = await unpacked();
   for (const read of [readMainFile, loadWorkers]) {
-    await assert.rejects(read(tarball.conf), /conf: does not exist yet; .*masterd init/);
+    await assert.rejects(read(tarball.conf), /conf does not exist yet; .*masterd init/);
   }
 });
