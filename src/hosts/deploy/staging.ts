@@ -19,7 +19,8 @@ export async function lockInstallation(
 ): Promise<boolean> {
   const claim = await session.run(`created=("$home/versions"); [[ -e $home ]] || created+=("$home")
 claimed=()
-trap 'rm -rf -- "\${claimed[@]}"; rmdir -- "\${created[@]}" 2>/dev/null || true' EXIT
+trap : TERM # ends only the running command, so that it cannot interrupt the cleanup
+trap 'trap "" TERM; rm -rf -- "\${claimed[@]}"; rmdir -- "\${created[@]}" 2>/dev/null || true' EXIT
 mkdir -p -m 755 -- "$home/versions"; cd -- "$home"
 if mkdir ${staging}; then claimed=("$home/${staging}"); else [[ -d ${staging} ]]; printf shared; fi`);
   if (claim === "shared") return false;

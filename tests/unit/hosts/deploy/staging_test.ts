@@ -81,3 +81,13 @@ Deno.test("ShellSession does not run the unread input of a failed step", async (
   await assert.rejects(session.run(":"), { message: "no space" });
   assert.deepEqual(await readdir(place.directory), ["masterd"]);
 });
+
+Deno.test("lockInstallation() completes its cleanup despite a signal", async () => {
+  await using place = await workspace();
+  {
+    await using session = await place.open();
+    await lockInstallation(session, STAGING);
+    await session.run('rm() { kill -TERM $$; command rm "$@"; }');
+  }
+  assert.deepEqual(await readdir(place.directory), ["masterd"]);
+});
