@@ -142,6 +142,10 @@ rest.bind-address: localhost
 
 # --- Scripts -------------------------------------------------------------------------------------
 
+# Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and
+# stop-cluster.sh stops them.
+# masterd.cluster.managed: true
+
 # Directories for pid files and log files (defaults: run and log in the installation), and the number of old log files
 # to keep for each daemon (default: 10).
 # env.pid.dir: /run/masterd

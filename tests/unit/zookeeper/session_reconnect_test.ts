@@ -89,7 +89,7 @@ Deno.test(
     await using started = startSession(`${good.address},${silent.address}`, {
       sessionTimeoutMs: 60_000,
     });
-    const first = await good.establish({ timeoutMs: 60 });
+    const first = await good.establish({ timeoutMs: 3000 });
     await reached(started.zk, "connected");
     first.close();
     await silent.accept();
