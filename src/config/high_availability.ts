@@ -1,7 +1,7 @@
 import { pathToFileURL } from "node:url";
 import { invalidValue } from "./config_error.ts";
 import type { ParseContext } from "./key.ts";
-import { nearest } from "./nearest.ts";
+import { nearest } from "./edit_distance.ts";
 import { resolvePath } from "./path_value.ts";
 
 /** How a leader is elected: not at all, with ZooKeeper, or by a module of the user. */

@@ -9,7 +9,7 @@ import { parseLogLevel } from "./log_level.ts";
 import { parseBoolean, parseChoice, parseInteger, parsePath } from "./plain_values.ts";
 import { parseFixedPort, parsePortRange } from "./port_range.ts";
 import { parseQuorum } from "./quorum.ts";
-import { checkSshOptions, parseSshOptions } from "./ssh_options.ts";
+import { checkSshOptions, parseSshOptions } from "./ssh_option_syntax.ts";
 import { SERVICE_KEYS } from "./service_keys.ts";
 import { STATE_KEYS } from "./state_keys.ts";
 import { parseStorageUrl } from "./storage_url.ts";

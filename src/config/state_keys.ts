@@ -1,5 +1,5 @@
 import { parseDuration, parsePositiveDuration } from "./duration.ts";
-import { parseEntryNames } from "./entry_names.ts";
+import { parseEntryNames } from "./entry_list.ts";
 import { formatHostPort, parseHostPorts } from "./host_port.ts";
 import { defaulted, optional } from "./key.ts";
 import { warnOfListenAddress } from "./listen_address.ts";

@@ -1,4 +1,4 @@
-import type { Collection } from "../state/collector.ts";
+import type { Collection } from "../state/garbage_collector.ts";
 import type { Entry } from "../state/entry.ts";
 import { StateError, type StateErrorKind } from "../state/errors.ts";
 import { asObject, type JsonObject } from "../state/json.ts";

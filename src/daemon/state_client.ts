@@ -1,6 +1,6 @@
 import { formatHostPort } from "../config/host_port.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
-import type { Collection } from "../state/collector.ts";
+import type { Collection } from "../state/garbage_collector.ts";
 import type { Entry, Expectation } from "../state/entry.ts";
 import { StateError } from "../state/errors.ts";
 import { exchange, ExchangeError, type HttpRequest } from "../storage/http/client.ts";

@@ -1,5 +1,5 @@
 import { formatHostPort } from "../config/host_port.ts";
-import { nearest } from "../config/nearest.ts";
+import { nearest } from "../config/edit_distance.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { FailureReason } from "../election/switchover/switch_over.ts";
 import type { SwitchoverRefusal } from "../election/switchover/plan.ts";

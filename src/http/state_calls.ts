@@ -1,4 +1,4 @@
-import type { Collection } from "../state/collector.ts";
+import type { Collection } from "../state/garbage_collector.ts";
 import type { Entry, EntryVersion, Expectation } from "../state/entry.ts";
 import { StateError } from "../state/errors.ts";
 import type { EntryList } from "../state/state_reader.ts";

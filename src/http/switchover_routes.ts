@@ -1,4 +1,4 @@
-import { bearerToken, unauthorized } from "./bearer.ts";
+import { bearerToken, unauthorized } from "./bearer_header.ts";
 import { readJson } from "./request_body.ts";
 import { jsonResponse, RequestError } from "./responses.ts";
 import type { Route } from "./router.ts";

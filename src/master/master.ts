@@ -26,7 +26,7 @@ import { type MasterObserver, observeTogether } from "./master_observer.ts";
 import type { CommandMemory } from "./metrics/command_memory.ts";
 import type { MasterMetrics } from "./metrics/master_metrics.ts";
 import type { MeasuredFacts } from "./metrics/status_gauges.ts";
-import type { NodeAddress } from "./node_address.ts";
+import type { NodeAddress } from "./possible_addresses.ts";
 import { describeNode, StartTime } from "./node_status.ts";
 import { isHeld, MasterRole } from "./role.ts";
 import { claimRpcServer, claimWebServer, rpcAnswer, webAnswer } from "./servers.ts";

@@ -2,7 +2,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort } from "../config/host_port.ts";
 import { StartError } from "../daemon/start_error.ts";
 import type { TokenDigest } from "../daemon/tokens.ts";
-import { bearerToken, withToken } from "../http/bearer.ts";
+import { bearerToken, withToken } from "../http/bearer_header.ts";
 import { type ClusterCalls, clusterRoutes } from "../http/cluster_routes.ts";
 import { dashboardRoutes } from "../http/dashboard/routes.ts";
 import { flinkRoutes } from "../http/flink_routes.ts";
@@ -19,7 +19,7 @@ import { type SwitchoverCalls, switchoverRoutes } from "../http/switchover_route
 import { type WorkerCalls, workerRoutes } from "../http/worker_calls.ts";
 import type { Logger } from "../log/logger.ts";
 import { StateError } from "../state/errors.ts";
-import type { NodeAddress } from "./node_address.ts";
+import type { NodeAddress } from "./possible_addresses.ts";
 import type { StateService } from "./state/state_service.ts";
 
 type Answer = (request: Request) => Promise<Response>;

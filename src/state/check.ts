@@ -1,7 +1,7 @@
 import { inParallel } from "../async/in_parallel.ts";
 import { isStorageError } from "../storage/errors.ts";
 import type { BlobInfo } from "../storage/storage.ts";
-import { findOrphans } from "./collector.ts";
+import { findOrphans } from "./garbage_collector.ts";
 import { asStateError } from "./failure.ts";
 import { blobDirectory, type StateIdentity, verifyStorage } from "./identity.ts";
 import type { DecodedPointer, VersionRecord } from "./pointer.ts";

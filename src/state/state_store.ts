@@ -3,7 +3,7 @@ import { AnySignal } from "../async/any_signal.ts";
 import type { Logger } from "../log/logger.ts";
 import type { Bytes } from "../storage/storage.ts";
 import { PendingBlobs } from "./blobs.ts";
-import { type Collection, type CollectOptions, Collector } from "./collector.ts";
+import { type Collection, type CollectOptions, Collector } from "./garbage_collector.ts";
 import type { Entry, Expectation } from "./entry.ts";
 import { isStateError, StateError } from "./errors.ts";
 import { checkExpectation } from "./pointers.ts";

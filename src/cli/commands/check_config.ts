@@ -3,7 +3,7 @@ import { type LoadedConfiguration, readConfiguration } from "../../config/read_c
 import { type LeaseSummary, summarizeLease } from "../../daemon/lease_check.ts";
 import { type Findings, joinFindings } from "../../daemon/preflight/installation.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
-import { checkProtection } from "../../daemon/preflight/protection.ts";
+import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
 import { describeError } from "../../log/logger.ts";
 import type { CommandContext } from "../command_context.ts";
 import { sourceFor } from "../configuration_files.ts";

@@ -4,7 +4,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
 import { runUntilStopped } from "../../daemon/lifetime.ts";
 import { missingCommand } from "../../daemon/missing_command.ts";
-import { checkProtection } from "../../daemon/preflight/protection.ts";
+import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
 import { reviewConfiguration } from "../../daemon/preflight/start_review.ts";
 import { warnOfProcessOne } from "../../daemon/process_one.ts";
 import { ServiceManager } from "../../daemon/service_manager.ts";

@@ -2,7 +2,7 @@ import { formatProblem } from "../../config/config_error.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
 import { missingCommand } from "../../daemon/missing_command.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
-import { checkProtection } from "../../daemon/preflight/protection.ts";
+import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
 import {
   configuredServers,
   configuredWorkers,

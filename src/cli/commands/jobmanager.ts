@@ -8,7 +8,7 @@ import {
   type AddressRequest,
   type NodeAddress,
   possibleAddresses,
-} from "../../master/node_address.ts";
+} from "../../master/possible_addresses.ts";
 import { findDirectories } from "../configuration_files.ts";
 import type { Options } from "../options.ts";
 import type { CommandContext } from "../command_context.ts";

@@ -3,7 +3,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { findDisks } from "../../daemon/disk_space.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
-import { checkProtection } from "../../daemon/preflight/protection.ts";
+import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
 import type { HostCheck, MasterSnapshot } from "../snapshot.ts";
 
 const LOW_SPACE_MIB = 64;

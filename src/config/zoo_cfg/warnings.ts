@@ -6,7 +6,7 @@ import {
   type Property,
   withoutComment,
 } from "./java_properties.ts";
-import { nearest } from "../nearest.ts";
+import { nearest } from "../edit_distance.ts";
 import { splitList } from "../plain_values.ts";
 import {
   isZooKey,

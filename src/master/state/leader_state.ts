@@ -5,7 +5,7 @@ import type { StateConfiguration } from "../../config/state_configuration.ts";
 import type { Leadership } from "../../election/leadership.ts";
 import type { StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
-import type { Collection } from "../../state/collector.ts";
+import type { Collection } from "../../state/garbage_collector.ts";
 import type { BrokenEntry, Entry, Expectation } from "../../state/entry.ts";
 import { isStateError } from "../../state/errors.ts";
 import type { Recovery } from "../../state/recovery.ts";

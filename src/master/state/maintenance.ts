@@ -2,7 +2,7 @@ import { abortable, aborted } from "../../async/abortable.ts";
 import { delay } from "../../async/delay.ts";
 import { runTogether } from "../../async/run_together.ts";
 import type { Logger } from "../../log/logger.ts";
-import type { Collection } from "../../state/collector.ts";
+import type { Collection } from "../../state/garbage_collector.ts";
 import type { BrokenEntry } from "../../state/entry.ts";
 import { scrub, type ScrubbedReader } from "./scrub.ts";
 

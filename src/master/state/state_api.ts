@@ -6,7 +6,7 @@ import {
   type StateCall,
   type StateCalls,
 } from "../../http/state_calls.ts";
-import type { Collection } from "../../state/collector.ts";
+import type { Collection } from "../../state/garbage_collector.ts";
 import type { Entry, EntryVersion, Expectation } from "../../state/entry.ts";
 import { isStateError, StateError } from "../../state/errors.ts";
 import type { EntryList, StateReader } from "../../state/state_reader.ts";

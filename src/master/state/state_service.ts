@@ -4,7 +4,7 @@ import type { SessionSource } from "../../daemon/high_availability/services.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import type { TokenDigest } from "../../daemon/tokens.ts";
 import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
-import { unauthorized } from "../../http/bearer.ts";
+import { unauthorized } from "../../http/bearer_header.ts";
 import type { LeaderPlace, StateCalls } from "../../http/state_calls.ts";
 import type { StateAccess, StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";

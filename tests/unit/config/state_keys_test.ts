@@ -5,7 +5,7 @@ import {
   loadConfiguration,
   type LoadedConfiguration,
 } from "../../../src/config/read_configuration.ts";
-import { parseEntryNames } from "../../../src/config/entry_names.ts";
+import { parseEntryNames } from "../../../src/config/entry_list.ts";
 import type { Environment } from "../../../src/config/environment.ts";
 import { lookUpKey } from "../../../src/config/key_lookup.ts";
 import { isEntryName } from "../../../src/state/entry.ts";

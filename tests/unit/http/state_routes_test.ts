@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { unauthorized } from "../../../src/http/bearer.ts";
+import { unauthorized } from "../../../src/http/bearer_header.ts";
 import { answerBy } from "../../../src/http/router.ts";
 import { NotLeadingError, type StateCalls } from "../../../src/http/state_calls.ts";
 import { stateRoutes } from "../../../src/http/state_routes.ts";

@@ -1,5 +1,5 @@
 import { parseDuration } from "../../../config/duration.ts";
-import type { Collection } from "../../../state/collector.ts";
+import type { Collection } from "../../../state/garbage_collector.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
 import type { BlobInfo } from "../../../storage/storage.ts";
 import { EXIT_OK } from "../../exit_code.ts";

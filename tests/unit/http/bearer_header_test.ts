@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { bearerToken, withToken } from "../../../src/http/bearer.ts";
+import { bearerToken, withToken } from "../../../src/http/bearer_header.ts";
 import { emptyResponse } from "../../../src/http/responses.ts";
 import { answerBy } from "../../../src/http/router.ts";
 

@@ -5,7 +5,7 @@ import {
   type AddressRequest,
   type NodeAddress,
   possibleAddresses,
-} from "../../../src/master/node_address.ts";
+} from "../../../src/master/possible_addresses.ts";
 import { testConfiguration } from "../daemon/fakes.ts";
 
 const MASTERS: MastersEntry[] = [

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { checkProtection } from "../../../../src/daemon/preflight/protection.ts";
+import { checkProtection } from "../../../../src/daemon/preflight/security_warnings.ts";
 
 function unprotected(key: string, value = "true"): string[] {
   const settings = [{ key, value, origin: "conf/flink-conf.yaml:3", hasEffect: false }];

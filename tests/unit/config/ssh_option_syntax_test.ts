@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { checkSshOptions, parseSshOptions } from "../../../src/config/ssh_options.ts";
+import { checkSshOptions, parseSshOptions } from "../../../src/config/ssh_option_syntax.ts";
 import { problemsOf } from "./problems.ts";
 
 const TEXTS: [string, string[]][] = [
