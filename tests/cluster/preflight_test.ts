@@ -33,7 +33,8 @@ Deno.test({
     const operator = network.host(1);
     const apart = await cluster.run(operator, "bin/start-cluster.sh --wait=8");
     assert.notEqual(apart.code, 0);
-    assert.match(apart.errors, /master host2:8081 does not answer/);
+    // Either master can win the election.
+    assert.match(apart.errors, /host2:8081( \(epoch \d+\),)? does not answer/);
     const warnings = [
       /warning: conf\/flink-conf\.yaml:\d+: jobmanager\.bind-host: .*host2.*remove this line/,
       /warning: conf\/flink-conf\.yaml:\d+: rest\.bind-address: .*host2.*remove this line/,

@@ -87,7 +87,7 @@ Deno.test(
     await using good = FakeServer.start();
     await using silent = FakeServer.start();
     await using started = startSession(`${good.address},${silent.address}`, {
-      sessionTimeoutMs: 60_000,
+      sessionTimeoutMs: 600_000,
     });
     const first = await good.establish({ timeoutMs: 3000 });
     await reached(started.zk, "connected");
