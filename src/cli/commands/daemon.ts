@@ -1,6 +1,7 @@
 import { runTogether, type Service } from "../../async/run_together.ts";
 import { formatProblem, type Problem } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { DaemonLog } from "../../daemon/daemon_log.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
 import { runUntilStopped } from "../../daemon/lifetime.ts";
 import { missingCommand } from "../../daemon/missing_command.ts";
@@ -9,7 +10,6 @@ import { reviewConfiguration } from "../../daemon/preflight/start_review.ts";
 import { warnOfProcessOne } from "../../daemon/process_one.ts";
 import { ServiceManager } from "../../daemon/service_manager.ts";
 import { VERSION } from "../../daemon/version.ts";
-import { DaemonLog } from "../../log/daemon_log.ts";
 import { createLogger, type Fields, type Logger } from "../../log/logger.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import type { Options } from "../options.ts";

@@ -208,6 +208,7 @@ export function testConfiguration(
       ...changes.state,
     },
     tokenFile: changes.tokenFile,
+    isManaged: false,
     isDrillAllowed: false,
     env: {
       pidDir: PID_DIR,

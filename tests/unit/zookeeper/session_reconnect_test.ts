@@ -286,7 +286,7 @@ Deno.test("the next server is tried if one stops answering during authentication
   await using started = startSession(server, {
     authentications: [digestAuthentication("bob", "pass")],
   });
-  const first = await server.establish({ timeoutMs: 60 });
+  const first = await server.establish({ timeoutMs: 1500 });
   first.answersPings = false;
   await first.request();
   const second = await server.establish();

@@ -1,6 +1,6 @@
 import { abortable } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
-import { type Logger, writeLine } from "./logger.ts";
+import { type Logger, writeLine } from "../log/logger.ts";
 
 const CHECK_INTERVAL_MS = 5000;
 

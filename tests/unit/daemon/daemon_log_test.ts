@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { runTogether } from "../../../src/async/run_together.ts";
-import { DaemonLog } from "../../../src/log/daemon_log.ts";
+import { DaemonLog } from "../../../src/daemon/daemon_log.ts";
 import { createLogger } from "../../../src/log/logger.ts";
 import { until } from "../../support/until.ts";
 
