@@ -134,6 +134,8 @@ export async function startKeepalived(hosts: readonly Host[], stateUrl: string):
     async inject(fault, host) {
       switch (fault) {
         case "kill":
+          // Otherwise its second process may notice the death of the first, and resign.
+          signal(host, daemon, "SIGSTOP");
           // Under masterd, too, the program dies with the daemon.
           signal(host, daemon, "SIGKILL");
           signal(host, QUEUE_PROCESS, "SIGKILL");
