@@ -80,7 +80,7 @@ async function restartAll(cluster: Cluster, operator: Host): Promise<void> {
 /** The PIDs of masters, workers and ZooKeeper servers. */
 function daemons({ network }: Cluster): Set<number> {
   const all = network.hosts.flatMap((host) => [...host.processes()]);
-  const isDaemon = /^\S+(deno|java) .*(main\.[jt]s (jobmanager|taskmanager)|QuorumPeerMain) /;
+  const isDaemon = /^\S*(deno|java) .*(main\.[jt]s (jobmanager|taskmanager)|QuorumPeerMain) /;
   return new Set(all.filter(([, words]) => isDaemon.test(words)).map(([pid]) => pid));
 }
 
@@ -116,6 +116,8 @@ Deno.test({
       masters: ["host1:8081", "[fd77::2]:8081"],
       workers: ["host1", "[fd77::2]", "host3"],
       servers: ["host1", "host2", "[fd77::3]"],
+      // The lease must outlast an election of ZooKeeper on a busy machine.
+      sessionTimeoutMs: 10_000,
     });
     const operator = network.host(3);
     await cluster.install([operator]);

@@ -70,8 +70,11 @@ export class Program {
   // A ping may be answered out of order.
   #atOnce(client: number): Request[] {
     const length = 2 + this.#below(MOST_AT_ONCE - 1);
-    return Array.from({ length }, () => this.#requests.next(client))
+    const requests = Array.from({ length }, () => this.#requests.next(client))
       .filter((request) => !isAnsweredFromOldState(request) && request.name !== "ping");
+    // Apache ZooKeeper may check a write against the old ACL while a setACL is not committed yet.
+    const last = requests.findIndex(({ name }) => name === "setACL");
+    return last < 0 ? requests : requests.slice(0, last + 1);
   }
 
   // A new connection has to authenticate again.
