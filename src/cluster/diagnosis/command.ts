@@ -14,6 +14,9 @@ export interface CommandCondition {
   reason?: string;
 }
 
+/** The end of a command that did not fail by itself. */
+export const STOPPED_FOR_LEASE = "stopped because the lease was not renewed in time";
+
 /** Null if no command is configured; undefined if the master does not report it. */
 export function commandOf(
   { command }: Pick<MasterStatus, "command">,
@@ -54,6 +57,7 @@ export function commandFailure({ kind, restarts = 0, lastEnd, reason }: CommandC
 }
 
 function endText({ cause, code, signal, error }: Record<string, unknown>): string | undefined {
+  if (cause === "deadline") return STOPPED_FOR_LEASE;
   if (typeof error === "string") return error;
   if (typeof signal === "string") return `killed by ${signal}`;
   if (typeof code === "number") return `exit code ${code}`;

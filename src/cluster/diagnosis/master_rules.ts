@@ -10,7 +10,7 @@ import {
   standbys,
 } from "../snapshot.ts";
 import { listed } from "../text.ts";
-import { commandFailure, commandOf } from "./command.ts";
+import { commandFailure, commandOf, STOPPED_FOR_LEASE } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import {
   describeRejection,
@@ -59,7 +59,9 @@ export const MASTER_RULES: readonly Rule[] = [
     when: (snapshot) => some(failing(snapshot)),
     sentence: (masters) => `The leader's command fails on ${listed(masters.map(failure))}`,
     advice: ([first]) =>
-      `Read the end of ${commandLog(first!)}, and run masterd.jobmanager.command by hand`,
+      commandOf(first!.status)?.lastEnd === STOPPED_FOR_LEASE
+        ? "Check that this master reaches ZooKeeper, and that ZooKeeper writes fast enough (masterd quorum-status)"
+        : `Read the end of ${commandLog(first!)}, and run masterd.jobmanager.command by hand`,
     explains: ["cooling-down", "no-leader", "remarks"],
   }),
   rule({

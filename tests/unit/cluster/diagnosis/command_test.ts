@@ -7,6 +7,7 @@ Deno.test("commandOf() describes how a command ended", () => {
     [{ cause: "exit", code: null, signal: "SIGSEGV" }, "killed by SIGSEGV"],
     [{ cause: "not-started", error: "no such program" }, "no such program"],
     [{ cause: "guard-died", code: null, signal: null }, "guard-died"],
+    [{ cause: "deadline", signal: "SIGTERM" }, "stopped because the lease was not renewed in time"],
     [undefined, undefined],
     [7, undefined],
   ];

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { STOPPED_FOR_LEASE } from "../../../../src/cluster/diagnosis/command.ts";
 import type { ClusterSnapshot } from "../../../../src/cluster/snapshot.ts";
 import { diagnose, RULES } from "../../../../src/cluster/diagnosis/diagnosis.ts";
 import {
@@ -89,4 +90,10 @@ Deno.test("A finding contains no control characters, and has a limited length", 
   const { sentence } = found({ masters });
   assert.match(sentence, /does not answer: \?\[2J\?xxx/);
   assert.equal(sentence.length, 600);
+});
+
+Deno.test("diagnose() points to ZooKeeper if a command was stopped because of its lease", () => {
+  const command = { kind: "waiting", restarts: 1, lastEnd: STOPPED_FOR_LEASE };
+  const { advice } = found({ masters: [master("a:8081", reports({ role: "leader", command }))] });
+  assert.match(advice!, /reaches ZooKeeper/);
 });
