@@ -7,7 +7,7 @@ import type { ObservedLeadership } from "../command_log.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Fault } from "../faults.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
-import { EntryChecker } from "./entry_checker.ts";
+import { EntryChecker, type SeenVersion } from "./entry_checker.ts";
 import { Counter } from "./counter.ts";
 import { readVersion } from "./state_call.ts";
 import { StateInspector } from "./state_inspector.ts";
@@ -116,11 +116,21 @@ async function observe(
 ): Promise<void> {
   for (const checker of checkers) {
     try {
-      checker.observed(await inspector.versions(checker.name), epoch);
+      checker.observed(await currentVersions(inspector, checker), epoch);
     } catch (error) {
       checker.require(false, describeError(error));
     }
   }
+}
+
+/** Reads again if the last write of a resting writer was acknowledged meanwhile: the read may be older than that. */
+async function currentVersions(
+  inspector: StateInspector,
+  checker: EntryChecker,
+): Promise<SeenVersion[]> {
+  const before = checker.version;
+  const versions = await inspector.versions(checker.name);
+  return checker.version === before ? versions : await inspector.versions(checker.name);
 }
 
 async function observeCounter(inspector: StateInspector, counter: Counter): Promise<void> {

@@ -173,7 +173,7 @@ high-availability.storageDir: state
     const names = ["a", "b", "c"].map((name) => [this.port(name), `PORT_${name.toUpperCase()}`]);
     const sessions = ["a", "b"].map((name) => [this.sessionId(name), `SESSION_${name}`]);
     const replaced = [...names, ...sessions, [this.#server.port, "PORT_ZK"]].reduce(
-      (text, [found, name]) => text.replaceAll(String(found), String(name)),
+      (text, [found, name]) => text.replaceAll(new RegExp(`\\b${found}\\b`, "g"), String(name)),
       text,
     );
     return replaced

@@ -1,8 +1,7 @@
 import { createLogger } from "../../../../src/log/logger.ts";
 import { LatestValue } from "../../../../src/async/latest_value.ts";
 import { Store, type StoreOptions } from "../../../../src/zookeeper_server/storage/mod.ts";
-
-const LIMIT_MS = 10_000;
+import { testTimeout } from "../../../support/test_timeout.ts";
 
 /** An open store, and the data it was opened with. */
 export class OpenedStore implements AsyncDisposable {
@@ -67,7 +66,7 @@ export class OpenedStore implements AsyncDisposable {
   }
 
   async durable(target: bigint): Promise<void> {
-    const signal = AbortSignal.timeout(LIMIT_MS);
+    const signal = testTimeout();
     await this.#durable.until((zxid) => zxid >= target, { signal });
   }
 
