@@ -11,7 +11,8 @@ import { CuratorCandidate } from "./curator_candidate.ts";
 import { LeadershipLog } from "./leadership_log.ts";
 
 const HANDOVERS = 20;
-const SESSION_TIMEOUT_MS = 2000;
+/** Long enough to keep a lease while Java starts on a busy machine. */
+const SESSION_TIMEOUT_MS = 6000;
 
 /** Starts Curator on masterd's latch, and records its leaderships. */
 function startCurator(address: string, leaderships: LeadershipLog): Promise<CuratorCandidate> {

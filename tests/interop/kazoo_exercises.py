@@ -23,7 +23,9 @@ LIMIT_S = 20
 
 
 def new_client(**options):
-    client = KazooClient(hosts=ADDRESS, timeout=10, **options)
+    # A starting server may not answer a handshake. Kazoo then waits for the session timeout divided by the number of
+    # hosts, so with a single one its session would expire.
+    client = KazooClient(hosts=",".join([ADDRESS] * 3), timeout=10, **options)
     client.start(timeout=LIMIT_S)
     return client
 
