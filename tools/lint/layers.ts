@@ -4,7 +4,17 @@ import { dirname, relative, resolve } from "node:path";
 const ROOT = resolve(import.meta.dirname!, "../..");
 
 /** Election, state and processes, without configuration files, HTTP or command line. */
-const DOMAIN = ["async", "log", "zookeeper", "election", "storage", "state", "relay", "process"];
+const DOMAIN = [
+  "async",
+  "log",
+  "security",
+  "zookeeper",
+  "election",
+  "storage",
+  "state",
+  "relay",
+  "process",
+];
 const BELOW_DAEMON = [
   ...DOMAIN,
   "zookeeper/wire",
@@ -18,11 +28,12 @@ const BELOW_DAEMON = [
 const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "async": [],
   "log": [],
+  "security": ["async", "log"],
   "zookeeper/wire": [],
   "zookeeper": ["zookeeper/wire"],
-  "zookeeper_server": ["zookeeper/wire", "async", "log"],
+  "zookeeper_server": ["zookeeper/wire", "async", "log", "security"],
   "election": ["zookeeper", "async", "log"],
-  "storage": ["async", "log"],
+  "storage": ["async", "log", "security"],
   "state": ["zookeeper", "storage", "async", "log"],
   "relay": ["zookeeper", "zookeeper/wire", "async", "log"],
   "process": ["async", "log", "zookeeper", "relay"],

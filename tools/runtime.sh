@@ -1,0 +1,59 @@
+#!/usr/bin/env bash
+# Prints the path of an official Deno binary, which is taken from npm into .tools/ at the first use.
+#
+# Usage: runtime.sh [x86_64|aarch64 [VERSION]]    by default, this machine and the supported version
+#        runtime.sh --version                     prints the supported version
+set -euo pipefail
+
+readonly SUPPORTED=2.9.6 LOCK_LIMIT_S=300
+# Checksums of the binaries, so that the registry or its mirror does not have to be trusted.
+declare -rA SHA256=(
+  [2.9.6-x64]=bceb5b6a6239b0b010418406d8c77a508f67cf4337d94288f1c19fe71304aab0
+  [2.9.6-arm64]=d08d392418df53f4e6e88a08909c0e1bccbf9adcead7232df72b6ad6075ec416
+  # Compiles for the base of denort.sh, which cannot load what 2.9 writes.
+  [2.6.8-x64]=8b254e08be2565f608a06bfde3f62f3aabbf8994712f0078c7a7f24bc8c46676
+)
+root="$(dirname -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")")"
+readonly root
+
+fail() {
+  echo "tools/runtime.sh: $*" >&2
+  exit 1
+}
+
+# Runs in a subshell, so that its exit trap deletes the temporary directory.
+install() { # PACKAGE SHA256 FILE
+  flock -w "${LOCK_LIMIT_S}" 9 || fail "cannot lock .tools: another installation is running, or flock is missing"
+  [[ ! -x "$3" ]] || return 0
+  echo "Installing $1 from npm under .tools" >&2
+  directory="$(mktemp -d "${root}/.tools/download.XXXXXX")"
+  trap 'rm -rf -- "${directory}"' EXIT
+  (cd -- "${directory}" && npm pack --loglevel=error --ignore-scripts "$1" >/dev/null) || fail "npm could not download $1"
+  tar -xzf "${directory}"/*.tgz --no-same-owner -C "${directory}" package/deno
+  sha256sum --check --status <<<"$2  ${directory}/package/deno" || fail "the binary in $1 does not have the SHA-256 $2"
+  chmod 755 "${directory}/package/deno"
+  mkdir -p "${3%/*}"
+  mv -- "${directory}/package/deno" "$3"
+}
+
+main() {
+  local architecture version="${2:-${SUPPORTED}}" file
+  case "${1:-${HOSTTYPE}}" in
+    --version) echo "${SUPPORTED}" && return ;;
+    x86_64) architecture=x64 ;;
+    aarch64) architecture=arm64 ;;
+    *) fail "npm has no Deno for ${1:-${HOSTTYPE}}: install Deno ${version} and set MASTERD_DENO to its path" ;;
+  esac
+  file="${root}/.tools/deno-${version}-${architecture}/deno"
+  if [[ ! -x "${file}" ]]; then
+    local checksum="${SHA256[${version}-${architecture}]:-}"
+    [[ -n "${checksum}" ]] || fail "no checksum for Deno ${version} on ${architecture}"
+    command -v npm >/dev/null ||
+      fail "npm is missing: install it (apt-get install npm), or put Deno ${version} on PATH"
+    mkdir -p "${root}/.tools"
+    (install "@deno/linux-${architecture}-glibc@${version}" "${checksum}" "${file}") 9>"${root}/.tools/.lock"
+  fi
+  echo "${file}"
+}
+
+main "$@"
