@@ -19,5 +19,5 @@ export function renderPage(status: NodeStatus): string {
     preloads: SCRIPT_PATHS.map((path) => `<link rel="modulepreload" href="${path}">`).join("\n"),
     rows: renderRows(status),
   };
-  return template.replace(/\{\{(\w+)\}\}/g, (_, name: string) => values[name]!);
+  return template.replace(/\{\{ (\w+) \}\}/g, (_, name: string) => values[name]!);
 }
