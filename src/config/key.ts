@@ -28,6 +28,8 @@ export interface Key<T> {
   readonly description: string;
   /** The value must not be shown. */
   readonly isSensitive?: boolean;
+  /** The value is the path of a file with a secret. */
+  readonly isSecretFile?: boolean;
   /** Entries can also be written as separate keys: `key.entry: value`. */
   readonly isMap?: boolean;
   /** Throws a ConfigError that contains a correct example. */

@@ -1,0 +1,70 @@
+import { dirname } from "node:path";
+
+const MAX_BYTES = 1024 * 1024;
+
+/** A file with a secret cannot be used. The message never contains its content. */
+export class SecretFileError extends Error {
+  override readonly name = "SecretFileError";
+
+  constructor(readonly path: string, readonly reason: string) {
+    super(`Cannot use ${path}: ${reason}`);
+  }
+}
+
+/**
+ * Reads a text file with a secret, without a byte order mark and line breaks at its end. It may be a symbolic link,
+ * and belong to any user and group. Keys with `isSecretFile` add systemd's credentials and the warning about its mode.
+ * @throws {SecretFileError}
+ */
+export async function readSecretFile(path: string): Promise<string> {
+  let reason: string | undefined;
+  try {
+    // Checked first, because opening a named pipe would block the process.
+    reason = objection(await Deno.stat(path));
+    if (reason === undefined) {
+      return new TextDecoder().decode(await Deno.readFile(path)).replace(/(?<![\r\n])[\r\n]+$/, "");
+    }
+  } catch (error) {
+    reason = describeFailure(error);
+  }
+  throw new SecretFileError(path, reason);
+}
+
+function objection(info: Deno.FileInfo): string | undefined {
+  if (!info.isFile) return "it is not a regular file";
+  if (info.size > MAX_BYTES) return "it is larger than 1 MiB";
+  if (info.mode! & 0o002) {
+    return `every user may change it (mode ${octal(info)}); run chmod o= on it`;
+  }
+}
+
+function describeFailure(error: unknown): string {
+  if (error instanceof Deno.errors.NotFound) return "there is no such file";
+  if (error instanceof Deno.errors.PermissionDenied) return "this user may not read it";
+  return (error as Error).message;
+}
+
+/** Says how the mode of a file exposes its secret; undefined if it does not, or if the file cannot be found. */
+export async function secretFileWarning(path: string): Promise<string | undefined> {
+  try {
+    const file = await Deno.realPath(path);
+    const info = await Deno.stat(file);
+    if (!info.isFile) return undefined;
+    const advice = `${path} (mode ${octal(info)}); run chmod g-w,o= on it`;
+    if (info.mode! & 0o004 && await isOpenToAll(dirname(file))) {
+      return `every user can read ${advice}`;
+    }
+    return info.mode! & 0o020 ? `its group can change ${advice}` : undefined;
+  } catch {
+    return undefined; // Whoever needs the file reports that.
+  }
+}
+
+async function isOpenToAll(directory: string): Promise<boolean> {
+  if (((await Deno.stat(directory)).mode! & 0o001) === 0) return false;
+  return directory === "/" || await isOpenToAll(dirname(directory));
+}
+
+function octal({ mode }: Deno.FileInfo): string {
+  return (mode! & 0o777).toString(8).padStart(4, "0");
+}
