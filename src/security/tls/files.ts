@@ -1,0 +1,145 @@
+import type { X509Certificate } from "node:crypto";
+import process from "node:process";
+import { TlsError } from "./errors.ts";
+
+/** Paths of PEM files. */
+export interface TlsFiles {
+  /** The trusted certificates; by default, the CAs of the host. */
+  readonly caFile?: string;
+  /** The own certificate, followed by those of intermediate CAs. */
+  readonly certFile?: string;
+  readonly keyFile?: string;
+}
+
+/** The content of TlsFiles in PEM. The object is the same as long as the files are. */
+export interface Credentials {
+  readonly ca: string[];
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+/** The CA certificates of the host on Debian, Red Hat, SUSE and Alpine. */
+const BUNDLES = [
+  "/etc/ssl/certs/ca-certificates.crt",
+  "/etc/pki/tls/certs/ca-bundle.crt",
+  "/etc/ssl/ca-bundle.pem",
+  "/etc/ssl/cert.pem",
+];
+const MAX_FILE_BYTES = 4 * 1024 * 1024;
+
+const loaded = new Map<string, { version: string; credentials: Credentials }>();
+
+/**
+ * The current content of the files. While they are unusable, for example between the replacement of
+ * the certificate and that of its key, the previous content stays in use, and `onInvalid` is called once.
+ * @throws {TlsError} `files`, if they were never usable
+ */
+export function readCredentials(
+  files: TlsFiles,
+  onInvalid?: (error: TlsError) => void,
+): Credentials {
+  const { certFile, keyFile, caFile = BUNDLES.find((path) => fileVersion(path) !== "") } = files;
+  const paths = [caFile, certFile, keyFile];
+  // Callers that report unusable files have their own entry, so that no other takes their report.
+  const id = JSON.stringify([paths, onInvalid !== undefined]);
+  const version = paths.map(fileVersion).join();
+  const previous = loaded.get(id);
+  if (previous?.version === version) return previous.credentials;
+  let credentials: Credentials;
+  try {
+    credentials = { ca: caFile === undefined ? [] : readCertificates(caFile), ...readPair(files) };
+  } catch (error) {
+    if (previous === undefined || !(error instanceof TlsError)) throw error;
+    onInvalid?.(error);
+    credentials = previous.credentials;
+  }
+  loaded.set(id, { version, credentials });
+  return credentials;
+}
+
+/** node:crypto is loaded at its first use, because most installations have no TLS. */
+export function parseCertificate(content: string | Uint8Array): X509Certificate {
+  return new (process.getBuiltinModule("node:crypto").X509Certificate)(content);
+}
+
+function fileVersion(path: string | undefined): string {
+  if (path === undefined) return "";
+  try {
+    const { ino, size, ctime } = Deno.statSync(path);
+    return `${ino} ${size} ${ctime?.getTime()}`;
+  } catch {
+    return "";
+  }
+}
+
+function readPair({ certFile, keyFile }: TlsFiles): Pick<Credentials, "cert" | "key"> {
+  if (certFile === undefined && keyFile === undefined) return {};
+  if (certFile === undefined || keyFile === undefined) {
+    throw new TlsError("files", "cert-file and key-file must be set together");
+  }
+  const chain = readCertificates(certFile);
+  const key = readKey(keyFile);
+  const format = { type: "spki", format: "der" } as const;
+  let isPair: boolean;
+  try {
+    const { createPrivateKey, createPublicKey } = process.getBuiltinModule("node:crypto");
+    isPair = createPublicKey(createPrivateKey(key)).export(format)
+      .equals(parseCertificate(chain[0]!).publicKey.export(format));
+  } catch (error) {
+    throw new TlsError(
+      "files",
+      `${certFile} or ${keyFile} is damaged: ${(error as Error).message}`,
+    );
+  }
+  if (!isPair) {
+    throw new TlsError(
+      "files",
+      `${keyFile} is not the key of the first certificate in ${certFile}`,
+    );
+  }
+  return { cert: chain.join(""), key };
+}
+
+function readCertificates(path: string): string[] {
+  const certificates = pemBlocks(readText(path), "CERTIFICATE");
+  if (certificates.length > 0) return certificates;
+  throw new TlsError(
+    "files",
+    `${path} contains no PEM certificate: convert DER with openssl x509 -inform der, ` +
+      "and a keystore with openssl pkcs12 -nokeys",
+  );
+}
+
+function readKey(path: string): string {
+  const text = readText(path);
+  const [key] = pemBlocks(text, "(?:RSA |EC )?PRIVATE KEY");
+  if (key !== undefined) return key;
+  throw new TlsError(
+    "files",
+    text.includes("ENCRYPTED")
+      ? `${path} has a password: remove it with openssl pkey`
+      : `${path} contains no PEM private key: convert a keystore with openssl pkcs12 -nodes -nocerts`,
+  );
+}
+
+/** Finds the blocks with this label, whatever text, indentation and line ends are around them. */
+function pemBlocks(text: string, label: string): string[] {
+  const block = new RegExp(`-----BEGIN (${label})-----([A-Za-z0-9+/=\\s]+)-----END \\1-----`, "g");
+  return [...text.matchAll(block)].map(([, name, content]) => {
+    const lines = content!.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");
+    return `-----BEGIN ${name}-----\n${lines}-----END ${name}-----\n`;
+  });
+}
+
+function readText(path: string): string {
+  try {
+    const { isFile, size } = Deno.statSync(path);
+    if (!isFile) throw new Error("it is not a file");
+    if (size > MAX_FILE_BYTES) throw new Error("it is larger than 4 MiB");
+    // PEM is ASCII, so this also decodes UTF-16.
+    return new TextDecoder().decode(Deno.readFileSync(path)).replaceAll("\0", "");
+  } catch (error) {
+    const reason = (error as Error).message.replace(/ \(os error.*/s, "");
+    throw new TlsError("files", `cannot read ${path}: ${reason}`);
+  }
+}

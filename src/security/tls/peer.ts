@@ -1,0 +1,103 @@
+import type { X509Certificate } from "node:crypto";
+import { isIP } from "node:net";
+import process from "node:process";
+import type { DetailedPeerCertificate } from "node:tls";
+import { CHECKS_CLIENT_CERTIFICATES, TlsError, UNKNOWN_CA, VERSION_1 } from "./errors.ts";
+import { type Credentials, parseCertificate } from "./files.ts";
+
+const MAX_CHAIN_LENGTH = 8;
+
+/** What the certificate of a peer must satisfy, besides having a trusted CA. */
+export interface PeerRules {
+  hostName?: string;
+  /** SHA-1 or SHA-256 in hexadecimal, upper case, without colons. */
+  fingerprint?: string;
+}
+
+/**
+ * Completes the verification of a certificate that node:tls has accepted. That of Deno 2.9 compares only
+ * names, not signatures, once it has seen a certificate of X.509 version 1.
+ * @throws {TlsError}
+ */
+export function verifyPeer(
+  peer: DetailedPeerCertificate,
+  credentials: Credentials,
+  { hostName, fingerprint }: PeerRules,
+): void {
+  // The runtime does not even check that such a peer has the private key.
+  if (!isVersion3(peer.raw)) throw new TlsError("unsupported", VERSION_1);
+  const trusted = trustedCertificates(credentials);
+  // The old runtime checks all signatures, but also trusts the public CAs, which sign for anyone's own name.
+  const isTrusted = CHECKS_CLIENT_CERTIFICATES
+    ? isSignedBy(trusted, peer)
+    : hostName !== undefined || isIssuerAmong(trusted, parseCertificate(peer.raw));
+  if (!isTrusted) throw new TlsError("unknown-ca", UNKNOWN_CA);
+  const fingerprints = [peer.fingerprint, peer.fingerprint256].map((it) => it.replaceAll(":", ""));
+  if (fingerprint !== undefined && !fingerprints.includes(fingerprint)) {
+    throw new TlsError(
+      "unknown-ca",
+      `the certificate has the fingerprint ${peer.fingerprint}, not the configured one`,
+    );
+  }
+  if (hostName !== undefined) verifyHostName(peer, hostName);
+}
+
+/** The version is the first field inside two DER sequences (RFC 5280, 4.1). */
+function isVersion3(der: Uint8Array): boolean {
+  const content = (at: number) => at + 2 + (der[at + 1]! > 0x80 ? der[at + 1]! - 0x80 : 0);
+  const at = content(content(0));
+  return [0xa0, 3, 2, 1, 2].every((byte, index) => der[at + index] === byte);
+}
+
+const parsed = new WeakMap<Credentials, readonly X509Certificate[]>();
+
+function trustedCertificates(credentials: Credentials): readonly X509Certificate[] {
+  const certificates = parsed.get(credentials) ?? credentials.ca.map(parseCertificate);
+  parsed.set(credentials, certificates);
+  return certificates;
+}
+
+function isIssuerAmong(trusted: readonly X509Certificate[], { issuer }: X509Certificate): boolean {
+  return trusted.some(({ subject }) => subject === issuer);
+}
+
+function isSignedBy(trusted: readonly X509Certificate[], peer: DetailedPeerCertificate): boolean {
+  let link = peer;
+  for (let length = 0; length < MAX_CHAIN_LENGTH; length++) {
+    const certificate = parseCertificate(link.raw);
+    const signed = (issuer: X509Certificate) =>
+      issuer.subject === certificate.issuer && certificate.verify(issuer.publicKey);
+    if (trusted.some((ca) => ca.fingerprint256 === link.fingerprint256 || signed(ca))) return true;
+    if (link.issuerCertificate?.raw === undefined) return false;
+    link = link.issuerCertificate;
+    const issuer = parseCertificate(link.raw);
+    if (!issuer.ca || !signed(issuer)) return false;
+  }
+  return false;
+}
+
+/** The common name counts only in a certificate without alternative names (RFC 6125, 6.4.4). */
+function verifyHostName(peer: DetailedPeerCertificate, hostName: string): void {
+  const entries = peer.subjectaltname?.match(/(?<=^|, )(?:DNS|IP Address):[^,]+/g) ?? [];
+  const names = entries.length === 0
+    ? [String(peer.subject?.CN)]
+    : entries.map((it) => it.startsWith("DNS:") ? it.slice(4) : canonicalAddress(it.slice(11)));
+  const matches = isIP(hostName)
+    ? names.includes(canonicalAddress(hostName))
+    : process.getBuiltinModule("node:tls").checkServerIdentity(hostName, peer) === undefined;
+  if (matches) return;
+  throw new TlsError(
+    "wrong-name",
+    `the certificate is for ${names.join(", ")}, not for ${hostName}: ` +
+      "connect with one of its names, or add this one to its subjectAltName",
+  );
+}
+
+/** Also accepts the plain hexadecimal digits that Deno 2.6 reports. */
+function canonicalAddress(text: string): string {
+  const address = /^[\dA-F]{32}$/.test(text)
+    ? text.match(/.{4}/g)!.join(":")
+    : text.replace(/^[\dA-F]{8}$/, "0x$&");
+  const url = URL.parse(`http://${address.includes(":") ? `[${address}]` : address}`);
+  return url?.hostname.replace(/[[\]]/g, "") ?? text;
+}

@@ -1,0 +1,204 @@
+import assert from "node:assert/strict";
+import { connectTls, type TlsClientSettings } from "../../../src/security/tls/connect.ts";
+import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/security/tls/errors.ts";
+import { parseCertificate, readCredentials } from "../../../src/security/tls/files.ts";
+import { type Accepted, listen, type TlsServerSettings } from "../../../src/security/tls/listen.ts";
+import {
+  type Certificate,
+  type CertificateOptions,
+  createAuthority,
+  createCertificate,
+  openssl,
+} from "../../support/certificates.ts";
+import { until } from "../../support/until.ts";
+import { TestDirectory } from "../../unit/daemon/test_directory.ts";
+
+/** Returns what it receives. */
+function startEcho(tls?: Partial<TlsServerSettings>) {
+  const events: string[] = [];
+  const listener = listen({ hostname: "127.0.0.1", port: 0 }, {
+    tls: tls && { requiresClientCertificate: false, ...tls },
+    logger: { warn: (message) => events.push(message) },
+  });
+  const echo = async (client: Accepted) => {
+    const { socket, subject } = await client.open();
+    if (subject !== undefined) events.push(subject);
+    if (tls === undefined) await socket.write(new TextEncoder().encode("HTTP/1.1 400 Bad\r\n\r\n"));
+    const buffer = new Uint8Array(65_536);
+    for (let count; (count = await socket.read(buffer)) !== null;) {
+      for (let at = 0; at < count;) at += await socket.write(buffer.subarray(at, count));
+    }
+  };
+  const accepting = (async () => {
+    while (true) {
+      const client = await listener.accept();
+      echo(client).finally(() => client.close()).catch((error) => events.push(error.message));
+    }
+  })().catch(() => {});
+  return {
+    events,
+    async visit(settings: TlsClientSettings, { serverName = "localhost", length = 10 } = {}) {
+      const server = { address: "127.0.0.1", port: listener.addr.port, serverName };
+      const socket = await connectTls(server, { ...settings, signal: AbortSignal.timeout(30_000) });
+      const sent = new Uint8Array(length).map((_, index) => index % 251);
+      const received = new Uint8Array(length);
+      const receive = async () => {
+        for (let at = 0; at < length;) {
+          at += await socket.read(received.subarray(at)) ?? assert.fail("closed");
+        }
+      };
+      await Promise.all([socket.write(sent), receive()]).finally(() => socket.close());
+      assert.deepEqual(received, sent);
+    },
+    async [Symbol.asyncDispose]() {
+      listener.close();
+      await accepting;
+    },
+  };
+}
+
+interface Pki {
+  caFile: string;
+  path(name: string): string;
+  issue(name: string, options?: CertificateOptions): Promise<Certificate>;
+}
+
+function test(name: string, run: (pki: Pki) => Promise<void>): void {
+  Deno.test(name, { sanitizeOps: false, sanitizeResources: false }, async () => {
+    await using directory = await TestDirectory.create();
+    const path = (name: string) => directory.path(name);
+    const issuer = await createAuthority(path("ca"));
+    const issue: Pki["issue"] = (name, more) => createCertificate(path(name), { issuer, ...more });
+    await run({ caFile: issuer.certFile, path, issue });
+  });
+}
+
+async function withChain(certificate: Certificate, { certFile }: Certificate) {
+  await Deno.writeFile(certificate.certFile, await Deno.readFile(certFile), { append: true });
+  return certificate;
+}
+
+/** Certificates that name the trusted CA as their issuer, but that it has not signed. */
+async function lookalikes({ issue, path }: Pki): Promise<Certificate[]> {
+  const issuer = await issue("namesake", { issuer: undefined, commonName: "ca" });
+  const old = await issue("old", { issuer, commonName: "old" });
+  // Without extensions, OpenSSL before 3.2 writes version 1.
+  await openssl(
+    ...["x509", "-req", "-in", path("old.csr"), "-out", old.certFile],
+    ...["-CA", issuer.certFile, "-CAkey", issuer.keyFile],
+  );
+  const leaf = await issue("leaf", { commonName: "leaf" });
+  return [
+    await issue("direct", { issuer }),
+    await withChain(await issue("below-old", { issuer: old }), old),
+    await withChain(await issue("beside-old", { issuer }), old),
+    await withChain(await withChain(await issue("below-leaf", { issuer: leaf }), leaf), old),
+  ];
+}
+
+test("TLS carries 4 MB in both directions, and verifies names and addresses", async ({ caFile, issue }) => {
+  await using server = startEcho(await issue("server", { isRsa: true }));
+  await server.visit({ caFile }, { length: 4_000_000 });
+  for (const serverName of ["127.0.0.1", "0::1"]) await server.visit({ caFile }, { serverName });
+  for (const serverName of ["other", "127.0.0.2"]) {
+    await assert.rejects(server.visit({ caFile }, { serverName }), {
+      kind: "wrong-name",
+      message: /is for localhost, 127.0.0.1, ::1, not for/,
+    });
+    await server.visit({ caFile, verifiesHostName: false }, { serverName });
+  }
+  await assert.rejects(server.visit({}), { kind: "unknown-ca" });
+});
+
+test("a client accepts a common name, an intermediate CA and a configured self-signed certificate", async ({ caFile, issue }) => {
+  const issuer = await issue("middle", { isAuthority: true, commonName: "middle" });
+  await using chained = startEcho(await withChain(await issue("a", { issuer, names: [] }), issuer));
+  await chained.visit({ caFile });
+  const own = await issue("own", { issuer: undefined });
+  await using server = startEcho(own);
+  for (const settings of [{}, { caFile }]) {
+    await assert.rejects(server.visit(settings), /add it to the ca-file/);
+  }
+  const visit = server.visit({ caFile: own.certFile });
+  await (CHECKS_CLIENT_CERTIFICATES ? visit : assert.rejects(visit, /CA:FALSE/));
+});
+
+test("a client rejects lookalikes, expired certificates, other fingerprints and plain ports", async (pki) => {
+  const { caFile, issue } = pki;
+  for (const certificate of await lookalikes(pki)) {
+    await using server = startEcho(certificate);
+    await assert.rejects(server.visit({ caFile }), /certificate/, certificate.certFile);
+  }
+  await using expired = startEcho(await issue("expired", { days: -1 }));
+  await assert.rejects(expired.visit({ caFile }), { kind: "expired" });
+  await using plain = startEcho();
+  await assert.rejects(plain.visit({ caFile }), { kind: "not-tls" });
+  const good = await issue("good");
+  await using server = startEcho(good);
+  const { fingerprint } = parseCertificate(await Deno.readTextFile(good.certFile));
+  await server.visit({ caFile, fingerprint: fingerprint.replaceAll(":", "") });
+  await assert.rejects(server.visit({ caFile, fingerprint: "00" }), /not the configured one/);
+});
+
+test("a server accepts only clients of its CA, or does not start", async (pki) => {
+  const { caFile, issue, path } = pki;
+  const tls = { ...await issue("server"), caFile, requiresClientCertificate: true };
+  if (!CHECKS_CLIENT_CERTIFICATES) {
+    return assert.throws(() => startEcho(tls), /cannot check client/);
+  }
+  await using server = startEcho(tls);
+  const others = [
+    {},
+    await issue("foreign", { issuer: await createAuthority(path("other")) }),
+    await issue("expired", { days: -1 }),
+    await issue("own", { issuer: undefined }),
+    ...await lookalikes(pki),
+    { certFile: path("old.pem"), keyFile: path("old.key") },
+  ];
+  for (const other of others) await assert.rejects(server.visit({ caFile, ...other }));
+  assert.match(server.events.join("\n"), /^.*no certificate\n.*unknown CA.*\n.*expired/);
+  const issuer = await issue("middle", { isAuthority: true, commonName: "middle" });
+  const client = await withChain(await issue("client", { commonName: "node1", issuer }), issuer);
+  await server.visit({ caFile, ...client });
+  assert.deepEqual(server.events.filter((it) => it.startsWith("CN=")), ["CN=node1"]);
+});
+
+test("a server uses a replaced certificate once its key is there, too", async ({ caFile, issue }) => {
+  const [used, next] = [await issue("used"), await issue("next", { names: ["renewed"] })];
+  await using server = startEcho(used);
+  await Deno.rename(next.certFile, used.certFile);
+  await server.visit({ caFile });
+  await until(() => server.events.includes("keeping the previous certificate"), Boolean);
+  await Deno.rename(next.keyFile, used.keyFile);
+  await until(
+    () => server.visit({ caFile }, { serverName: "renewed" }).then(() => true, () => false),
+    Boolean,
+  );
+});
+
+test("PEM files work as editors save them, and other formats are named", async ({ issue, path }) => {
+  const files = await issue("clean");
+  const { cert, key } = readCredentials(files);
+  const text = `\ufeffBag Attributes\n${key}\n${cert}`.replaceAll("\n", " \r\n  ");
+  const utf16 = new Uint8Array(Uint16Array.from(text, (it) => it.charCodeAt(0)).buffer);
+  await Deno.writeFile(path("both"), utf16);
+  const saved = readCredentials({ certFile: path("both"), keyFile: path("both") });
+  assert.deepEqual([saved.cert, saved.key], [cert, key]);
+  await openssl("pkey", "-in", files.keyFile, "-traditional", "-out", path("sec1"));
+  assert.match(readCredentials({ ...files, keyFile: path("sec1") }).key!, /BEGIN EC PRIVATE/);
+  await openssl("x509", "-in", files.certFile, "-outform", "der", "-out", path("der"));
+  await openssl(
+    "pkey",
+    "-in",
+    files.keyFile,
+    "-aes128",
+    "-passout",
+    "pass:1234",
+    "-out",
+    path("p"),
+  );
+  assert.throws(() => readCredentials({ caFile: path("der") }), /no PEM certificate: convert/);
+  assert.throws(() => readCredentials({ caFile: path("none") }), /none: No such file/);
+  assert.throws(() => readCredentials({ ...files, keyFile: path("p") }), /has a password/);
+  assert.throws(() => readCredentials({ ...files, keyFile: path("ca.key") }), /is not the key/);
+});
