@@ -80,6 +80,16 @@ high-availability.zookeeper.client.session-timeout: 10 s
 jobmanager.bind-host: localhost
 rest.bind-address: localhost
 
+# --- Kerberos ------------------------------------------------------------------------------------
+
+# Login for ZooKeeper and HDFS. Without a keytab, the tickets from kinit are used. ZooKeeper uses the login only if the
+# contexts include Client.
+# security.kerberos.login.keytab: /etc/masterd/masterd.keytab
+# security.kerberos.login.principal: masterd@EXAMPLE.COM
+# security.kerberos.login.use-ticket-cache: true
+# security.kerberos.login.contexts: Client
+# security.kerberos.krb5-conf.path: /etc/krb5.conf
+
 # --- Commands ------------------------------------------------------------------------------------
 
 # Command that runs only on the leader. It is started when a master becomes the leader, and stopped before another

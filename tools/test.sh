@@ -18,6 +18,7 @@ needed_tools() {
     /usr/sbin/sshd=openssh-server ip=iproute2 script=bsdutils zsh=zsh fish=fish \
     groff=groff-base /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1=libfaketime \
     /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus \
+    /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
     arping=iputils-arping ndptool=libndp-tools \
     chromium=chromium || status=1
   "${tools}/zookeeper.sh" ensure || status=1

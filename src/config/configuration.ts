@@ -4,6 +4,7 @@ import type { HighAvailabilityMode } from "./high_availability.ts";
 import type { Threshold } from "../log/logger.ts";
 import type { StorageLocation, StorageOptions } from "../storage/options.ts";
 import type { HostPort } from "./host_port.ts";
+import type { KerberosConfiguration } from "./kerberos_keys.ts";
 import type { PortRange } from "./port_range.ts";
 import type { StateConfiguration } from "./state_configuration.ts";
 import type { VirtualIp } from "./virtual_ip.ts";
@@ -14,6 +15,7 @@ export interface Configuration {
   readonly confDir: string;
   readonly highAvailability: HighAvailabilityConfiguration;
   readonly zookeeper: ZooKeeperConfiguration;
+  readonly kerberos: KerberosConfiguration;
   readonly jobmanager: {
     readonly rpcAddress: string;
     readonly rpcPort: number;

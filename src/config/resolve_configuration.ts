@@ -5,6 +5,7 @@ import type {
   HighAvailabilityConfiguration,
   ZooKeeperConfiguration,
 } from "./configuration.ts";
+import { resolveKerberos } from "./kerberos_keys.ts";
 import { KEYS } from "./keys.ts";
 import { resolveCommands } from "./resolve_commands.ts";
 import { resolveFiles, resolveState } from "./resolve_state.ts";
@@ -16,6 +17,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   const highAvailability = resolveHighAvailability(resolver);
   const { clusterId } = highAvailability;
   const isZooKeeper = highAvailability.mode.kind === "zookeeper";
+  const kerberos = resolveKerberos(resolver);
   const zookeeper = resolveZooKeeper(resolver, { clusterId, isZooKeeper });
   const shutdownTimeoutMs = resolver.get(KEYS.shutdownTimeout);
   const commands = resolveCommands(resolver, { ...zookeeper, shutdownTimeoutMs });
@@ -23,6 +25,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     confDir,
     highAvailability,
     zookeeper,
+    kerberos,
     jobmanager: {
       rpcAddress: resolver.get(KEYS.rpcAddress),
       rpcPort: resolver.get(KEYS.rpcPort),

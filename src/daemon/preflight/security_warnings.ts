@@ -22,12 +22,6 @@ const PROTECTIONS: readonly Protection[] = [
       "authenticate calls",
   },
   {
-    keys: /^security\.(?:kerberos\.login\.(?:keytab|principal|contexts)|keytab|principal)$/,
-    gap: "masterd connects to ZooKeeper and HDFS without a Kerberos login",
-    advice: "use high-availability.zookeeper.client.authorization for ZooKeeper, and " +
-      "masterd.storage.hdfs.delegation-token-file for HDFS",
-  },
-  {
     keys: /^(?:fs\.)?s3a?\.(?:sse\.|server-side-encryption|encryption\.)/,
     gap: "masterd does not ask the S3 server to encrypt the state that it stores",
     advice: "enable default encryption for the bucket",

@@ -198,6 +198,7 @@ export function testConfiguration(
     },
     heartbeat: changes.heartbeat ?? { intervalMs: 10, timeoutMs: 5000 },
     shutdownTimeoutMs: 5000,
+    kerberos: { contexts: [] },
     storage: { timeoutMs: 30_000, s3: { pathStyle: false }, hdfs: { nameNodes: [] } },
     state: {
       history: 3,

@@ -12,7 +12,6 @@ Deno.test("checkProtection() lists what is unprotected", () => {
     ["security.ssl.rest.enabled", "true", /^3: .*the HTTP port of each master .* is not encrypted/],
     ["security.ssl.internal.enabled", "TRUE", /between masters and workers are not encrypted/],
     ["security.ssl.enabled", "true", /between masters and workers are not encrypted/],
-    ["security.kerberos.login.keytab", "/etc/flink.keytab", /without a Kerberos login/],
     ["s3.sse.type", "SSE-KMS", /S3 server to encrypt/],
     ["fs.s3a.server-side-encryption-algorithm", "AES256", /S3 server to encrypt/],
   ];
