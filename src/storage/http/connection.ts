@@ -1,18 +1,23 @@
 import { lookup } from "node:dns";
 import { abortable, withLimit } from "../../async/abortable.ts";
+import { connectTls, type TlsClientSettings } from "../../security/tls/connect.ts";
+import { TlsError } from "../../security/tls/errors.ts";
+import type { ByteSocket } from "../../security/tls/socket.ts";
 import type { ProgressWatch } from "./progress_watch.ts";
 
 const READ_BYTES = 65_536;
+// A write to node:tls shows no progress until it is complete.
+const WRITE_BYTES = 262_144;
 
 /** A TCP or TLS connection to a server. Reports progress to the watch and closes when that aborts. */
 export class Connection {
-  readonly #socket: Deno.Conn;
+  readonly #socket: ByteSocket;
   readonly #watch: ProgressWatch;
   readonly #buffer = new Uint8Array(READ_BYTES);
   #unread = this.#buffer.subarray(0, 0);
   #isClosed = false;
 
-  constructor(socket: Deno.Conn, watch: ProgressWatch) {
+  constructor(socket: ByteSocket, watch: ProgressWatch) {
     this.#socket = socket;
     this.#watch = watch;
     watch.signal.addEventListener("abort", this.close);
@@ -38,7 +43,7 @@ export class Connection {
   /** Writes all bytes. */
   async write(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length;) {
-      at += await this.#socket.write(bytes.subarray(at));
+      at += await this.#socket.write(bytes.subarray(at, at + WRITE_BYTES));
       this.#watch.progressed();
     }
   }
@@ -55,7 +60,11 @@ export class Connection {
  * Connects to the server of a URL. Tries its addresses in turn; they share the timeout, so that an address
  * that drops packets does not prevent the use of the others.
  */
-export async function openConnection(url: URL, watch: ProgressWatch): Promise<Connection> {
+export async function openConnection(
+  url: URL,
+  watch: ProgressWatch,
+  tls: TlsClientSettings = {},
+): Promise<Connection> {
   const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
   const isSecure = url.protocol === "https:";
   const port = Number(url.port || (isSecure ? 443 : 80));
@@ -65,12 +74,18 @@ export async function openConnection(url: URL, watch: ProgressWatch): Promise<Co
   for (const address of addresses) {
     watch.progressed();
     try {
-      const socket = await connectTcp({ hostname: address, port }, { timeoutMs, watch });
+      const connect = (signal: AbortSignal) =>
+        isSecure
+          ? connectTls({ address, port, serverName: hostname }, { ...tls, signal })
+          : connectTcp({ hostname: address, port, signal });
+      const act = `Connecting to ${address}`;
+      const socket = await connectWithin(connect, { act, timeoutMs, signal: watch.signal });
       watch.progressed();
-      return isSecure ? await secure(socket, hostname, watch) : new Connection(socket, watch);
+      return new Connection(socket, watch);
     } catch (error) {
       watch.signal.throwIfAborted();
-      failure = error;
+      // A wrong certificate explains more than another address without a server.
+      if (!(failure instanceof TlsError)) failure = error;
     }
   }
   throw failure;
@@ -85,73 +100,28 @@ function addressesOf(hostname: string): Promise<string[]> {
   });
 }
 
-async function connectTcp(
-  server: { hostname: string; port: number },
-  { timeoutMs, watch }: { timeoutMs: number; watch: ProgressWatch },
-): Promise<Deno.TcpConn> {
-  const act = `Connecting to ${server.hostname}`;
-  let opened: Deno.TcpConn | undefined;
+async function connectTcp(options: Deno.ConnectOptions): Promise<ByteSocket> {
+  const socket = await Deno.connect(options);
+  // Head and body are written separately; Nagle's algorithm would delay the body.
+  socket.setNoDelay(true);
+  return socket;
+}
+
+async function connectWithin(
+  connect: (signal: AbortSignal) => Promise<ByteSocket>,
+  limit: { act: string; timeoutMs: number; signal: AbortSignal },
+): Promise<ByteSocket> {
+  let opened: ByteSocket | undefined;
   try {
     return await withLimit(async (signal) => {
-      const socket = await Deno.connect({ ...server, signal });
-      // Head and body are written separately; Nagle's algorithm would delay the body.
-      socket.setNoDelay(true);
+      const socket = await connect(signal);
       if (signal.aborted) socket.close();
       else opened = socket;
       return socket;
-    }, { act, timeoutMs, signal: watch.signal });
+    }, limit);
   } catch (error) {
     // If the limit ended after the socket was opened, its result is lost.
     opened?.close();
     throw error;
   }
-}
-
-async function secure(
-  socket: Deno.TcpConn,
-  hostname: string,
-  watch: ProgressWatch,
-): Promise<Connection> {
-  const caCerts = await systemCertificates();
-  const tls = await Deno.startTls(socket, { hostname, caCerts: [...caCerts] });
-  const connection = new Connection(tls, watch);
-  try {
-    await tls.handshake();
-    watch.progressed();
-    return connection;
-  } catch (error) {
-    connection.close();
-    throw error;
-  }
-}
-
-/** The CA certificates of the host on Debian, Red Hat, SUSE and Alpine. */
-const BUNDLES = [
-  "/etc/ssl/certs/ca-certificates.crt",
-  "/etc/pki/tls/certs/ca-bundle.crt",
-  "/etc/ssl/ca-bundle.pem",
-  "/etc/ssl/cert.pem",
-];
-
-let read: Promise<readonly string[]> | undefined;
-
-/**
- * The CA certificates of the host in PEM, read once. Deno has its own and would use those of the host only
- * if an environment variable said so.
- */
-function systemCertificates(): Promise<readonly string[]> {
-  read ??= firstBundle(BUNDLES);
-  return read;
-}
-
-/** The content of the first existing file as a list of one; an empty list if none exists. */
-export async function firstBundle(paths: readonly string[]): Promise<readonly string[]> {
-  for (const path of paths) {
-    try {
-      return [await Deno.readTextFile(path)];
-    } catch (error) {
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    }
-  }
-  return [];
 }

@@ -1,4 +1,5 @@
 import { abortable } from "../../async/abortable.ts";
+import type { TlsClientSettings } from "../../security/tls/connect.ts";
 import { StorageError } from "../errors.ts";
 import type { Bytes } from "../storage.ts";
 import type { Connection } from "./connection.ts";
@@ -9,6 +10,8 @@ export interface HttpRequest {
   method: string;
   /** Its user name and password are not sent. */
   url: URL;
+  /** For `https:`. By default, the CAs of the host are trusted. */
+  tls?: TlsClientSettings;
   /** With `expect: 100-continue` the body is sent after the server's consent or after a second. */
   headers?: Readonly<Record<string, string>>;
   /** An iterable is sent in chunks, unless the header `content-length` states its length. */

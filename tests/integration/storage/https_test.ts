@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { exchange } from "../../../src/storage/http/client.ts";
+import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { RawServer } from "../../support/raw_server.ts";
 import { TestDirectory } from "../../unit/daemon/test_directory.ts";
 
@@ -14,43 +15,10 @@ async function run(program: string, args: string[], env: Record<string, string> 
 
 /** Creates a CA and a certificate for localhost and 127.0.0.1. */
 async function makeCertificate(directory: TestDirectory) {
-  const path = (name: string) => directory.path(name);
-  const newKey = ["-newkey", "rsa:2048", "-nodes", "-days", "2"];
-  const names = "subjectAltName=DNS:localhost,IP:127.0.0.1\nbasicConstraints=CA:FALSE\n";
-  await Deno.writeTextFile(path("names"), names);
-  const openssl = (...args: string[]) => run("openssl", args);
-  const authority = [
-    "-keyout",
-    path("ca.key"),
-    "-out",
-    path("ca.pem"),
-    "-subj",
-    "/CN=Test authority",
-  ];
-  await openssl("req", "-x509", ...newKey, ...authority);
-  await openssl("req", ...newKey, "-keyout", path("key"), "-out", path("csr"), "-subj", "/CN=test");
-  const signing = [
-    "-CA",
-    path("ca.pem"),
-    "-CAkey",
-    path("ca.key"),
-    "-CAcreateserial",
-    "-days",
-    "2",
-  ];
-  await openssl(
-    "x509",
-    "-req",
-    "-in",
-    path("csr"),
-    ...signing,
-    "-extfile",
-    path("names"),
-    "-out",
-    path("cert"),
-  );
-  const read = (name: string) => Deno.readTextFile(path(name));
-  return { cert: await read("cert"), key: await read("key"), authority: path("ca.pem") };
+  const issuer = await createAuthority(directory.path("ca"));
+  const { certFile, keyFile } = await createCertificate(directory.path("server"), { issuer });
+  const [cert, key] = [await Deno.readTextFile(certFile), await Deno.readTextFile(keyFile)];
+  return { cert, key, authority: issuer.certFile };
 }
 
 Deno.test("exchange() accepts TLS servers with a certificate from a CA of the host, by name and address", async () => {
@@ -75,7 +43,7 @@ Deno.test("exchange() rejects an untrusted certificate and one of another name",
   const url = new URL(`https://127.0.0.1:${server.port}/`);
   const request = { method: "GET", url, timeoutMs: 10_000, signal };
   const refused = { kind: "unavailable", wasSent: false };
-  await assert.rejects(exchange(request), { ...refused, message: /UnknownIssuer/ });
+  await assert.rejects(exchange(request), { ...refused, message: /unknown CA/ });
   await assert.rejects(
     exchange({ ...request, url: new URL(`https://127.0.0.1:${plain.port}/`) }),
     refused,
@@ -86,5 +54,5 @@ Deno.test("exchange() rejects an untrusted certificate and one of another name",
   });
   const deno = ["run", "--allow-all", "--no-check", CHILD, `https://127.0.0.2:${other.port}/`];
   const said = await run(Deno.execPath(), deno, { DENO_CERT: certificate.authority });
-  assert.match(said, /^unavailable .*not valid for name/);
+  assert.match(said, /^unavailable .*for another host name/);
 });
