@@ -1,7 +1,7 @@
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test check interop interop-extra faults bench build dist newest manual pictures recording fmt clean
+.PHONY: help run stop test check interop interop-extra faults bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 22
@@ -35,6 +35,9 @@ bench: build ## Compares with other ZooKeeper clients and Apache's server
 
 build: ## Builds the binary dist/masterd
 	@tools/build.sh
+
+launcher: ## Builds dist/package/masterd, which runs on the supported Deno like the packages
+	@tools/launcher.sh
 
 dist: ## Builds the tarball for hosts, dist/masterd-VERSION-linux-x86_64.tar.gz
 	@tools/dist.sh

@@ -14,7 +14,8 @@ home="$(cd -P -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.." && p
 if [[ ${home} == */versions/* && -L ${home%/*/*}/current && ${home%/*} == */versions ]]; then home="${home%/*/*}"; fi
 # No program of Deno starts in a deleted directory.
 pwd -P >/dev/null 2>&1 || cd -- "${home}" || exit
-export MASTERD_HOME="${home}"
+# A package has no configuration or state in its directory: masterd finds them as for any other command.
+[[ -f ${home}/PACKAGE ]] || export MASTERD_HOME="${home}"
 
 fail() { # EXIT_CODE MESSAGE
   printf '[ERROR] %s\n' "$2" >&2

@@ -1,20 +1,14 @@
 #!/usr/bin/env bash
-# Prints the build information for a binary: `commit=…;time=…;modified=no;deno=…;`. It does not depend on the time or
+# Prints the build information for a binary: `commit=…;time=…;modified=no;`. It does not depend on the time or
 # the directory of the build: `time` is the time of the commit, or SOURCE_DATE_EPOCH.
 set -euo pipefail
 
 tools="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
 readonly tools
 cd -- "${tools}/.."
-export LC_ALL=C NO_COLOR=1
+export LC_ALL=C
 
 readonly SOURCES=(main.ts src types deno.json deno.lock)
-
-deno_version() {
-  local words
-  read -ra words < <("${tools}/deno.sh" --version)
-  echo "${words[1]:-unknown}"
-}
 
 main() {
   local commit=unknown epoch='' time=unknown modified=unknown
@@ -25,8 +19,7 @@ main() {
   fi
   epoch="${SOURCE_DATE_EPOCH:-${epoch}}"
   [[ -z "${epoch}" ]] || time="$(date --utc --date="@${epoch}" +%Y-%m-%dT%H:%M:%SZ)"
-  printf 'commit=%s;time=%s;modified=%s;deno=%s;\n' "${commit:-unknown}" "${time}" "${modified}" \
-    "$(deno_version)"
+  printf 'commit=%s;time=%s;modified=%s;\n' "${commit:-unknown}" "${time}" "${modified}"
 }
 
 main

@@ -21,6 +21,8 @@ main() {
   export DENO_DIR="${DENO_DIR:-${tools%/*}/.cache/deno}" DENO_TLS_CA_STORE=system,mozilla
   # With the default of 2 MiB, the stack overflows when Deno compiles deeply nested modules.
   export DENO_NO_UPDATE_CHECK=1 DENO_NO_PROMPT=1 RUST_MIN_STACK=33554432
+  # package.json is only for npm. On a machine without Node.js, Deno would add a `node` to the PATH of commands.
+  export DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
   exec "${deno}" "$@"
 }
 

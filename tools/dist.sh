@@ -12,7 +12,7 @@ export LC_ALL=C
 unset GZIP TAR_OPTIONS
 
 # The sources of the binary, and the files that are packed with it.
-readonly SOURCES=(main.ts src types deno.json deno.lock tools/{build,build_facts,deno,denort,permissions}.sh)
+readonly SOURCES=(main.ts src types deno.json deno.lock tools/{build,build_facts,bundle,deno,denort,denort_npm,permissions,runtime,runtime_flags}.sh)
 readonly SHIPPED=(bin conf docs examples README.md CHANGELOG.md LICENSE)
 work=
 

@@ -10,7 +10,7 @@ readonly SUPPORTED=2.9.6 LOCK_LIMIT_S=300
 declare -rA SHA256=(
   [2.9.6-x64]=bceb5b6a6239b0b010418406d8c77a508f67cf4337d94288f1c19fe71304aab0
   [2.9.6-arm64]=d08d392418df53f4e6e88a08909c0e1bccbf9adcead7232df72b6ad6075ec416
-  # Compiles for the base of denort.sh, which cannot load what 2.9 writes.
+  # Compiles for the base of denort_npm.sh, which cannot load what 2.9 writes.
   [2.6.8-x64]=8b254e08be2565f608a06bfde3f62f3aabbf8994712f0078c7a7f24bc8c46676
 )
 root="$(dirname -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")")"

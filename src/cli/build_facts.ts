@@ -1,6 +1,6 @@
 import { VERSION } from "../daemon/version.ts";
 
-/** tools/build.sh appends the build information to this marker. Without a build there is only the marker. */
+/** tools/bundle.sh appends the build information to this marker. Without a build there is only the marker. */
 const FACTS = "@masterd-build-facts@";
 
 /** Information about the build of a binary. */
@@ -10,7 +10,7 @@ export interface BuildFacts {
   time: string;
   /** Whether there were uncommitted changes. */
   isModified: boolean;
-  /** The version of Deno that compiled the binary. */
+  /** The version of Deno that compiled the binary, or bundled the program of a package. */
   deno: string;
   /** The source of the embedded runtime. */
   base: string;

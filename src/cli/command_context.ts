@@ -1,5 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { type Environment, ENVIRONMENT_VARIABLES } from "../config/environment.ts";
+import { builtProgram, type InstalledPackage, ownPackage } from "../daemon/own_program.ts";
 import {
   type ByteInput,
   type ByteOutput,
@@ -16,8 +17,9 @@ import {
 export interface CommandContext {
   readonly environment: Environment;
   readonly workingDirectory: string;
-  /** The binary or main.ts. The directory of the configuration can be next to it. */
+  /** The binary, the launcher or main.ts. The directory of the configuration can be next to it. */
   readonly programFile?: string;
+  readonly package?: InstalledPackage;
   readonly input: ByteInput;
   readonly output: ByteOutput;
   /** Standard error, if it is a terminal. */
@@ -37,7 +39,8 @@ export function processContext(options: { exit: (code: number) => void }): Comma
       ENVIRONMENT_VARIABLES.map((name) => [name, Deno.env.get(name)]),
     ),
     workingDirectory: Deno.cwd(),
-    programFile: Deno.build.standalone ? Deno.execPath() : fileURLToPath(Deno.mainModule),
+    programFile: builtProgram() ?? fileURLToPath(Deno.mainModule),
+    package: ownPackage(),
     input: standardInput(),
     output: standardOutput(),
     terminal: errorTerminal((text) => write(Deno.stderr, text)),

@@ -4,6 +4,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { loadConfiguration, type LoadedConfiguration } from "../config/read_configuration.ts";
 import type { ConfigurationSource } from "../config/sources.ts";
 import { resolvePath } from "../config/path_value.ts";
+import type { InstalledPackage } from "../daemon/own_program.ts";
 import type { Options } from "./options.ts";
 import type { CommandContext } from "./command_context.ts";
 
@@ -13,10 +14,11 @@ export interface Directories {
   confDir: string;
   /** The installation directory, as an absolute path. Relative paths in the configuration start here. */
   homeDir: string;
+  package?: InstalledPackage;
 }
 
 /** Used if there is no installation directory, for example if masterd was installed from a package. */
-const SYSTEM: Directories = { confDir: "/etc/masterd", homeDir: "/var/lib/masterd" };
+export const SYSTEM: Directories = { confDir: "/etc/masterd", homeDir: "/var/lib/masterd" };
 
 /** A directory is used only if it contains one of these files, because other programs also have a `conf`. */
 const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo.cfg"];
@@ -27,14 +29,23 @@ const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo
  * it is the `conf` that is to be created from `conf.example`.
  */
 export function findDirectories(options: Options, context: CommandContext): Directories {
+  const directories = searchDirectories(options, context);
+  return context.package ? { ...directories, package: context.package } : directories;
+}
+
+function searchDirectories(options: Options, context: CommandContext): Directories {
   const { environment: { MASTERD_CONF_DIR, FLINK_CONF_DIR } } = context;
-  const { workingDirectory, programFile } = context;
+  const { workingDirectory } = context;
+  const isPackaged = context.package !== undefined;
+  // An upgrade replaces the directory of a package, so it must not get configuration or state.
+  const programFile = isPackaged ? undefined : context.programFile;
   const home = homeFromEnvironment(context);
   const named = options.text("config-dir") || MASTERD_CONF_DIR || FLINK_CONF_DIR ||
-    (home && join(home, "conf"));
+    (isPackaged && home === SYSTEM.homeDir ? SYSTEM.confDir : home && join(home, "conf"));
   if (named) {
     const confDir = resolve(workingDirectory, named);
-    return { confDir, homeDir: home || dirname(confDir) };
+    const isSystem = isPackaged && confDir === SYSTEM.confDir;
+    return { confDir, homeDir: home || (isSystem ? SYSTEM.homeDir : dirname(confDir)) };
   }
   const candidates = [
     directoriesIn(workingDirectory),
@@ -42,6 +53,7 @@ export function findDirectories(options: Options, context: CommandContext): Dire
     SYSTEM,
   ];
   return candidates.find(({ confDir }) => isConfDir(confDir)) ??
+    (context.package?.kind === "system" ? SYSTEM : undefined) ??
     candidates.find(({ confDir }) => isConfDir(`${confDir}.example`)) ?? candidates[0]!;
 }
 

@@ -1,7 +1,41 @@
+import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 
-/** The program and arguments that start masterd: the binary, or the script that runs its sources. */
+/** Files that a package manager has installed. Configuration and state are in other directories. */
+export interface InstalledPackage {
+  /** `system`: a .deb or .rpm. */
+  readonly kind: "system" | "npm";
+  /** Contains `masterd`, `bin` and `conf.example`. */
+  readonly directory: string;
+}
+
+/** The binary, or the launcher of tools/launcher.sh. Undefined if masterd runs from its sources. */
+export function builtProgram(): string | undefined {
+  if (Deno.build.standalone) return Deno.execPath();
+  const root = /^(.*)\/bin\/lib\/runtime\/modules\/[^/]+$/.exec(import.meta.url)?.[1];
+  return root && fileURLToPath(`${root}/masterd`);
+}
+
+/** The program and arguments that start masterd. */
 export function ownProgram(): readonly string[] {
-  if (Deno.build.standalone) return [Deno.execPath()];
-  return [fileURLToPath(new URL("../../tools/masterd.sh", import.meta.url))];
+  return [builtProgram() ?? fileURLToPath(new URL("../../tools/masterd.sh", import.meta.url))];
+}
+
+/** The package of this program. Its file PACKAGE contains the kind. */
+export function ownPackage(): InstalledPackage | undefined {
+  const program = builtProgram();
+  if (program === undefined || Deno.build.standalone) return undefined;
+  const directory = dirname(program);
+  try {
+    const kind = Deno.readTextFileSync(join(directory, "PACKAGE")).trim();
+    return { kind: kind === "npm" ? kind : "system", directory };
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
+
+/** The directory with `masterd` and `bin`. */
+export function programDirOf(place: { homeDir: string; package?: InstalledPackage }): string {
+  return place.package?.directory ?? place.homeDir;
 }

@@ -1,4 +1,5 @@
 import type { Environment } from "../config/environment.ts";
+import { type InstalledPackage, programDirOf } from "../daemon/own_program.ts";
 import type { ConfiguredDaemon, Host } from "./host.ts";
 import type { HostCommand, Output } from "./host_calls.ts";
 import { type HostFailure, quoted, runShell, type SshSettings } from "./ssh.ts";
@@ -7,6 +8,7 @@ import { type HostFailure, quoted, runShell, type SshSettings } from "./ssh.ts";
 export interface Installation {
   readonly homeDir: string;
   readonly confDir: string;
+  readonly package?: InstalledPackage;
   /** The version that a host must have to start a daemon. */
   readonly version: string;
   /** `key=value` for all daemons that are started. */
@@ -44,7 +46,7 @@ export function daemonCommand(
     );
     if (kind !== "server") args.push(...installation.properties.flatMap((text) => ["-D", text]));
   }
-  const script = `${installation.homeDir}/bin/${SCRIPTS[kind]}`;
+  const script = `${programDirOf(installation)}/bin/${SCRIPTS[kind]}`;
   const argv = [`MASTERD_DAEMON_HOST=${host.name}`, ...variables, "bash", script, verb, ...args];
   return {
     host,
@@ -69,16 +71,24 @@ export async function checkInstallation(
   const { output, failure } = await runShell(host, command, { ssh, signal });
   const version = output.findLast((line) => line.startsWith("version\t"))?.split("\t")[1];
   if (failure !== undefined || version === installation.version) return failure;
-  const reason = `The masterd in ${installation.homeDir} on host ${host.name} is version ` +
+  const reason = `The masterd in ${programDirOf(installation)} on host ${host.name} is version ` +
     `${version ?? "unknown"}, but the cluster is started with version ${installation.version}: ` +
-    "bin/deploy-cluster.sh installs the same version on all hosts.";
+    sameVersionAdvice(installation);
   return { exitCode: 1, reason };
+}
+
+export function sameVersionAdvice(installation: Pick<Installation, "package">): string {
+  return installation.package
+    ? "install the same package on all hosts."
+    : "bin/deploy-cluster.sh installs the same version on all hosts.";
 }
 
 /** A shell command that ends the call if the host has no installation. */
 export function requireInstallation(installation: Installation): string {
-  const message = `[ERROR] There is no installation in ${installation.homeDir}: ` +
-    "bin/deploy-cluster.sh copies it to the hosts.";
+  const message = `[ERROR] There is no installation in ${programDirOf(installation)}: ` +
+    (installation.package
+      ? sameVersionAdvice(installation)
+      : "bin/deploy-cluster.sh copies it to the hosts.");
   return `[[ -e ${quoted(configScript(installation))} ]] || ` +
     `{ echo ${quoted(message)} >&2; exit ${EXIT_NOT_INSTALLED}; }`;
 }
@@ -103,6 +113,7 @@ export function inCluster(argv: readonly string[], installation: Installation): 
   const words = [
     ...shared.flatMap((name) => ["-u", name]),
     ...shared.flatMap((name) => environment[name] ? [`${name}=${environment[name]}`] : []),
+    ...(installation.package ? [`MASTERD_HOME=${installation.homeDir}`] : []),
     `MASTERD_CONF_DIR=${confDir}`,
     ...(environment.FLINK_CONF_DIR ? [`FLINK_CONF_DIR=${confDir}`] : []),
     ...argv,
@@ -110,6 +121,6 @@ export function inCluster(argv: readonly string[], installation: Installation): 
   return `env ${words.map(quoted).join(" ")}`;
 }
 
-function configScript({ homeDir }: Installation): string {
-  return `${homeDir}/bin/config.sh`;
+function configScript(installation: Installation): string {
+  return `${programDirOf(installation)}/bin/config.sh`;
 }

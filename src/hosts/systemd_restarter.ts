@@ -59,7 +59,8 @@ export class SystemdUnits {
   }
 }
 
-function unitOf(daemon: ConfiguredDaemon): string | undefined {
+/** The unit of conf/systemd that can run a daemon. */
+export function unitOf(daemon: ConfiguredDaemon): string | undefined {
   switch (daemon.kind) {
     case "master":
       return `masterd-jobmanager@${daemon.port}.service`;

@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
-import { chmod, cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "./installation.ts";
 
 const script = join(import.meta.dirname!, "..", "..", "tools", "build_facts.sh");
-const DENO = '#!/bin/sh\necho "deno 2.6.8 (stable, release, x86_64-unknown-linux-gnu)"\necho v8\n';
 
-/** A directory with the script, a Deno that reports a version, and a source file. */
+/** A directory with the script and a source file. */
 class Directory implements AsyncDisposable {
   private constructor(readonly path: string) {}
 
@@ -15,8 +14,6 @@ class Directory implements AsyncDisposable {
     const directory = new Directory(await mkdtemp(join(tmpdir(), "masterd-facts-")));
     await mkdir(join(directory.path, "tools"));
     await cp(script, join(directory.path, "tools/build_facts.sh"));
-    await writeFile(join(directory.path, "tools/deno.sh"), DENO);
-    await chmod(join(directory.path, "tools/deno.sh"), 0o755);
     await writeFile(join(directory.path, "main.ts"), "");
     return directory;
   }
@@ -49,7 +46,7 @@ class Directory implements AsyncDisposable {
 Deno.test("build_facts.sh prints the commit and its time, in any directory and at any time", async () => {
   await using directory = await Directory.create();
   const commit = await directory.commit();
-  const facts = `commit=${commit};time=2023-11-14T22:13:20Z;modified=no;deno=2.6.8;`;
+  const facts = `commit=${commit};time=2023-11-14T22:13:20Z;modified=no;`;
   assert.equal(await directory.facts(), facts);
   assert.equal(await directory.facts({ TZ: "Asia/Tokyo", LC_ALL: "C.UTF-8" }), facts);
   const other = await directory.facts({ SOURCE_DATE_EPOCH: "86400" });
@@ -68,5 +65,5 @@ Deno.test("build_facts.sh reports uncommitted changes", async () => {
 Deno.test("build_facts.sh prints no commit for sources without git", async () => {
   await using directory = await Directory.create();
   const facts = await directory.facts({ GIT_CEILING_DIRECTORIES: tmpdir() });
-  assert.equal(facts, "commit=unknown;time=unknown;modified=unknown;deno=2.6.8;");
+  assert.equal(facts, "commit=unknown;time=unknown;modified=unknown;");
 });

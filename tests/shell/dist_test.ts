@@ -35,7 +35,17 @@ class Clone implements AsyncDisposable {
     for (const path of ["main.ts", "src/a.ts", "types/a.ts", "deno.json", "deno.lock"]) {
       await clone.write(path, "");
     }
-    for (const name of ["deno", "denort", "permissions"]) await clone.write(`tools/${name}.sh`, "");
+    for (
+      const name of [
+        "bundle",
+        "deno",
+        "denort",
+        "denort_npm",
+        "permissions",
+        "runtime",
+        "runtime_flags",
+      ]
+    ) await clone.write(`tools/${name}.sh`, "");
     await clone.write("tools/build.sh", BUILD, 0o755);
     await clone.write("tools/build_facts.sh", `#!/bin/sh\necho "${FACTS}"\n`, 0o755);
     await clone.write("fake/uname", '#!/bin/sh\necho "${MACHINE-x86_64}"\n', 0o755);

@@ -1,6 +1,7 @@
 import type { Configuration } from "../../config/configuration.ts";
 import { loadConfiguration } from "../../config/read_configuration.ts";
 import { currentUser } from "../../daemon/local_host.ts";
+import { programDirOf } from "../../daemon/own_program.ts";
 import { VERSION } from "../../daemon/version.ts";
 import { DAEMON_COMMANDS } from "../../hosts/daemons/discovery.ts";
 import { parseScriptCall, type ScriptCall } from "../../hosts/daemons/script_call.ts";
@@ -16,6 +17,7 @@ import {
 } from "../../hosts/daemons/start.ts";
 import { stopInstances } from "../../hosts/daemons/stop.ts";
 import { OperationError } from "../../hosts/errors.ts";
+import { sameVersionAdvice } from "../../hosts/installation.ts";
 import { quoted } from "../../hosts/ssh.ts";
 import type { CommandContext } from "../command_context.ts";
 import { sourceFor } from "../configuration_files.ts";
@@ -52,7 +54,11 @@ async function run(
   const dynamicProperties = args.filter((_, index) => args[index - 1] === "-D");
   const { configuration } = await loadConfiguration(source)
     .catch(() => loadConfiguration({ ...source, dynamicProperties }));
-  const settings = await settingsFor(call, { configuration, context });
+  // The scripts of a package serve any installation directory. PID files are named after its path without links.
+  const homeDir = context.package
+    ? await Deno.realPath(source.homeDir)
+    : context.environment.MASTERD_HOME;
+  const settings = await settingsFor(call, { configuration, context, homeDir });
   requireVersion(settings);
   if (verb === "stop" || verb === "stop-all") {
     await stopInstances({ isAll: verb === "stop-all", name }, settings);
@@ -72,16 +78,21 @@ async function run(
 
 async function settingsFor(
   { kind, host }: ScriptCall,
-  { configuration, context }: { configuration: Configuration; context: CommandContext },
+  { configuration, context, homeDir }: {
+    configuration: Configuration;
+    context: CommandContext;
+    homeDir?: string;
+  },
 ): Promise<DaemonSettings> {
   const { environment } = context;
-  const { MASTERD_HOME: homeDir, MASTERD_BIN: program } = environment;
+  const { MASTERD_BIN: program } = environment;
   if (!homeDir || !program) throw new UsageError("only the scripts in bin can run this command");
   const { pidDir, logDir, logMax } = configuration.env;
   const hostname = Deno.hostname();
   return {
     kind,
     homeDir,
+    package: context.package,
     confDir: canonicalConfDir(configuration.confDir, homeDir),
     pidDir,
     logDir,
@@ -97,12 +108,14 @@ async function settingsFor(
 }
 
 /** Commands that start daemons on several hosts pass their own version. */
-function requireVersion({ environment, homeDir, hostname }: DaemonSettings): void {
+function requireVersion(settings: DaemonSettings): void {
+  const { environment, hostname } = settings;
+  const programDir = programDirOf(settings);
   const expected = environment.MASTERD_DAEMON_VERSION || VERSION;
   if (expected === VERSION) return;
   throw new OperationError(
-    `The masterd in ${homeDir} on host ${hostname} is version ${VERSION}, but the cluster is started ` +
-      `with version ${expected}: bin/deploy-cluster.sh installs the same version on all hosts.`,
+    `The masterd in ${programDir} on host ${hostname} is version ${VERSION}, but the cluster is started ` +
+      `with version ${expected}: ${sameVersionAdvice(settings)}`,
   );
 }
 

@@ -18,6 +18,7 @@ import { switchoverRound } from "../drill/switchover_round.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
 import { ClusterCollector } from "../../cluster/collect/cluster_collector.ts";
+import { programDirOf } from "../../daemon/own_program.ts";
 import { UsageError } from "../errors.ts";
 import { targetOf } from "./switchover.ts";
 
@@ -109,11 +110,11 @@ function restarter(
   context: CommandContext,
 ): (leader: DrilledLeader) => Promise<void> {
   const namespace = options.text("zookeeperNamespace");
-  const { homeDir } = findDirectories(options, context);
+  const programDir = programDirOf(findDirectories(options, context));
   const args = [
     ...options.list("property").flatMap((setting) => ["-D", setting]),
     ...(namespace === undefined ? [] : ["-z", namespace]),
   ];
   const onFailure = (message: string) => context.printError(`masterd: ${message}`);
-  return (leader) => restartByScript(leader, { homeDir, pidDir, args, onFailure });
+  return (leader) => restartByScript(leader, { programDir, pidDir, args, onFailure });
 }

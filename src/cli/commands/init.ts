@@ -16,7 +16,12 @@ import { runPreflight } from "../../daemon/preflight/preflight.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import { createConfFromExample } from "../../hosts/example_conf.ts";
 import { HostCalls } from "../../hosts/host_calls.ts";
-import { compareFiles, type GeneratedFile, writeFiles } from "../../hosts/init/generated_files.ts";
+import {
+  compareFiles,
+  type GeneratedFile,
+  hasSecret,
+  writeFiles,
+} from "../../hosts/init/generated_files.ts";
 import { accessFinding, checkHost, type InspectedHost } from "../../hosts/init/host_checks.ts";
 import { type HostNeeds, readHostFacts } from "../../hosts/init/host_facts.ts";
 import { hostNeeds } from "../../hosts/init/host_needs.ts";
@@ -24,7 +29,7 @@ import { type ClusterRequest, planCluster, WEB_PORT } from "../../hosts/init/pla
 import type { Operation } from "../../hosts/installation.ts";
 import { quoted } from "../../hosts/ssh.ts";
 import type { CommandContext } from "../command_context.ts";
-import { type Directories, findDirectories } from "../configuration_files.ts";
+import { type Directories, findDirectories, SYSTEM } from "../configuration_files.ts";
 import { asLocalFileError, UsageError } from "../errors.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import { runOperation } from "../host_operation.ts";
@@ -53,12 +58,15 @@ export async function init(options: Options, context: CommandContext): Promise<n
     }
     return EXIT_OK;
   }
-  const files = await compareFiles(bodies, confDir);
+  const exampleDir = context.package && join(context.package.directory, "conf.example");
+  const files = await compareFiles(bodies, confDir, { exampleDir });
   const { configuration, needs } = await validate(files, { ...directories, ...request, context });
   return await runOperation({ options, context, configuration }, async (operation) => {
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
     // The checks can take long enough for somebody to edit a file.
-    const changed = (await compareFiles(bodies, confDir)).filter(({ isKept }) => !isKept);
+    const changed = (await compareFiles(bodies, confDir, { exampleDir })).filter(({ isKept }) =>
+      !isKept
+    );
     await warnOfNewStorage(configuration, { ...directories, context });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
@@ -67,6 +75,12 @@ export async function init(options: Options, context: CommandContext): Promise<n
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
     reportServers(needs, context);
+    if (context.package) {
+      for (const step of stepsWithPackage(needs, { ...directories, files, context })) {
+        context.print(`Next: ${step}`);
+      }
+      return EXIT_OK;
+    }
     // start-cluster.sh copies the configuration only to hosts without an installation.
     const installed = inspected?.filter(({ isInstalled }) => isInstalled) ?? needs;
     const needsDeployment = installed.some(({ host }) => !host.isLocal);
@@ -144,7 +158,8 @@ async function validate(
     }
     const problems = [...loaded.problems, ...preflight.problems];
     if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
-    return { configuration, needs: await hostNeeds(configuration, options) };
+    const usesUnits = options.package?.kind === "system" && options.confDir === SYSTEM.confDir;
+    return { configuration, needs: await hostNeeds(configuration, { ...options, usesUnits }) };
   } finally {
     await Deno.remove(parent, { recursive: true });
   }
@@ -214,6 +229,27 @@ function reportServers(needs: readonly HostNeeds[], context: CommandContext): vo
       names[0]
     } is down, there is no leader; to survive the failure of any host, name three hosts`,
   );
+}
+
+function* stepsWithPackage(
+  needs: readonly HostNeeds[],
+  { confDir, files, context }: Directories & {
+    files: readonly GeneratedFile[];
+    context: CommandContext;
+  },
+): Generator<string> {
+  const others = needs.filter(({ host }) => !host.isLocal).map(({ host }) => host.name);
+  if (others.length > 0) yield `copy ${confDir} to ${listed(others)}`;
+  const chown = files.filter(({ text }) => hasSecret(text))
+    .map(({ name }) => `chown masterd ${join(confDir, name)} && `).join("");
+  for (const { host, units } of needs) {
+    if (units) yield `${chown}systemctl enable --now ${units.join(" ")}  # on ${host.name}`;
+  }
+  if (needs.some(({ units }) => units)) return;
+  const option = confDir === join(context.workingDirectory, "conf")
+    ? ""
+    : ` --config-dir ${quoted(confDir)}`;
+  yield `masterd start-cluster --wait${option}`;
 }
 
 function nextCommand(

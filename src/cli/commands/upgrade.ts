@@ -18,6 +18,11 @@ export async function upgrade(options: Options, context: CommandContext): Promis
   if (!isRestarting && options.flag("zookeeper")) {
     throw new UsageError("--zookeeper cannot be combined with --no-restart");
   }
+  if (context.package) {
+    throw new OperationError(
+      "This masterd belongs to a package. Install the new package on each host, and then run masterd rolling-restart.",
+    );
+  }
   const directories = findDirectories(options, context);
   if (!await hasBinary(directories.homeDir) || await hasOnlyExample(directories.confDir)) {
     throw new OperationError(

@@ -3,7 +3,8 @@ import { withLimit } from "../../async/abortable.ts";
 import type { DrilledLeader } from "./drill.ts";
 
 export interface RestartOptions {
-  homeDir: string;
+  /** The directory that contains `bin`. */
+  programDir: string;
   pidDir: string;
   /** The options `-D` and `-z` of the drill. */
   args: readonly string[];
@@ -15,10 +16,10 @@ const TIMEOUT_MS = 60_000;
 /** Restarts a killed master if the scripts had started it. Otherwise its service manager restarts it. */
 export async function restartByScript(
   { pid, host, port }: DrilledLeader,
-  { homeDir, pidDir, args, onFailure }: RestartOptions,
+  { programDir, pidDir, args, onFailure }: RestartOptions,
 ): Promise<void> {
   if (!await isInPidFile(pid, pidDir)) return;
-  const script = join(homeDir, "bin", "jobmanager.sh");
+  const script = join(programDir, "bin", "jobmanager.sh");
   const run = async (signal: AbortSignal) => {
     const { code } = await new Deno.Command(script, {
       args: ["start", host, String(port), ...args],

@@ -1,4 +1,5 @@
 import { abortable, withLimit } from "../../async/abortable.ts";
+import { programDirOf } from "../../daemon/own_program.ts";
 import type { Host } from "../../hosts/host.ts";
 import { quoted, spawnShell, type SshSettings, stopShell } from "../../hosts/ssh.ts";
 import { readLines } from "../../process/lines.ts";
@@ -52,7 +53,7 @@ export async function readRemoteLogs(
 function remoteScript({ directories }: RemoteHost, { lines, isFollowing }: Selection): string {
   const { homeDir, confDir } = directories;
   const options = `--json --lines ${lines} ${isFollowing ? "--follow" : ""}`;
-  return `program=${quoted(`${homeDir}/masterd`)}
+  return `program=${quoted(`${programDirOf(directories)}/masterd`)}
 [ -e "$program" ] || program=${quoted(`${homeDir}/tools/masterd.sh`)}
 exec 3<&0
 MASTERD_HOME=${quoted(homeDir)} "$program" logs ${options} --config-dir ${

@@ -3,6 +3,7 @@ import { ConfigError } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LeaderInformation, Leadership } from "../../election/leadership.ts";
 import type { Logger } from "../../log/logger.ts";
+import { builtProgram } from "../own_program.ts";
 import type { ConnectionState, HighAvailabilityServices } from "./services.ts";
 
 /** The function that a factory module exports, instead of a Java factory class. */
@@ -35,7 +36,7 @@ export async function loadModuleFactory(
   specifier: string,
   options: { isStandalone?: boolean } = {},
 ): Promise<CreateServices> {
-  const { isStandalone = Deno.build.standalone } = options;
+  const { isStandalone = builtProgram() !== undefined } = options;
   const url = parseModuleUrl(specifier);
   if (isStandalone) rejectUnloadable(specifier, url);
   await rejectMissingFile(specifier, url);

@@ -1,4 +1,5 @@
 import { withLimit } from "../../async/abortable.ts";
+import { programDirOf } from "../../daemon/own_program.ts";
 import { OperationError } from "../errors.ts";
 import { type Instance, updatePidFile } from "./pid_file.ts";
 import { readProcesses } from "./process_table.ts";
@@ -20,8 +21,9 @@ const LAUNCH_TIMEOUT_MS = 30_000;
  *   So an interrupted start leaves no daemon that is missing there.
  */
 const LAUNCH_SCRIPT = `
-session_file=$1 ready_file=$2 log_file=$3
-shift 3
+export MASTERD_HOME=$1
+program_dir=$2 session_file=$3 ready_file=$4 log_file=$5
+shift 5
 unset MASTERD_SCRIPT_ENV "\${!MASTERD_DAEMON_@}"
 for descriptor in /proc/$$/fd/*; do
   descriptor=\${descriptor##*/}
@@ -32,7 +34,7 @@ cd -- "$MASTERD_HOME" || exit
 [[ -z $log_file ]] || exec 3>&1 >>"$log_file" 2>&1 || exit
 if [[ -n $session_file ]]; then
   export MASTERD_SESSION_FILE=$session_file
-  setsid setpriv --pdeathsig USR1 -- "$MASTERD_HOME/bin/lib/session-watch.sh" $$ "$session_file" </dev/null 3>&- &
+  setsid setpriv --pdeathsig USR1 -- "$program_dir/bin/lib/session-watch.sh" $$ "$session_file" </dev/null 3>&- &
 fi
 if [[ -n $log_file ]]; then
   export MASTERD_READY_FILE=$ready_file MASTERD_LOG_FILE=$log_file
@@ -81,7 +83,15 @@ function shellArguments(name: string, settings: DaemonSettings): string[] {
   const sessionFile = settings.kind === "standalonesession"
     ? instanceFile({ name, pidFile: ownPidFile(settings) }, "session")
     : "";
-  return ["--norc", "-pc", LAUNCH_SCRIPT, "masterd", sessionFile];
+  return [
+    "--norc",
+    "-pc",
+    LAUNCH_SCRIPT,
+    "masterd",
+    settings.homeDir,
+    programDirOf(settings),
+    sessionFile,
+  ];
 }
 
 async function register(

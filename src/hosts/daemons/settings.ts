@@ -1,6 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import type { Environment } from "../../config/environment.ts";
+import type { InstalledPackage } from "../../daemon/own_program.ts";
 import { OperationError } from "../errors.ts";
 import type { Output } from "../host_calls.ts";
 
@@ -13,6 +14,7 @@ export type DaemonKind = typeof DAEMON_KINDS[number];
 export interface DaemonSettings {
   readonly kind: DaemonKind;
   readonly homeDir: string;
+  readonly package?: InstalledPackage;
   /** A result of `canonicalConfDir()`. */
   readonly confDir: string;
   readonly pidDir: string;

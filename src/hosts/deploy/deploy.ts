@@ -45,8 +45,12 @@ export async function deployTo(
 
 /** Why the local installation cannot be copied to other hosts; undefined if it can. */
 export async function whyNotDeployable(
-  { homeDir, confDir }: Installation,
+  installation: Installation,
 ): Promise<string | undefined> {
+  const { homeDir, confDir } = installation;
+  if (installation.package) {
+    return `This masterd belongs to a package. Install the package on each host, and copy ${confDir} there.`;
+  }
   if (!await hasBinary(homeDir)) {
     return `There is no binary ${homeDir}/masterd. In a source tree, run make dist and deploy from the unpacked tarball.`;
   }

@@ -36,11 +36,13 @@ export async function installOnNewHosts(
       `[WARN] The configuration is different on ${
         names(others.filter((host) => different.has(host)))
       }: ` +
-        "bin/deploy-cluster.sh copies that of this host to all others.",
+        (installation.package
+          ? `copy ${installation.confDir} to all hosts.`
+          : "bin/deploy-cluster.sh copies that of this host to all others."),
     );
   }
   const missing = others.filter((host) => calls.failureOf(host)?.exitCode === EXIT_NOT_INSTALLED);
-  if (missing.length === 0) return;
+  if (missing.length === 0 || installation.package) return;
   output.print(`Installing masterd on ${names(missing)}.`);
   await deployTo(missing, operation, { isPartial: true });
 }

@@ -20,13 +20,14 @@ export interface GeneratedFile {
 export async function compareFiles(
   bodies: Readonly<Record<string, string>>,
   confDir: string,
+  { exampleDir = `${confDir}.example` }: { exampleDir?: string } = {},
 ): Promise<GeneratedFile[]> {
   const files: GeneratedFile[] = [];
   // A new flink-conf.yaml would hide this file.
   const edited = await hasConfFile(confDir, "config.yaml") ? ["config.yaml"] : [];
   for (const [name, body] of Object.entries(bodies)) {
     const old = (await findConfFile(confDir, name))?.text;
-    const example = (await findConfFile(`${confDir}.example`, name))?.text;
+    const example = (await findConfFile(exampleDir, name))?.text;
     if (old?.includes(header(body))) {
       files.push({ name, text: old, isKept: true });
     } else if (old === undefined || old === example || isUnchanged(old)) {
@@ -48,14 +49,18 @@ export async function writeFiles(files: readonly GeneratedFile[], confDir: strin
   try {
     await Deno.mkdir(confDir, { recursive: true });
     for (const { name, text } of files) {
-      const hasSecret = SECRET_NAME.test(text) || text.includes("authorization");
-      await Deno.writeTextFile(draftOf(name), text, hasSecret ? { mode: 0o600 } : {});
+      await Deno.writeTextFile(draftOf(name), text, hasSecret(text) ? { mode: 0o600 } : {});
     }
     for (const { name } of files) await Deno.rename(draftOf(name), join(confDir, name));
   } catch (cause) {
     await Promise.allSettled(files.map(({ name }) => Deno.remove(draftOf(name))));
     throw new OperationError(`Cannot write to ${confDir}: ${(cause as Error).message}`, { cause });
   }
+}
+
+/** Only its owner can read such a file. */
+export function hasSecret(text: string): boolean {
+  return SECRET_NAME.test(text) || text.includes("authorization");
 }
 
 function isUnchanged(text: string): boolean {

@@ -31,7 +31,8 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): H
   return [
     ...checkSystem(host),
     ...checkResources(host),
-    ...checkUser(host, all),
+    // Units do not run as the user who logs in.
+    ...host.units ? [] : checkUser(host, all),
     ...checkZooKeeper(host),
     ...checkNames(host, all),
   ];
@@ -50,8 +51,9 @@ export function accessFinding(
   );
 }
 
-function* checkSystem({ architecture, glibc, clockOffsetMs }: InspectedHost): Findings {
-  if (architecture !== Deno.build.arch) {
+function* checkSystem(host: InspectedHost): Findings {
+  const { architecture, glibc, clockOffsetMs } = host;
+  if (architecture !== Deno.build.arch && !host.package) {
     yield error(
       `this masterd runs on ${Deno.build.arch}, not on ${architecture}; use another host`,
     );
@@ -86,6 +88,8 @@ function* checkResources(host: InspectedHost): Findings {
   for (const program of missingPrograms) {
     const remedy = TOOLS.has(program)
       ? `run as root: apt-get install ${TOOLS.get(program)}`
+      : host.package
+      ? "install it there"
       : `install it there, or put it into ${homeDir}/bin, which is copied to all hosts`;
     yield error(`${program} is missing or not executable; ${remedy}`);
   }

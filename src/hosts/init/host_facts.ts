@@ -1,3 +1,4 @@
+import type { InstalledPackage } from "../../daemon/own_program.ts";
 import { DEBIAN_ZOOKEEPER } from "../../daemon/zookeeper_server/server_choice.ts";
 import { REQUIRE_PROGRAM } from "../../process/program_check.ts";
 import { DEBIAN_HOME } from "../daemons/apache_zookeeper.ts";
@@ -8,6 +9,9 @@ import { type HostFailure, quoted, runShell, type ShellOptions } from "../ssh.ts
 export interface HostNeeds {
   readonly host: Host;
   readonly homeDir: string;
+  readonly package?: InstalledPackage;
+  /** The systemd units of its daemons, if the units of a package are to run them. */
+  readonly units?: readonly string[];
   /** The hosts to which they connect. */
   readonly names: readonly string[];
   readonly ports: readonly { readonly port: number; readonly remedy: string }[];

@@ -1,5 +1,6 @@
 import { join, resolve } from "node:path";
 import type { Configuration } from "../../config/configuration.ts";
+import type { InstalledPackage } from "../../daemon/own_program.ts";
 import {
   configuredServers,
   configuredWorkers,
@@ -7,6 +8,7 @@ import {
   type Host,
   listedMasters,
 } from "../host.ts";
+import { unitOf } from "../systemd_restarter.ts";
 import type { HostNeeds } from "./host_facts.ts";
 import { PEER_PORTS } from "./plan.ts";
 
@@ -21,8 +23,9 @@ export const TOOLS: ReadonlyMap<string, string> = new Map([
 /** What a configuration needs from each of its hosts. */
 export async function hostNeeds(
   configuration: Configuration,
-  { homeDir, clientPort }: { homeDir: string; clientPort: number },
+  options: { homeDir: string; clientPort: number; package?: InstalledPackage; usesUnits?: boolean },
 ): Promise<HostNeeds[]> {
+  const { homeDir, clientPort } = options;
   const { confDir, env, highAvailability, jobmanager, taskmanager, zookeeper } = configuration;
   const masters = await listedMasters(configuration);
   const workers = await configuredWorkers(configuration);
@@ -56,10 +59,16 @@ export async function hostNeeds(
     const programs = commands.flatMap((command) =>
       command ? ownProgram(command.argv[0], homeDir) : []
     );
+    if (options.package) programs.push(join(options.package.directory, "masterd"));
+    const units = [...servers, ...masters, ...workers].filter(isHere).flatMap((daemon) =>
+      unitOf(daemon) ?? []
+    );
     const directories = [env.pidDir, env.logDir, storageDir, server && join(homeDir, "state")];
     return {
       host,
       homeDir,
+      package: options.package,
+      units: options.usesUnits ? units : undefined,
       names: [...names],
       ports: [
         ...masters.filter(isHere).map(({ port }) => ({

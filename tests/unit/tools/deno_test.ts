@@ -1,27 +1,31 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 
-const DENO_SH = new URL("../../../tools/deno.sh", import.meta.url).pathname;
+const TOOLS = new URL("../../../tools/", import.meta.url).pathname;
+const RUNTIME_SH = await Deno.readTextFile(`${TOOLS}runtime.sh`);
+const SUPPORTED = /SUPPORTED=(\S+)/.exec(RUNTIME_SH)![1]!;
 
-/** A clone with only tools/deno.sh, and fake npm and Deno programs on PATH. */
+function sha256(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+/** A clone with the scripts that get Deno, and fake programs on PATH. */
 class Clone implements AsyncDisposable {
   private constructor(readonly directory: string) {}
 
   static async create(pathDeno: string): Promise<Clone> {
     const clone = new Clone(await Deno.makeTempDir({ prefix: "masterd tools " }));
     await Deno.mkdir(`${clone.directory}/tools`);
-    await Deno.copyFile(DENO_SH, `${clone.directory}/tools/deno.sh`);
+    for (const name of ["deno.sh", "denort.sh", "apt.sh"]) {
+      await Deno.copyFile(`${TOOLS}${name}`, `${clone.directory}/tools/${name}`);
+    }
+    const runtime = RUNTIME_SH.replace(/[0-9a-f]{64}/g, sha256("#!/bin/sh\necho pinned\n"));
+    await Deno.writeTextFile(`${clone.directory}/tools/runtime.sh`, runtime, { mode: 0o755 });
     await clone.write("bin/deno", `echo "deno ${pathDeno} (stable, release, x)"`);
-    // Like npm, it considers an existing package complete.
+    await clone.write("package/deno", "echo pinned");
     await clone.write(
       "bin/npm",
-      `echo npm >>"${clone.directory}/installs"
-for platform in x64 arm64; do
-  directory="${clone.directory}/.tools/node_modules/@deno/linux-$platform-glibc"
-  [ ! -e "$directory" ] || continue
-  mkdir -p "$directory"
-  printf '#!/bin/sh\\necho pinned\\n' >"$directory/deno"
-  chmod +x "$directory/deno"
-done`,
+      `echo npm >>"$CLONE/installs"; tar -czf deno.tgz -C "$CLONE" package`,
     );
     return clone;
   }
@@ -33,12 +37,20 @@ done`,
   }
 
   async run(...args: string[]): Promise<string> {
-    const { stdout } = await new Deno.Command(`${this.directory}/tools/deno.sh`, {
+    return new TextDecoder().decode((await this.call("deno.sh", args)).stdout).trim();
+  }
+
+  call(script: string, args: string[]): Promise<Deno.CommandOutput> {
+    const { directory } = this;
+    return new Deno.Command(`${directory}/tools/${script}`, {
       args,
       clearEnv: true,
-      env: { PATH: `${this.directory}/bin:/usr/bin:/bin` },
+      env: {
+        PATH: `${directory}/bin:/usr/bin:/bin`,
+        CLONE: directory,
+        DENORT_MIRROR: `${directory}/mirror/`,
+      },
     }).output();
-    return new TextDecoder().decode(stdout).trim();
   }
 
   async installs(): Promise<number> {
@@ -51,15 +63,13 @@ done`,
   }
 }
 
-for (const version of ["2.6.8", "2.6.10", "2.7.0", "2.8.3"]) {
-  Deno.test(`deno.sh uses Deno ${version} from PATH`, async () => {
-    await using clone = await Clone.create(version);
-    assert.equal(await clone.run("--path"), `${clone.directory}/bin/deno`);
-    assert.equal(await clone.installs(), 0);
-  });
-}
+Deno.test("deno.sh uses the supported Deno from PATH", async () => {
+  await using clone = await Clone.create(SUPPORTED);
+  assert.equal(await clone.run("--path"), `${clone.directory}/bin/deno`);
+  assert.equal(await clone.installs(), 0);
+});
 
-for (const version of ["2.6.7", "2.5.9", "2.9.0", "1.46.3", "3.0.0", "12.6.8"]) {
+for (const version of ["2.6.8", `${SUPPORTED}0`, `1${SUPPORTED}`]) {
   Deno.test(`deno.sh installs its own version once if PATH has Deno ${version}`, async () => {
     await using clone = await Clone.create(version);
     assert.equal(await clone.run("--version"), "pinned");
@@ -75,10 +85,27 @@ Deno.test("deno.sh installs once when called several times in parallel", async (
   assert.equal(await clone.installs(), 1);
 });
 
-Deno.test("deno.sh replaces the files of an interrupted installation", async () => {
+Deno.test("deno.sh neither runs nor keeps a download with another checksum", async () => {
   await using clone = await Clone.create("1.0.0");
-  for (const platform of ["x64", "arm64"]) {
-    await clone.write(`.tools/node_modules/@deno/linux-${platform}-glibc/deno`, "exit 1");
-  }
+  await clone.write("package/deno", "echo damaged");
+  assert.equal(await clone.run("--version"), "");
+  await clone.write("package/deno", "echo pinned");
   assert.equal(await clone.run("--version"), "pinned");
+});
+
+Deno.test("denort.sh distinguishes an unavailable, a damaged and a valid base", async () => {
+  await using clone = await Clone.create("1.0.0");
+  await clone.write("bin/curl", 'shift $(($# - 2)); cp "$2" "$1"');
+  await clone.write("bin/unzip", 'cp "$2" "$5/$3"');
+  const archive = `mirror/v${SUPPORTED}/denort-aarch64-unknown-linux-gnu.zip`;
+  const exitCode = async () => (await clone.call("denort.sh", ["aarch64"])).code;
+  await clone.write(archive, "damaged");
+  assert.equal(await exitCode(), 69);
+  await Deno.writeTextFile(
+    `${clone.directory}/${archive}.sha256sum`,
+    `${sha256("#!/bin/sh\nbase\n")}  denort.zip\n`,
+  );
+  assert.equal(await exitCode(), 1);
+  await clone.write(archive, "base");
+  assert.equal(await exitCode(), 0);
 });

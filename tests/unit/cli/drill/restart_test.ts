@@ -15,7 +15,12 @@ async function restarting({ pidFile, exitCode = 0 }: { pidFile: string; exitCode
     await Deno.writeTextFile(`${homeDir}/run/masterd-u-0-standalonesession.pid`, pidFile);
     const args = ["-D", "rest.port=1"];
     const onFailure = (message: string) => void failures.push(message);
-    await restartByScript(LEADER, { homeDir, pidDir: `${homeDir}/run`, args, onFailure });
+    await restartByScript(LEADER, {
+      programDir: homeDir,
+      pidDir: `${homeDir}/run`,
+      args,
+      onFailure,
+    });
     const said = await Deno.readTextFile(`${homeDir}/args`).catch(() => undefined);
     return { said, failures };
   } finally {

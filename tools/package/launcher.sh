@@ -1,0 +1,39 @@
+#!/bin/bash -p
+# Starts masterd on the Deno of its package. With -p, Bash ignores BASH_ENV, SHELLOPTS and exported functions. All
+# variables have a prefix, because an assignment would change an exported variable of the same name.
+
+masterd_root="$(command -p readlink -f -- "$0")" || exit
+masterd_root="${masterd_root%/*}"
+# Deno under another name, which is the name of the process.
+masterd_runtime="${masterd_root}/bin/lib/runtime/masterd"
+
+# npm installs Deno as a dependency.
+if [[ ! -e ${masterd_runtime} && ${masterd_root} == */dist/npm ]]; then
+  masterd_cpu=x64 masterd_parent="${masterd_root}"
+  [[ ${HOSTTYPE} != aarch64 ]] || masterd_cpu=arm64
+  while [[ ! -e ${masterd_runtime} && -n ${masterd_parent} ]]; do
+    masterd_parent="${masterd_parent%/*}"
+    masterd_runtime="${masterd_parent}/node_modules/@deno/linux-${masterd_cpu}-glibc/deno"
+    # Directories above the project, such as /tmp, can belong to other users.
+    [[ ${masterd_parent}/ == */node_modules/* || ${masterd_parent} == "${masterd_root%/*}" ]] || break
+  done
+fi
+if [[ ! -x ${masterd_runtime} ]]; then
+  echo "masterd: cannot run ${masterd_runtime}: install masterd again (with npm, without --omit=optional)" >&2
+  exit 1
+fi
+
+# These would configure Deno, and HOME leads it to an .npmrc. loader.mjs passes them on to commands.
+for masterd_name in "${!DENO_@}" "${!NODE_@}" "${!OTEL_@}" COMPLETE SSLKEYLOGFILE HOME; do
+  [[ -v ${masterd_name} ]] || continue
+  export "MASTERD_HIDDEN_${masterd_name}=${!masterd_name}"
+  unset "${masterd_name}"
+done
+# Deno cannot create a cache in /dev/null, and works without one.
+export DENO_DIR=/dev/null HOME="${masterd_root}/bin/lib/runtime"
+export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
+
+# `deno bench` runs a module like `deno run`, but without its handler of SIGUSR1, which cannot be disabled and opens a
+# debugger to all local users. The first word shows the command in `ps`.
+exec -a "$0 ${1//[^a-z-]/}" "${masterd_runtime}" bench --quiet --no-check --no-config --no-lock --no-npm --no-remote \
+  --no-prompt --unstable-net @FLAGS@ "${masterd_root}/bin/lib/runtime/loader.mjs" -- "$@"

@@ -1,0 +1,59 @@
+/** The first module that launcher.sh runs. It restores the environment and starts the bundle. */
+import { registerHooks } from "node:module";
+
+const HIDDEN = "MASTERD_HIDDEN_";
+const MODULES = new URL("modules", import.meta.url);
+const MAX_INDEX_BYTES = 65536;
+
+/** Gives hidden variables only to child processes, because Deno reads some of them long after its start. */
+function restoreEnvironment() {
+  const hidden = {};
+  for (const [name, value] of Object.entries(Deno.env.toObject())) {
+    if (name.startsWith(HIDDEN)) hidden[name.slice(HIDDEN.length)] = value;
+    else if (!name.startsWith("DENO_") && name !== "HOME") continue;
+    Deno.env.delete(name);
+  }
+  if (hidden.HOME !== undefined) Deno.env.set("HOME", hidden.HOME);
+  Deno.Command = class extends Deno.Command {
+    constructor(program, options = {}) {
+      const env = options.clearEnv ? options.env : { ...hidden, ...options.env };
+      super(program, { ...options, env });
+    }
+  };
+}
+
+/**
+ * Loads the modules of the bundle from one file: a line `NAME SIZE` for each, an empty line, and their contents. The
+ * file stays open, so that a daemon can still import the modules of its version after an upgrade has replaced it.
+ */
+function registerModules() {
+  const file = Deno.openSync(MODULES);
+  const [index] = readText(file, { start: 0, size: MAX_INDEX_BYTES }).split("\n\n", 1);
+  const ranges = new Map();
+  let start = index.length + 2;
+  for (const [name, size] of index.split("\n").map((line) => line.split(" "))) {
+    ranges.set(`${MODULES}/${name}`, { start, size: Number(size) });
+    start += Number(size);
+  }
+  registerHooks({
+    load: (url, context, next) =>
+      ranges.has(url)
+        ? { format: "module", source: readText(file, ranges.get(url)), shortCircuit: true }
+        : next(url, context),
+  });
+}
+
+function readText(file, { start, size }) {
+  const bytes = new Uint8Array(size);
+  file.seekSync(start, Deno.SeekMode.Start);
+  for (let length = 0; length < size;) {
+    const count = file.readSync(bytes.subarray(length));
+    if (count === null) throw new Error(`${MODULES} is truncated: install masterd again`);
+    length += count;
+  }
+  return new TextDecoder().decode(bytes);
+}
+
+restoreEnvironment();
+registerModules();
+await import(`${MODULES}/main.js`);
