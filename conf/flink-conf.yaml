@@ -80,6 +80,39 @@ high-availability.zookeeper.client.session-timeout: 10 s
 jobmanager.bind-host: localhost
 rest.bind-address: localhost
 
+# Behind a reverse proxy: the URL of each master, and how other hosts connect to the proxy. See docs/https.md.
+# masterd.rest.public-url: https://ops.example/masterd/{host}
+# masterd.rest.proxy.ca-file: /etc/masterd/tls/ca.pem
+# masterd.rest.proxy.password-file: /etc/masterd/proxy-password
+
+# For each port of a master. At a limit, the oldest connection is closed.
+# masterd.http.max-connections: 4096
+# masterd.http.max-connections-per-address: 2048
+
+# --- HTTPS ---------------------------------------------------------------------------------------
+
+# The web port. Replaced files are used without a restart.
+# security.ssl.rest.enabled: true
+# security.ssl.rest.authentication-enabled: false
+# masterd.rest.tls.cert-file: /etc/masterd/tls/host.pem
+# masterd.rest.tls.key-file: /etc/masterd/tls/host.key
+# masterd.rest.tls.ca-file: /etc/masterd/tls/ca.pem
+
+# The RPC port, for workers and the state.
+# security.ssl.internal.enabled: true
+# masterd.internal.tls.authentication-enabled: true
+# masterd.internal.tls.cert-file: /etc/masterd/tls/host.pem
+# masterd.internal.tls.key-file: /etc/masterd/tls/host.key
+# masterd.internal.tls.ca-file: /etc/masterd/tls/ca.pem
+
+# Both ports at once.
+# security.ssl.enabled: false
+
+# For one certificate that all hosts share: check its fingerprint instead of the host name.
+# security.ssl.verify-hostname: true
+# security.ssl.rest.cert.fingerprint: 00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33
+# security.ssl.internal.cert.fingerprint: 00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33
+
 # --- Kerberos ------------------------------------------------------------------------------------
 
 # Login for ZooKeeper and HDFS. Without a keytab, the tickets from kinit are used. ZooKeeper uses the login only if the

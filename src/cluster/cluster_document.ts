@@ -1,3 +1,4 @@
+import type { WebClient } from "../daemon/web_client.ts";
 import type {
   ClusterDocument,
   ClusterLeader,
@@ -25,6 +26,7 @@ export interface DocumentOptions {
   ticks: number;
   /** Whether it accepts requests for a switchover. */
   acceptsSwitchovers: boolean;
+  web?: Pick<WebClient, "link">;
 }
 
 /** How many workers a document lists. */
@@ -33,7 +35,7 @@ export const MAX_WORKERS = 200;
 /** The snapshot as `/api/v1/cluster` and the web page show it. */
 export function clusterDocument(
   snapshot: ClusterSnapshot,
-  { own, now, ticks, acceptsSwitchovers }: DocumentOptions,
+  { own, now, ticks, acceptsSwitchovers, web }: DocumentOptions,
 ): ClusterDocument {
   const { clusterId, election: { history = [], pause }, masters } = snapshot;
   const leader = leaderStatus(snapshot, own);
@@ -42,7 +44,8 @@ export function clusterDocument(
     answeredBy: { host: own.node.host, port: own.node.webuiPort },
     now: now.toISOString(),
     leader: leaderOf(snapshot),
-    masters: masters.map((master) => masterOf(master, snapshot, own)),
+    masters: masters.map((master) => masterOf(master, snapshot, own))
+      .map((master) => web ? { ...master, url: web.link(master) } : master),
     lease: leaseOf(snapshot, { own, ticks }),
     workers: leader?.workers.slice(0, MAX_WORKERS) ?? [],
     workersCount: leader?.workersCount ?? null,

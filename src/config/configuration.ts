@@ -4,6 +4,7 @@ import type { HighAvailabilityMode } from "./high_availability.ts";
 import type { Threshold } from "../log/logger.ts";
 import type { StorageLocation, StorageOptions } from "../storage/options.ts";
 import type { HostPort } from "./host_port.ts";
+import type { HttpConfiguration } from "./http_keys.ts";
 import type { KerberosConfiguration } from "./kerberos_keys.ts";
 import type { PortRange } from "./port_range.ts";
 import type { StateConfiguration } from "./state_configuration.ts";
@@ -35,6 +36,7 @@ export interface Configuration {
     readonly address?: string;
     readonly bindAddress?: string;
   };
+  readonly http: HttpConfiguration;
   readonly taskmanager: {
     readonly host?: string;
     /** If it is not set, workers wait for a leader without a limit. */

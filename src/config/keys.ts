@@ -3,6 +3,7 @@ import { COMMAND_KEYS } from "./command_keys.ts";
 import { parsePositiveDuration } from "./duration.ts";
 import { parseHighAvailabilityMode } from "./high_availability.ts";
 import { parseHost } from "./host_port.ts";
+import { HTTP_KEYS } from "./http_keys.ts";
 import { KERBEROS_KEYS } from "./kerberos_keys.ts";
 import { defaulted, optional, type ParseContext } from "./key.ts";
 import { warnOfListenAddress } from "./listen_address.ts";
@@ -254,6 +255,7 @@ export const KEYS = {
   }),
   ...COMMAND_KEYS,
   ...KERBEROS_KEYS,
+  ...HTTP_KEYS,
   ...SERVICE_KEYS,
   ...STATE_KEYS,
 } as const;

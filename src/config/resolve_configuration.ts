@@ -5,6 +5,7 @@ import type {
   HighAvailabilityConfiguration,
   ZooKeeperConfiguration,
 } from "./configuration.ts";
+import { resolveHttp } from "./http_keys.ts";
 import { resolveKerberos } from "./kerberos_keys.ts";
 import { KEYS } from "./keys.ts";
 import { resolveCommands } from "./resolve_commands.ts";
@@ -33,6 +34,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
       command: commands.jobmanager,
     },
     rest: resolveRest(resolver),
+    http: resolveHttp(resolver),
     taskmanager: {
       host: resolver.get(KEYS.taskmanagerHost),
       registrationTimeoutMs: resolver.get(KEYS.registrationTimeout),

@@ -1,5 +1,6 @@
-import { formatHostPort } from "../config/host_port.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
+import { rpcOrigin } from "../http/call.ts";
+import type { TlsClientSettings } from "../security/tls/connect.ts";
 import type { Collection } from "../state/garbage_collector.ts";
 import type { Entry, Expectation } from "../state/entry.ts";
 import { StateError } from "../state/errors.ts";
@@ -16,6 +17,7 @@ import {
 export interface StateClientOptions {
   leaderSessionId: string;
   token: string;
+  tls?: TlsClientSettings;
   /** Maximum time without any data sent or received. */
   timeoutMs: number;
   exchange?: typeof exchange;
@@ -39,7 +41,9 @@ export class StateClient {
   constructor(leader: Pick<LeaderAddress, "host" | "rpcPort">, options: StateClientOptions) {
     const { host, rpcPort: port } = leader;
     const id = encodeURIComponent(options.leaderSessionId);
-    this.#base = `http://${formatHostPort({ host, port })}/rpc/v1/leaderships/${id}/state`;
+    this.#base = `${
+      rpcOrigin({ host, rpcPort: port }, options.tls)
+    }/rpc/v1/leaderships/${id}/state`;
     this.#options = options;
     this.#exchange = options.exchange ?? exchange;
   }
@@ -97,11 +101,11 @@ export class StateClient {
     request: Pick<HttpRequest, "method" | "headers" | "body" | "signal">,
     upload: Upload | undefined,
   ): Promise<{ status: number; text: string }> {
-    const { token, timeoutMs } = this.#options;
+    const { token, tls, timeoutMs } = this.#options;
     const headers = { ...request.headers, authorization: `Bearer ${token}` };
     const url = new URL(`${this.#base}${path}`);
     try {
-      const answer = await this.#exchange({ ...request, url, headers, timeoutMs });
+      const answer = await this.#exchange({ ...request, url, headers, tls, timeoutMs });
       return { status: answer.status, text: await answer.text(MAX_ANSWER_BYTES) };
     } catch (error) {
       if (upload?.failure !== undefined) throw upload.failure.error;

@@ -181,7 +181,7 @@ export interface PublishedDetails {
 
 /** Encodes the details as JSON. The epoch is a string, because it has 64 bits. */
 export function encodeDetails({ leaderSessionId, details }: PublishedDetails): Uint8Array {
-  const document = { leaderSessionId, ...details, epoch: String(details.epoch) };
+  const document = { leaderSessionId, ...details, scheme: undefined, epoch: String(details.epoch) };
   return new TextEncoder().encode(JSON.stringify(document));
 }
 

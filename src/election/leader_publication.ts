@@ -1,6 +1,5 @@
 import {
   type Acl,
-  formatServer,
   isFinal,
   isZkError,
   parentPath,
@@ -12,7 +11,7 @@ import {
 } from "zookeeper";
 import type { ElectionLayout } from "./layout.ts";
 import { encodeDetails, encodeLeaderInformation } from "./leader_format.ts";
-import type { LeaderDetails } from "./leadership.ts";
+import { leaderAddress, type LeaderDetails } from "./leadership.ts";
 
 /** The published information about a leader. */
 export interface Publication {
@@ -31,11 +30,6 @@ export interface Publisher {
 
 /** A few conflicts with other writers are possible; more mean that another program interferes. */
 const MAX_ATTEMPTS = 10;
-
-/** The address in the form in which Flink publishes its web endpoint. */
-export function leaderAddress({ host, webuiPort }: { host: string; webuiPort: number }): string {
-  return `http://${formatServer({ hostname: host, port: webuiPort })}`;
-}
 
 /**
  * Writes both nodes of the leader in one transaction, and replaces those of an earlier leader.

@@ -6,8 +6,17 @@ export interface LeaderAddress {
   host: string;
   webuiPort: number;
   rpcPort: number;
+  /** Of the web port; absent for plain HTTP. It is published only as a part of the address. */
+  scheme?: "https";
   /** `host:port` of the leader's program; absent if none is configured. */
   serviceAddress?: string;
+}
+
+/** The address in the form in which Flink publishes its web endpoint. */
+export function leaderAddress(
+  { scheme, host, webuiPort }: Pick<LeaderAddress, "scheme" | "host" | "webuiPort">,
+): string {
+  return `${scheme ?? "http"}://${host.includes(":") ? `[${host}]` : host}:${webuiPort}`;
 }
 
 /** Copies the `serviceAddress` field, which is absent from all documents if there is no address. */

@@ -1,11 +1,27 @@
+import { type LeaderAddress, leaderAddress } from "../election/leadership.ts";
+import type { TlsClientSettings } from "../security/tls/connect.ts";
 import { ProtocolError } from "../storage/http/answer.ts";
-import { exchange, ExchangeError } from "../storage/http/client.ts";
+import { exchange, ExchangeError, type HttpRequest } from "../storage/http/client.ts";
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
 /** Callers set their own timeout with the signal. */
 const NO_TIMEOUT_MS = 2 ** 31 - 1;
 
-export interface CallOptions {
+/** How a request reaches a master. */
+export interface Transport extends Pick<HttpRequest, "tls" | "address"> {
+  /** The Authorization header for a reverse proxy. */
+  proxyLogin?: string;
+}
+
+/** The start of the URLs of a master's RPC port. */
+export function rpcOrigin(
+  { host, rpcPort }: Pick<LeaderAddress, "host" | "rpcPort">,
+  tls?: TlsClientSettings,
+): string {
+  return leaderAddress({ scheme: tls && "https", host, webuiPort: rpcPort });
+}
+
+export interface CallOptions extends Transport {
   method: "GET" | "POST" | "PUT" | "DELETE";
   /** Sent as JSON. */
   body?: unknown;
@@ -24,7 +40,8 @@ export interface Answer {
 
 /** Sends a JSON request to another node of the cluster. */
 export async function call(url: string, options: CallOptions): Promise<Answer> {
-  const { method, body, token, maxBytes = MAX_ANSWER_BYTES, signal } = options;
+  const { method, body, token, tls, address, proxyLogin, maxBytes = MAX_ANSWER_BYTES, signal } =
+    options;
   try {
     const answer = await exchange({
       method,
@@ -33,7 +50,10 @@ export async function call(url: string, options: CallOptions): Promise<Answer> {
         "accept": "application/json",
         "content-type": "application/json",
         ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
+        ...(proxyLogin && { authorization: proxyLogin }),
       },
+      tls,
+      address,
       body: body === undefined ? undefined : new TextEncoder().encode(JSON.stringify(body)),
       timeoutMs: NO_TIMEOUT_MS,
       signal,
@@ -41,8 +61,25 @@ export async function call(url: string, options: CallOptions): Promise<Answer> {
     return { status: answer.status, body: await readJson(answer.body, maxBytes) };
   } catch (error) {
     // Callers name the request in their own messages.
-    throw error instanceof ExchangeError ? error.cause : error;
+    if (!(error instanceof ExchangeError)) throw error;
+    throw error.wasSent ? withTlsHint(error.cause, tls) : error.cause;
   }
+}
+
+/** A master that refuses a client for its TLS settings just closes the connection. */
+function withTlsHint(error: unknown, tls: Transport["tls"]): unknown {
+  if (!(error instanceof Error)) return error;
+  if (
+    /without an answer|reset|broken pipe|EPIPE|connection closed|close_notify/i.test(error.message)
+  ) {
+    const hint = tls === undefined
+      ? "whether it expects TLS (security.ssl.*)"
+      : "its log for a refused client certificate";
+    error.message = `${
+      error.message.replace(/ \(os error.*/, "")
+    }; if the master runs, check ${hint}`;
+  }
+  return error;
 }
 
 async function readJson(body: AsyncIterable<Uint8Array>, maxBytes: number): Promise<unknown> {

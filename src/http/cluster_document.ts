@@ -53,6 +53,8 @@ export type ClusterRole = "leader" | "standby" | "starting" | "stopping" | "unkn
 export interface ClusterMaster {
   host: string;
   port: number;
+  /** Its page, at the public URL if one is configured; absent if its name is not that of a host. */
+  url?: string;
   role: ClusterRole;
   /** Position in the queue for leadership, 0 for the leader; null if it is not in the queue. */
   place: number | null;

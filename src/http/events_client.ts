@@ -1,5 +1,6 @@
 import { ProtocolError } from "../storage/http/answer.ts";
 import { exchange, ExchangeError, type HttpAnswer } from "../storage/http/client.ts";
+import type { Transport } from "./call.ts";
 
 /** A server-sent event. */
 export interface ReceivedEvent {
@@ -8,7 +9,7 @@ export interface ReceivedEvent {
   data: string;
 }
 
-export interface ReceiveOptions {
+export interface ReceiveOptions extends Transport {
   /** Continues after this event. */
   lastEventId?: string;
   /** Maximum time without any data, including comments. */
@@ -44,12 +45,14 @@ export async function* receiveEvents(
 }
 
 async function open(url: string, options: ReceiveOptions): Promise<HttpAnswer> {
-  const { lastEventId, idleMs: timeoutMs, signal } = options;
+  const { lastEventId, idleMs: timeoutMs, tls, address, proxyLogin, signal } = options;
   const headers = {
     "accept": "text/event-stream",
     ...(lastEventId === undefined ? {} : { "last-event-id": lastEventId }),
+    ...(proxyLogin && { authorization: proxyLogin }),
   };
-  const answer = await exchange({ method: "GET", url: new URL(url), headers, timeoutMs, signal })
+  const request = { method: "GET", url: new URL(url), headers, tls, address, timeoutMs, signal };
+  const answer = await exchange(request)
     .catch((error) => {
       throw toFailure(error, options);
     });

@@ -17,9 +17,10 @@ info:
     Every response of the web UI port contains the role of its master in the header `Masterd-Role`. It is `leader` only if the master led
     before and after creating the response, so a proxy can forward only such responses.
 servers:
-  - url: http://{host}:{webuiPort}
+  - url: "{scheme}://{host}:{webuiPort}"
     description: The web UI port of a master
     variables:
+      scheme: { default: http, enum: [http, https] }
       host: { default: localhost }
       webuiPort: { default: "8081" }
 tags:
@@ -185,9 +186,10 @@ paths:
             application/yaml: { schema: { type: string } }
   /rpc/v1/workers:
     servers: &rpc
-      - url: http://{host}:{rpcPort}
+      - url: "{scheme}://{host}:{rpcPort}"
         description: The RPC port of the leader
         variables:
+          scheme: { default: http, enum: [http, https] }
           host: { default: localhost }
           rpcPort: { default: "50000" }
     post:
@@ -703,6 +705,7 @@ components:
           description: "Position in the queue for leadership, 0 for the leader",
         }
         epoch: { type: [string, "null"] }
+        url: { type: string, description: "Its page, at `masterd.rest.public-url` if that is set" }
         isSelf: { type: boolean }
         isRegistered: { type: boolean }
         connection: { type: [string, "null"] }

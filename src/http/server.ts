@@ -1,7 +1,28 @@
-import { backoff } from "../async/backoff.ts";
+import { withLimit } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import { RateLimitedLog } from "../log/rate_limited_log.ts";
+import { TlsError } from "../security/tls/errors.ts";
+import {
+  type Accepted,
+  listen,
+  type Listener,
+  type TlsServerSettings,
+} from "../security/tls/listen.ts";
 import { jsonResponse } from "./responses.ts";
+import {
+  type ConnectionContext,
+  HttpConnection,
+  ServerRequest,
+  type Timeouts,
+} from "./server/connection.ts";
+import { type ConnectionLimits, ConnectionTable } from "./server/connection_table.ts";
+
+/** The idle timeout is longer than that of common proxies, so that they do not use a connection as it closes. */
+const TIMEOUTS: Timeouts = { headMs: 10_000, idleMs: 300_000, lingerMs: 5000 };
+const NO_LIMITS = { maxConnections: Infinity, maxConnectionsPerAddress: Infinity };
+/** After a connection could not be accepted, for example because all file descriptors are in use. */
+const ACCEPT_RETRY_DELAY_MS = 100;
 
 export interface HttpServerOptions {
   /** The address to listen on; by default, all IPv6 and IPv4 addresses of this host. */
@@ -10,39 +31,50 @@ export interface HttpServerOptions {
   port: number;
   answer: (request: Request) => Response | Promise<Response>;
   logger: Logger;
+  tls?: TlsServerSettings;
+  limits?: ConnectionLimits;
+  timeouts?: Partial<Timeouts>;
   /** How long closing waits for responses in progress. */
   closeTimeoutMs?: number;
 }
 
-const connections = new WeakMap<Request, Deno.ServeHandlerInfo<Deno.NetAddr>>();
-
 /** The IP address from which a request came; undefined if no HttpServer received it. */
 export function clientAddress(request: Request): string | undefined {
-  // A server that listens on all addresses sees IPv4 clients as ::ffff:192.0.2.1.
-  return connections.get(request)?.remoteAddr.hostname.replace(/^::ffff:(?=[\d.]+$)/, "");
+  return request instanceof ServerRequest ? request.clientAddress : undefined;
 }
 
-/** An HTTP server. The port is bound when the constructor returns, and free after disposal. */
+/**
+ * An HTTP/1.1 server. The port is bound when the constructor returns, and free after disposal.
+ * ARCHITECTURE.md explains why it is neither Deno.serve nor node:http.
+ */
 export class HttpServer implements AsyncDisposable {
   readonly port: number;
   readonly #options: HttpServerOptions;
-  readonly #logger: Logger;
+  readonly #clientLog: RateLimitedLog;
+  readonly #listener: Listener;
+  readonly #connections: ConnectionTable<HttpConnection>;
+  readonly #serving = new Set<Promise<void>>();
   readonly #closing = new AbortController();
-  readonly #serving: Promise<void>;
-  /** Undefined while it cannot listen. */
-  #server: Deno.HttpServer<Deno.NetAddr> | undefined;
+  readonly #accepting: Promise<void>;
   #closed: Promise<void> | undefined;
 
   /**
-   * @throws {Deno.errors.AddrInUse} if the port is taken.
+   * @throws {Deno.errors.AddrInUse} if the port is taken
+   * @throws {TlsError} if the settings or files for TLS cannot be used
    */
   constructor(options: HttpServerOptions) {
-    const server = listen(options);
-    this.port = server.addr.port;
-    this.#options = { ...options, port: this.port };
-    this.#logger = options.logger;
-    this.#server = server;
-    this.#serving = this.#keepListening(server);
+    this.#listener = bind(options);
+    this.port = this.#listener.addr.port;
+    this.#options = options;
+    this.#clientLog = new RateLimitedLog(options.logger);
+    this.#connections = new ConnectionTable(options.limits ?? NO_LIMITS);
+    this.#accepting = this.#accept({
+      scheme: options.tls === undefined ? "http" : "https",
+      timeouts: { ...TIMEOUTS, ...options.timeouts },
+      answer: (request) => this.#answer(request),
+      onIdle: (connection, isIdle) => this.#connections.setIdle(connection, isIdle),
+      closing: this.#closing.signal,
+    });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -50,76 +82,70 @@ export class HttpServer implements AsyncDisposable {
     return this.#closed;
   }
 
-  // If Deno's server cannot accept a connection, for example without a free file descriptor, it stops
-  // listening, and fails when its last connection has ended. That must not stop the daemon.
-  async #keepListening(first: Deno.HttpServer<Deno.NetAddr>): Promise<void> {
-    let server: Deno.HttpServer<Deno.NetAddr> | undefined = first;
-    while (server !== undefined) {
-      try {
-        return await server.finished;
-      } catch (error) {
-        const { port } = this;
-        this.#logger.error("no longer accepts connections", { port, error: error as Error });
-        this.#server = undefined;
-        server = this.#server = await this.#listenAgain();
-      }
-    }
-  }
-
-  /** Returns undefined if this server is closed before it succeeds. */
-  async #listenAgain(): Promise<Deno.HttpServer<Deno.NetAddr> | undefined> {
+  async #accept(context: ConnectionContext): Promise<void> {
     const { signal } = this.#closing;
-    const { port } = this;
-    for (const pauseMs of backoff({ initialMs: 100, maxMs: 10_000 })) {
-      await delay(pauseMs, { signal }).catch(() => {});
-      if (signal.aborted) return undefined;
+    while (!signal.aborted) {
       try {
-        const server = listen(this.#options);
-        this.#logger.info("accepts connections again", { port });
-        return server;
+        this.#serve(await this.#listener.accept(), context);
       } catch (error) {
-        this.#logger.warn("cannot accept connections yet", { port, error: error as Error });
+        if (signal.aborted) return;
+        this.#clientLog.warn("cannot accept a client", { port: this.port, error: error as Error });
+        await delay(ACCEPT_RETRY_DELAY_MS, { signal }).catch(() => {});
       }
     }
   }
 
-  // Deno's shutdown() waits for all open connections, under load sometimes forever.
-  async #close(): Promise<void> {
-    this.#closing.abort();
-    const limit = Promise.withResolvers<"late">();
-    const timer = setTimeout(() => limit.resolve("late"), this.#options.closeTimeoutMs ?? 1000);
-    const end = await Promise.race([this.#shutDown(), limit.promise]);
-    clearTimeout(timer);
-    if (end === "late") this.#logger.warn("connections left open", { port: this.port });
+  #serve(accepted: Accepted, context: ConnectionContext): void {
+    const { port } = this;
+    const connection = new HttpConnection(accepted, context);
+    const displaced = this.#connections.add(connection);
+    if (displaced !== undefined) {
+      const fields = { port, client: displaced.address, ...this.#options.limits };
+      this.#clientLog.warn("too many connections, closing the oldest", fields);
+      displaced.close();
+    }
+    const serving: Promise<void> = connection.serve().catch((error) => {
+      // Clients go away at any time, and TCP health checks do so during the handshake.
+      if (!(error instanceof TlsError) || error.kind === "closed") return;
+      this.#clientLog.warn("TLS handshake failed", { port, client: connection.address, error });
+    }).finally(() => {
+      this.#connections.delete(connection);
+      this.#serving.delete(serving);
+    });
+    this.#serving.add(serving);
   }
 
-  async #shutDown(): Promise<void> {
-    await this.#server?.shutdown();
-    await this.#serving;
+  async #answer(request: Request): Promise<Response> {
+    try {
+      return await this.#options.answer(request);
+    } catch (error) {
+      this.#options.logger.error("request failed", { error: error as Error });
+      return jsonResponse(500, { error: "Internal error: see the log of this node" });
+    }
+  }
+
+  async #close(): Promise<void> {
+    const { closeTimeoutMs: timeoutMs = 1000, logger } = this.#options;
+    this.#closing.abort();
+    this.#listener.close();
+    await this.#accepting;
+    for (const connection of this.#connections.list("idle")) connection.close();
+    try {
+      await withLimit(() => Promise.all(this.#serving), { act: "Closing", timeoutMs });
+    } catch {
+      logger.warn("closing connections before their responses are complete", { port: this.port });
+      for (const connection of this.#connections.list("all")) connection.close();
+    }
   }
 }
 
-function listen(options: HttpServerOptions): Deno.HttpServer<Deno.NetAddr> {
-  if (options.hostname !== undefined) return serve(options, options.hostname);
+function bind(options: HttpServerOptions): Listener {
+  const { hostname, port } = options;
+  if (hostname !== undefined) return listen({ hostname, port }, options);
   try {
-    return serve(options, "::");
+    return listen({ hostname: "::", port }, options);
   } catch (error) {
     if (error instanceof Deno.errors.AddrInUse) throw error;
-    return serve(options, "0.0.0.0"); // a host without IPv6
+    return listen({ hostname: "0.0.0.0", port }, options); // a host without IPv6
   }
-}
-
-function serve(options: HttpServerOptions, hostname: string): Deno.HttpServer<Deno.NetAddr> {
-  return Deno.serve({
-    hostname,
-    port: options.port,
-    onListen() {},
-    onError(error) {
-      options.logger.error("request failed", { error: error as Error });
-      return jsonResponse(500, { error: "Internal error: see the log of this node" });
-    },
-  }, (request, connection) => {
-    connections.set(request, connection);
-    return options.answer(request);
-  });
 }

@@ -5,11 +5,10 @@ import { delay } from "../async/delay.ts";
 import { LatestValue } from "../async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/command_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { formatHostPort } from "../config/host_port.ts";
 import { createDirectory } from "../daemon/file_error.ts";
 import { longestStopGrace } from "../daemon/lease_check.ts";
 import { ownProgram } from "../daemon/own_program.ts";
-import type { LeaderAddress, Leadership } from "../election/leadership.ts";
+import { type LeaderAddress, leaderAddress, type Leadership } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
 import type { CommandState } from "../process/command_state.ts";
 import { CoolDown } from "../process/cool_down.ts";
@@ -289,12 +288,11 @@ function leaderEnvironment(
   address: LeaderAddress,
   confDir: string,
 ): Record<string, string> {
-  const { host, webuiPort } = address;
   return {
     MASTERD_ROLE: "leader",
     MASTERD_EPOCH: String(epoch),
     MASTERD_LEADER_SESSION_ID: leaderSessionId,
-    MASTERD_LEADER_ADDRESS: `http://${formatHostPort({ host, port: webuiPort })}`,
+    MASTERD_LEADER_ADDRESS: leaderAddress(address),
     ...masterEnvironment(address, confDir),
   };
 }

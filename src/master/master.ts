@@ -3,7 +3,7 @@ import { LatestValue } from "../async/latest_value.ts";
 import { runTogether } from "../async/run_together.ts";
 import { MAX_WORKERS } from "../cluster/cluster_document.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { formatHostPort, type HostPort } from "../config/host_port.ts";
+import type { HostPort } from "../config/host_port.ts";
 import { serviceAddressOn } from "../config/service_keys.ts";
 import { loadHighAvailability } from "../daemon/high_availability/open.ts";
 import type {
@@ -15,7 +15,12 @@ import { announce } from "../daemon/lifetime.ts";
 import { reportToServiceManager, type ServiceManager } from "../daemon/service_manager.ts";
 import { statusLine } from "../daemon/status_line.ts";
 import { readClusterToken, TokenDigest } from "../daemon/tokens.ts";
-import type { LeaderAddress, LeaderInformation } from "../election/leadership.ts";
+import { WebClient } from "../daemon/web_client.ts";
+import {
+  type LeaderAddress,
+  leaderAddress,
+  type LeaderInformation,
+} from "../election/leadership.ts";
 import type { NodeStatus } from "../http/status.ts";
 import type { Logger } from "../log/logger.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
@@ -29,7 +34,14 @@ import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import { describeNode, StartTime } from "./node_status.ts";
 import { isHeld, MasterRole } from "./role.ts";
-import { claimRpcServer, claimWebServer, rpcAnswer, webAnswer } from "./servers.ts";
+import {
+  claimRpcServer,
+  claimWebServer,
+  connectionLimits,
+  openCommandServer,
+  rpcAnswer,
+  webAnswer,
+} from "./servers.ts";
 import { openSessionRecorder } from "./session_recorder.ts";
 import type { MaintenanceTimes } from "./state/maintenance.ts";
 import { openStateService } from "./state/open_state.ts";
@@ -67,11 +79,14 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const token = await readClusterToken(configuration.tokenFile);
   const clusterToken = token === undefined ? undefined : new TokenDigest(token);
   const switchovers = openSwitchoverService(options, clusterToken);
+  const webClient = new WebClient(configuration);
+  const limits = await connectionLimits(configuration.http);
 
   // These report what the master does, and ask it for its status. They only do so once it exists.
   const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));
   const watch = await openClusterWatch({
     ...options,
+    web: webClient,
     configured: options.masters,
     acceptsSwitchovers: switchovers !== undefined,
     own: () => master.measure({ maxWorkers: MAX_WORKERS }),
@@ -84,7 +99,9 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   // Requests are answered only after the master was created: nothing is awaited until then.
   const { server: web, host } = claimWebServer({
     ...options,
+    limits,
     answer: webAnswer({
+      link: (master) => webClient.link(master),
       status: (options) => master.status(options),
       role: () => master.role.name,
       cluster: watch.calls,
@@ -96,14 +113,14 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   stack.use(watch);
   stack.use(switchovers);
   const state = () => master.components?.state;
-  const rpc = stack.use(claimRpcServer({
-    ...options,
-    answer: rpcAnswer({ configuration, workers, state, clusterToken }),
-  }));
-  const address = {
+  const answer = rpcAnswer({ configuration, workers, state, clusterToken });
+  const rpc = stack.use(claimRpcServer({ ...options, limits, answer }));
+  const commandPort = stack.use(openCommandServer({ ...options, limits, answer }))?.port;
+  const address: LeaderAddress = {
     host,
     webuiPort: web.port,
     rpcPort: rpc.port,
+    ...(configuration.http.restTls && { scheme: "https" }),
     ...serviceAddressOn(host, configuration.service.address),
   };
   const master: Master = new Master({
@@ -113,11 +130,12 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     workers,
     commandMemory: metrics.commandMemory,
   });
-  logger.info("master bound", address);
+  logger.info("master bound", { ...address });
   using _ = master.role.stopWith(signal);
 
   const components = await openComponents(options, {
     openServices,
+    commandPort,
     master,
     metrics,
     watch,
@@ -143,8 +161,9 @@ interface Components {
 
 async function openComponents(
   options: MasterOptions,
-  { openServices, master, metrics, watch, clusterToken, stack, signal }: {
+  { openServices, commandPort, master, metrics, watch, clusterToken, stack, signal }: {
     openServices: Awaited<ReturnType<typeof loadHighAvailability>>;
+    commandPort: number | undefined;
     master: Master;
     metrics: MasterMetrics;
     watch: ClusterWatch;
@@ -182,6 +201,7 @@ async function openComponents(
   const state = zookeeper && await openStateService({
     configuration,
     zookeeper,
+    commandPort,
     clusterToken,
     leader: () => master.leader.value,
     logger: logger.named("state"),
@@ -259,7 +279,6 @@ class Master {
     const { address, role, leader } = this;
     const { connection, zookeeper } = services;
     const followed = { leader, connection, zookeeper, heartbeat, command: command?.state };
-    const { host, webuiPort: port } = address;
     const candidate = { ...components, address, role, workers, observer, logger, ...election };
     this.#components = components;
     role.change({ kind: "started" });
@@ -271,7 +290,7 @@ class Master {
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
-      (signal) => announce(ready, `http://${formatHostPort({ host, port })}`, signal),
+      (signal) => announce(ready, leaderAddress(address), signal),
       (signal) =>
         reportToServiceManager(serviceManager, {
           services,

@@ -1,7 +1,6 @@
-import { formatHostPort } from "../config/host_port.ts";
 import type { ConnectionState } from "../daemon/high_availability/services.ts";
 import { VERSION } from "../daemon/version.ts";
-import { type LeaderInformation, serviceOf } from "../election/leadership.ts";
+import { leaderAddress, type LeaderInformation, serviceOf } from "../election/leadership.ts";
 import type {
   LeaderStatus,
   NodeStatus,
@@ -18,6 +17,7 @@ export interface NodeFacts {
   webuiPort: number;
   /** 0 while no port is bound. */
   rpcPort: number;
+  scheme?: "https";
   serviceAddress?: string;
   start: StartTime;
   clusterId: string;
@@ -67,10 +67,10 @@ export function describeNode(facts: NodeFacts): NodeStatus {
 }
 
 function describeLeader(facts: NodeFacts): LeaderStatus | null {
-  const { role, leader, host, webuiPort: port } = facts;
+  const { role, leader } = facts;
   if (role.kind === "leading" && isHeld(role.leadership)) {
     const { leaderSessionId, epoch } = role.leadership;
-    const address = `http://${formatHostPort({ host, port })}`;
+    const address = leaderAddress(facts);
     const leftMs = role.leadership.deadline() - performance.now();
     const leaseLeftMs = leftMs === Infinity ? null : Math.floor(leftMs);
     return {

@@ -1,5 +1,5 @@
 import type { Configuration } from "../config/configuration.ts";
-import { formatHostPort } from "../config/host_port.ts";
+import { formatHostPort, type HostPort } from "../config/host_port.ts";
 import { StartError } from "../daemon/start_error.ts";
 import type { TokenDigest } from "../daemon/tokens.ts";
 import { bearerToken, withToken } from "../http/bearer_header.ts";
@@ -8,16 +8,18 @@ import { dashboardRoutes } from "../http/dashboard/routes.ts";
 import { flinkRoutes } from "../http/flink_routes.ts";
 import { metricsRoutes, type MetricsText } from "../http/metrics.ts";
 import { openapiRoutes } from "../http/openapi_routes.ts";
-import { RequestError } from "../http/responses.ts";
+import { jsonResponse, RequestError } from "../http/responses.ts";
 import { withRole } from "../http/role_header.ts";
 import { answerBy } from "../http/router.ts";
 import { HttpServer } from "../http/server.ts";
+import type { ConnectionLimits } from "../http/server/connection_table.ts";
 import type { StateCalls } from "../http/state_calls.ts";
 import { stateRoutes } from "../http/state_routes.ts";
 import { type NodeStatus, type Role, statusRoutes } from "../http/status.ts";
 import { type SwitchoverCalls, switchoverRoutes } from "../http/switchover_routes.ts";
 import { type WorkerCalls, workerRoutes } from "../http/worker_calls.ts";
 import type { Logger } from "../log/logger.ts";
+import { TlsError } from "../security/tls/errors.ts";
 import { StateError } from "../state/errors.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import type { StateService } from "./state/state_service.ts";
@@ -25,7 +27,8 @@ import type { StateService } from "./state/state_service.ts";
 type Answer = (request: Request) => Promise<Response>;
 
 export interface WebServerOptions {
-  configuration: Pick<Configuration, "rest">;
+  configuration: Pick<Configuration, "rest" | "http">;
+  limits?: ConnectionLimits;
   addresses: readonly NodeAddress[];
   answer: Answer;
   logger: Logger;
@@ -36,7 +39,7 @@ export interface WebServerOptions {
  * `rest.bind-port` overrides the ports of the masters file.
  */
 export function claimWebServer(options: WebServerOptions): { server: HttpServer; host: string } {
-  const { configuration: { rest }, addresses, answer, logger } = options;
+  const { configuration: { rest, http }, addresses, logger } = options;
   const { bindPort, bindAddress: hostname } = rest;
   const choices = bindPort
     ? [...bindPort.ports()].map((port) => ({ host: addresses[0]!.host, port }))
@@ -44,7 +47,7 @@ export function claimWebServer(options: WebServerOptions): { server: HttpServer;
   return claimPort({
     choices,
     bind: ({ host, port }) => ({
-      server: new HttpServer({ hostname, port, answer, logger }),
+      server: new HttpServer({ ...options, hostname, port, tls: http.restTls?.server }),
       host,
     }),
     server: "web UI",
@@ -63,25 +66,68 @@ function addressesMessage(addresses: readonly NodeAddress[]): string {
 }
 
 export interface RpcServerOptions {
-  configuration: Pick<Configuration, "highAvailability" | "jobmanager">;
+  configuration: Pick<Configuration, "highAvailability" | "jobmanager" | "http">;
+  limits?: ConnectionLimits;
   answer: Answer;
   logger: Logger;
 }
 
 /** Binds the port for workers: the first free one of the configured range, or without high availability the only one. */
 export function claimRpcServer(options: RpcServerOptions): HttpServer {
-  const { configuration: { highAvailability, jobmanager }, answer, logger } = options;
+  const { configuration: { highAvailability, jobmanager, http }, logger } = options;
+  const tls = http.internalTls?.server;
   const isStandalone = highAvailability.mode.kind === "none";
   const range = highAvailability.jobmanagerPort;
   const key = isStandalone ? "jobmanager.rpc.port" : "high-availability.jobmanager.port";
   const text = isStandalone ? String(jobmanager.rpcPort) : range.text;
   return claimPort({
     choices: [...isStandalone ? [jobmanager.rpcPort] : range.ports()].map((port) => ({ port })),
-    bind: ({ port }) => new HttpServer({ hostname: jobmanager.bindHost, port, answer, logger }),
+    bind: ({ port }) => new HttpServer({ ...options, hostname: jobmanager.bindHost, port, tls }),
     server: "RPC server",
     exhausted: `Cannot start the RPC server on any port of ${key} ${text}`,
     logger,
   });
+}
+
+/**
+ * If the RPC port uses TLS, serves the state without it on the loopback interface, so that the leader's command
+ * needs only its token, and no access to the key of the host.
+ */
+export function openCommandServer(
+  { configuration: { http, jobmanager }, answer, limits, logger }: Required<RpcServerOptions>,
+): HttpServer | undefined {
+  if (http.internalTls === undefined || jobmanager.command === undefined) return undefined;
+  return new HttpServer({
+    hostname: "127.0.0.1",
+    port: 0,
+    answer: (request) =>
+      /^http:\/\/[^/]+\/rpc\/v1\/leaderships\//.test(request.url)
+        ? answer(request)
+        : jsonResponse(404, { error: "This port serves only the state" }),
+    limits: { ...limits, maxConnections: Math.ceil(limits.maxConnections / 4) },
+    logger,
+  });
+}
+
+/** Files that a master needs besides its clients: ZooKeeper, guards, logs and the runtime. */
+const RESERVED_FILES = 64;
+
+/** The configured limits of each port, reduced so that clients cannot use up the file descriptors. */
+export async function connectionLimits(
+  { maxConnections, maxConnectionsPerAddress }: ConnectionLimits,
+): Promise<ConnectionLimits> {
+  const share = Math.max(8, Math.floor((await openFilesLimit() - RESERVED_FILES) * 0.4));
+  return { maxConnections: Math.min(maxConnections, share), maxConnectionsPerAddress };
+}
+
+async function openFilesLimit(): Promise<number> {
+  const options = { args: ["-c", "ulimit -n"], signal: AbortSignal.timeout(10_000) };
+  try {
+    const { stdout } = await new Deno.Command("/bin/sh", options).output();
+    return Number(new TextDecoder().decode(stdout)) || Infinity;
+  } catch {
+    return Infinity;
+  }
 }
 
 export interface PortClaim<C extends { port: number }, T> {
@@ -106,6 +152,9 @@ export function claimPort<C extends { port: number }, T>(claim: PortClaim<C, T>)
     try {
       return bind(choice);
     } catch (error) {
+      if (error instanceof TlsError) {
+        throw new StartError(`Cannot use TLS for the ${server}`, { cause: error });
+      }
       if (!isUnavailable(error)) {
         throw new StartError(`Cannot bind the ${server} to port ${port}`, { cause: error });
       }
@@ -123,6 +172,8 @@ function isUnavailable(error: unknown): boolean {
 export interface WebCalls {
   status: (options?: { maxWorkers?: number }) => NodeStatus;
   role: () => Role;
+  /** The page of a master. */
+  link?: (master: HostPort) => string | undefined;
   cluster: ClusterCalls;
   metrics: () => Promise<MetricsText>;
   /** Undefined if switchovers cannot be requested over HTTP. */
@@ -130,10 +181,10 @@ export interface WebCalls {
 }
 
 /** Answers the requests to the web UI port. */
-export function webAnswer({ status, role, cluster, metrics, switchovers }: WebCalls): Answer {
+export function webAnswer({ status, role, link, cluster, metrics, switchovers }: WebCalls): Answer {
   const answer = answerBy([
     ...statusRoutes(status),
-    ...dashboardRoutes(() => status()),
+    ...dashboardRoutes(() => withLeaderLink(status(), link)),
     ...clusterRoutes(cluster),
     ...metricsRoutes(metrics),
     ...openapiRoutes(),
@@ -141,6 +192,14 @@ export function webAnswer({ status, role, cluster, metrics, switchovers }: WebCa
     ...flinkRoutes(),
   ]);
   return withRole(answer, role);
+}
+
+/** The page links to the address of the leader, which browsers behind a proxy cannot reach. */
+function withLeaderLink(status: NodeStatus, link: WebCalls["link"]): NodeStatus {
+  const { leader } = status;
+  const [, host, port] = /^https?:\/\/\[?([^\]/]+)\]?:(\d+)$/.exec(leader?.address ?? "") ?? [];
+  const address = host && link?.({ host, port: Number(port) });
+  return leader?.epoch && address ? { ...status, leader: { ...leader, address } } : status;
 }
 
 export interface RpcCalls {

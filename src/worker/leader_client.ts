@@ -1,7 +1,7 @@
 import { withLimit } from "../async/abortable.ts";
-import { formatHostPort } from "../config/host_port.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
-import { type Answer, call, type CallOptions } from "../http/call.ts";
+import { type Answer, call, type CallOptions, rpcOrigin } from "../http/call.ts";
+import type { TlsClientSettings } from "../security/tls/connect.ts";
 
 /** How a worker identifies itself. */
 export interface WorkerIdentity {
@@ -24,6 +24,7 @@ export class LeaderClient {
   readonly #baseUrl: string;
   readonly #worker: WorkerIdentity;
   readonly #leaderSessionId: string;
+  readonly #tls: TlsClientSettings | undefined;
   readonly #token: string | undefined;
 
   constructor(leader: Pick<LeaderAddress, "host" | "rpcPort">, options: {
@@ -31,9 +32,11 @@ export class LeaderClient {
     leaderSessionId: string;
     /** The token of the cluster, if one is configured. */
     token?: string;
+    tls?: TlsClientSettings;
   }) {
     const { host, rpcPort: port } = leader;
-    this.#baseUrl = `http://${formatHostPort({ host, port })}/rpc/v1/workers`;
+    this.#baseUrl = `${rpcOrigin({ host, rpcPort: port }, options.tls)}/rpc/v1/workers`;
+    this.#tls = options.tls;
     this.#worker = options.worker;
     this.#leaderSessionId = options.leaderSessionId;
     this.#token = options.token;
@@ -63,7 +66,8 @@ export class LeaderClient {
   ): Promise<CallOutcome> {
     try {
       const token = this.#token;
-      const step = (signal: AbortSignal) => call(url, { ...request, token, signal });
+      const step = (signal: AbortSignal) =>
+        call(url, { ...request, token, tls: this.#tls, signal });
       return outcomeOf(await withLimit(step, { act: `${request.method} ${url}`, ...options }));
     } catch (error) {
       if (options.signal?.aborted) throw options.signal.reason;

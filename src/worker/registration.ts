@@ -7,6 +7,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { StartError } from "../daemon/start_error.ts";
 import type { LeaderDetails, LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
+import type { TlsClientSettings } from "../security/tls/connect.ts";
 import { LeaderClient, type WorkerIdentity } from "./leader_client.ts";
 
 /** Whether this worker is registered with a leader. */
@@ -19,6 +20,7 @@ export interface RegistrationOptions {
   configuration: Pick<Configuration, "registration" | "heartbeat">;
   /** The token of the cluster, if one is configured. */
   token?: string;
+  tls?: TlsClientSettings;
   state: LatestValue<RegistrationState>;
   /** Aborts when the worker stops. Only then does it unregister; a former leader does not need that. */
   stopping: AbortSignal;
@@ -104,9 +106,9 @@ async function stayRegistered(
   options: RegistrationOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { worker, token, state } = options;
+  const { worker, token, tls, state } = options;
   const { leaderSessionId, details } = leader;
-  const client = new LeaderClient(details, { worker, leaderSessionId, token });
+  const client = new LeaderClient(details, { worker, leaderSessionId, token, tls });
   try {
     while (true) {
       const heartbeatIntervalMs = await register(client, leader.address, options, signal);

@@ -46,6 +46,7 @@ export async function runWorker(
     worker,
     configuration,
     token,
+    tls: configuration.http.internalTls?.client,
     state: registration,
     stopping: signal,
     logger,

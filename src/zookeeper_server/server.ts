@@ -9,7 +9,7 @@ import type { Connection } from "./connection.ts";
 import { DurableDatabase, recoverData, type RecoveredData } from "./durable_database.ts";
 import { listenAt } from "./listeners.ts";
 import { MemoryAlarm } from "./memory_alarm.ts";
-import { RateLimitedLog } from "./rate_limited_log.ts";
+import { RateLimitedLog } from "../log/rate_limited_log.ts";
 import { FrameWriter } from "./replies.ts";
 import type { ServerContext } from "./server_context.ts";
 import { StallAwareClock } from "./session_expiry.ts";

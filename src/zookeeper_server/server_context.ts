@@ -2,7 +2,7 @@ import type { Id } from "../zookeeper/wire/records.ts";
 import type { ClientSocket } from "./client_socket.ts";
 import type { CommitBarrier } from "./commit_barrier.ts";
 import type { DurableDatabase, EventReceiver } from "./durable_database.ts";
-import type { RateLimitedLog } from "./rate_limited_log.ts";
+import type { RateLimitedLog } from "../log/rate_limited_log.ts";
 import type { FrameWriter } from "./replies.ts";
 import type { Session, Sessions } from "./sessions.ts";
 import type { ServerSettings } from "./settings.ts";

@@ -1,6 +1,6 @@
 import { withLimit } from "../../async/abortable.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../../config/host_port.ts";
-import { call } from "../../http/call.ts";
+import { WebClient } from "../../daemon/web_client.ts";
 import { StateError } from "../../state/errors.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor } from "../configuration_files.ts";
@@ -24,15 +24,16 @@ export async function events(options: Options, context: CommandContext): Promise
   const named = options.parsedOperand((text) => parseHostPort(text, { defaultPort }));
   const format = options.flag("json") ? eventJson : eventLine;
   const show = (event: ReadEvent) => writeLine(context.output, format(event));
+  const web = new WebClient(configuration);
   using interruption = new Interruption();
   const { signal } = interruption;
   try {
     await using source = await JournalSource.open(named, configuration, signal);
     if (options.flag("follow")) {
       const report = (text: string) => context.printError(`masterd: ${printable(text)}`);
-      await follow({ masters: (signal) => source.masters(signal), show, report }, signal);
+      await follow({ masters: (signal) => source.masters(signal), web, show, report }, signal);
     } else {
-      for (const event of await readJournal(await source.first(signal), signal)) {
+      for (const event of await readJournal(web, await source.first(signal), signal)) {
         if (!await show(event)) break;
       }
     }
@@ -42,11 +43,14 @@ export async function events(options: Options, context: CommandContext): Promise
   }
 }
 
-async function readJournal(master: HostPort, signal: AbortSignal): Promise<ReadEvent[]> {
+async function readJournal(
+  web: WebClient,
+  master: HostPort,
+  signal: AbortSignal,
+): Promise<ReadEvent[]> {
   const name = formatHostPort(master);
-  const url = `http://${name}/api/v1/journal`;
   const request = (signal: AbortSignal) =>
-    call(url, { method: "GET", maxBytes: MAX_RESPONSE_BYTES, signal });
+    web.get(master, "/api/v1/journal", { maxBytes: MAX_RESPONSE_BYTES, signal });
   try {
     const limit = { act: `The request to ${name}`, timeoutMs: REQUEST_TIMEOUT_MS, signal };
     const { status, body } = await withLimit(request, limit);

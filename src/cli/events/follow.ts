@@ -4,12 +4,13 @@ import { delay } from "../../async/delay.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import { runTogether } from "../../async/run_together.ts";
 import { formatHostPort, type HostPort } from "../../config/host_port.ts";
-import { receiveEvents } from "../../http/events_client.ts";
+import { WebClient } from "../../daemon/web_client.ts";
 import { parseEvent, type ReadEvent } from "./journal_text.ts";
 
 export interface FollowOptions {
   /** Yields the master to follow, and each change; undefined while it is unknown. */
   masters: (signal: AbortSignal) => AsyncIterable<HostPort | undefined>;
+  web?: WebClient;
   /** Shows an event; false if the output is closed. */
   show: (event: ReadEvent) => Promise<boolean>;
   /** Reports each change of the master, and why a stream ended. */
@@ -76,10 +77,10 @@ class Follower {
     using either = new AnySignal([signal, other.signal]);
     const watching = this.#untilOther(place, either.signal).then(() => other.abort());
     try {
-      const url = `http://${formatHostPort(place)}/api/v1/events`;
+      const { web = new WebClient() } = this.#options;
       const lastEventId = this.#last?.id;
       for await (
-        const { event, id, data } of receiveEvents(url, {
+        const { event, id, data } of web.events(place, {
           lastEventId,
           idleMs: IDLE_MS,
           signal: either.signal,

@@ -1,8 +1,9 @@
 import { delay } from "../../async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { parseHostPort } from "../../config/host_port.ts";
 import type { HighAvailabilityServices } from "../../daemon/high_availability/services.ts";
+import { WebClient } from "../../daemon/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { call } from "../../http/call.ts";
 
 const PROBE_INTERVAL_MS = 100;
 const PROBE_TIMEOUT_MS = 2000;
@@ -11,7 +12,7 @@ const PROBE_TIMEOUT_MS = 2000;
 export async function* leaderChanges(
   services: HighAvailabilityServices,
   { configuration, signal }: {
-    configuration: Pick<Configuration, "highAvailability">;
+    configuration: Pick<Configuration, "highAvailability" | "rest" | "http">;
     signal: AbortSignal;
   },
 ): AsyncGenerator<LeaderInformation | undefined, void, void> {
@@ -19,28 +20,28 @@ export async function* leaderChanges(
   const published = services.followLeader({ signal });
   if (!isStandalone) return yield* published;
   for await (const leader of published) {
-    if (leader !== undefined) return yield* probed(leader, signal);
+    if (leader !== undefined) return yield* probed(leader, new WebClient(configuration), signal);
   }
 }
 
 // Without high availability, the address comes from the configuration, so check whether a master responds there.
 async function* probed(
   leader: LeaderInformation,
+  web: WebClient,
   signal: AbortSignal,
 ): AsyncGenerator<LeaderInformation | undefined, void, void> {
   let wasLeading: boolean | undefined;
   while (!signal.aborted) {
-    const isLeading = await leads(leader);
+    const isLeading = await leads(leader, web);
     if (isLeading !== wasLeading && !signal.aborted) yield isLeading ? leader : undefined;
     wasLeading = isLeading;
     await delay(PROBE_INTERVAL_MS, { signal }).catch(() => {});
   }
 }
 
-async function leads({ address }: LeaderInformation): Promise<boolean> {
+async function leads({ address }: LeaderInformation, web: WebClient): Promise<boolean> {
   const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-  const response = await call(`${address}/leader`, { method: "GET", signal }).catch(() =>
-    undefined
-  );
+  const master = parseHostPort(address.split("//")[1]!);
+  const response = await web.get(master, "/leader", { signal }).catch(() => undefined);
   return response?.status === 200;
 }

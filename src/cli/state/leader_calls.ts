@@ -57,7 +57,13 @@ export class LeaderCalls {
     const { leaderSessionId, details } = await this.#leader();
     this.#leaderSessionId = leaderSessionId;
     const { token, file } = await findToken(this.#options.access.configuration, details);
-    const client = new StateClient(details, { leaderSessionId, token, timeoutMs: CALL_TIMEOUT_MS });
+    const tls = this.#options.access.configuration.http.internalTls?.client;
+    const client = new StateClient(details, {
+      leaderSessionId,
+      token,
+      tls,
+      timeoutMs: CALL_TIMEOUT_MS,
+    });
     try {
       return await this.#whileLeading((signal) => act(client, { signal }));
     } catch (error) {

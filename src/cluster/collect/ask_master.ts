@@ -2,12 +2,14 @@ import type { ResolveHost } from "zookeeper";
 import { withLimit } from "../../async/abortable.ts";
 import { AnySignal } from "../../async/any_signal.ts";
 import { formatHostPort, type HostPort } from "../../config/host_port.ts";
+import type { WebClient, WebPort } from "../../daemon/web_client.ts";
 import { type MasterStatus, requestStatus } from "./master_status.ts";
 import type { Clock, MasterAnswer } from "../snapshot.ts";
 import { failureText, shortText } from "../text.ts";
 
 export interface AskOptions {
   clusterId: string;
+  web?: WebClient;
   resolve: ResolveHost;
   limitMs: number;
   signal: AbortSignal;
@@ -39,6 +41,7 @@ async function askAddresses(
   { host, port }: HostPort,
   options: AskOptions,
 ): Promise<MasterAnswer> {
+  if (options.web?.isDirect({ host, port }) === false) return askAddress({ host, port }, options);
   const resolved = await options.resolve(host).catch((cause) => {
     throw new UnknownHostError("its host name cannot be resolved here", { cause });
   });
@@ -48,7 +51,7 @@ async function askAddresses(
   const { signal } = either;
   try {
     const answers = addresses.map((address) =>
-      askAddress({ host: address, port }, formatHostPort({ host, port }), { ...options, signal })
+      askAddress({ host, port, address }, { ...options, signal })
     );
     return await firstMaster(answers);
   } finally {
@@ -73,12 +76,12 @@ async function firstMaster(answers: readonly Promise<MasterAnswer>[]): Promise<M
 }
 
 async function askAddress(
-  address: HostPort,
-  name: string,
-  { clusterId, limitMs, signal }: AskOptions,
+  master: WebPort,
+  { clusterId, web, limitMs, signal }: AskOptions,
 ): Promise<MasterAnswer> {
+  const name = formatHostPort(master);
   const askedAt = Date.now();
-  const { httpStatus, status } = await requestStatus(address, { limitMs, signal });
+  const { httpStatus, status } = await requestStatus(master, { web, limitMs, signal });
   if (status === undefined) {
     return { kind: "foreign", fact: `another program answers there (HTTP ${httpStatus})` };
   }

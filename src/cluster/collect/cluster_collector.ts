@@ -1,6 +1,7 @@
 import { resolveHost } from "zookeeper";
 import { inParallel } from "../../async/in_parallel.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { WebClient } from "../../daemon/web_client.ts";
 import { askMaster } from "./ask_master.ts";
 import { ElectionSource } from "./election_source.ts";
 import { type ConfiguredCluster, loadConfiguredCluster } from "./configured_cluster.ts";
@@ -39,6 +40,7 @@ export class ClusterCollector implements AsyncDisposable {
   readonly #mode: ClusterSnapshot["mode"];
   readonly #expected: ConfiguredCluster;
   readonly #election: ElectionSource;
+  readonly #web: WebClient;
   readonly #names = new HostNames();
 
   static async open(
@@ -47,15 +49,16 @@ export class ClusterCollector implements AsyncDisposable {
   ): Promise<ClusterCollector> {
     const expected = await loadConfiguredCluster(configuration);
     const election = await ElectionSource.open(configuration, options);
-    return new ClusterCollector(configuration.highAvailability.mode.kind, expected, election);
+    return new ClusterCollector(configuration, expected, election);
   }
 
   private constructor(
-    mode: ClusterSnapshot["mode"],
+    configuration: Configuration,
     expected: ConfiguredCluster,
     election: ElectionSource,
   ) {
-    this.#mode = mode;
+    this.#mode = configuration.highAvailability.mode.kind;
+    this.#web = new WebClient(configuration);
     this.#expected = expected;
     this.#election = election;
   }
@@ -106,7 +109,13 @@ export class ClusterCollector implements AsyncDisposable {
     const limitMs = Math.min(options.limitMs, MASTER_LIMIT_MS);
     const answers = await Promise.all(ports.map(async (port) => ({
       port,
-      answer: await askMaster({ host, port }, { signal, limitMs, clusterId, resolve: resolveHost }),
+      answer: await askMaster({ host, port }, {
+        signal,
+        limitMs,
+        clusterId,
+        web: this.#web,
+        resolve: resolveHost,
+      }),
     })));
     const { port, answer }: { port?: number; answer: MasterAnswer } =
       answers.find(({ answer }) => answer.kind === "master") ??
@@ -125,7 +134,7 @@ export class ClusterCollector implements AsyncDisposable {
     const master = actingLeader(seen) ?? answering(seen)[0];
     if (this.#mode !== "zookeeper" || master === undefined) return undefined;
     const limits = { signal, limitMs: Math.min(limitMs, MASTER_LIMIT_MS) };
-    return await askFailovers(master, { ...limits, resolve: resolveHost });
+    return await askFailovers(master, { ...limits, web: this.#web, resolve: resolveHost });
   }
 
   async #countWorkers(

@@ -1,6 +1,6 @@
 import { withLimit } from "../../async/abortable.ts";
-import { formatHostPort, type HostPort } from "../../config/host_port.ts";
-import { call } from "../../http/call.ts";
+import type { HostPort } from "../../config/host_port.ts";
+import { WebClient } from "../../daemon/web_client.ts";
 import type { ResolveHost } from "zookeeper";
 import { fields } from "../../election/json_document.ts";
 import { shortText, textOr } from "../text.ts";
@@ -24,17 +24,19 @@ const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 /** Asks a master for the last leaderships; undefined if that fails, rejects only with the signal's reason. */
 export async function askFailovers(
   { host, port }: HostPort,
-  { resolve, limitMs: timeoutMs, signal }: {
+  { web = new WebClient(), resolve, limitMs: timeoutMs, signal }: {
+    web?: WebClient;
     resolve: ResolveHost;
     limitMs: number;
     signal: AbortSignal;
   },
 ): Promise<readonly Failover[] | undefined> {
   const ask = async (limited: AbortSignal) => {
-    for (const address of await resolve(host)) {
-      const url = `http://${formatHostPort({ host: address, port })}/api/v1/cluster`;
-      const options = { method: "GET", maxBytes: MAX_ANSWER_BYTES, signal: limited } as const;
-      const answer = await call(url, options).catch(() => undefined);
+    for (const address of web.isDirect({ host, port }) ? await resolve(host) : [undefined]) {
+      const options = { maxBytes: MAX_ANSWER_BYTES, signal: limited };
+      const answer = await web.get({ host, port, address }, "/api/v1/cluster", options).catch(() =>
+        undefined
+      );
       if (answer?.status === 200) return parseFailovers(answer.body);
     }
   };

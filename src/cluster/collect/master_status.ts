@@ -1,7 +1,7 @@
 import { withLimit } from "../../async/abortable.ts";
-import { formatHostPort, type HostPort } from "../../config/host_port.ts";
+import { formatHostPort } from "../../config/host_port.ts";
+import { WebClient, type WebPort } from "../../daemon/web_client.ts";
 import { fields, isPort } from "../../election/json_document.ts";
-import { call } from "../../http/call.ts";
 import type {
   ConnectionStatus,
   LeaderStatus,
@@ -67,16 +67,13 @@ export interface StatusAnswer {
 
 /** Requests the status of the master at one address. Does not wrap connection errors. */
 export async function requestStatus(
-  { host, port }: HostPort,
-  options: { maxWorkers?: number; limitMs?: number; signal: AbortSignal },
+  master: WebPort,
+  options: { web?: WebClient; maxWorkers?: number; limitMs?: number; signal: AbortSignal },
 ): Promise<StatusAnswer> {
-  const { limitMs: timeoutMs = LIMIT_MS, signal, ...limits } = options;
-  // The address may come from ZooKeeper, where others can write.
-  if (!/^[A-Za-z0-9._:-]{1,253}$/.test(host)) throw new Error("its host name is invalid");
-  const name = formatHostPort({ host, port });
-  const url = `http://${name}/api/v1/status`;
+  const { web = new WebClient(), limitMs: timeoutMs = LIMIT_MS, signal, ...limits } = options;
+  const name = formatHostPort(master);
   const request = (signal: AbortSignal) =>
-    call(url, { method: "GET", maxBytes: MAX_ANSWER_BYTES, signal });
+    web.get(master, "/api/v1/status", { maxBytes: MAX_ANSWER_BYTES, signal });
   const act = `Requesting the status of ${name}`;
   const { status: httpStatus, body } = await withLimit(request, { act, timeoutMs, signal });
   return { httpStatus, status: parseMasterStatus(body, limits) };

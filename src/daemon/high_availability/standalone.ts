@@ -1,8 +1,12 @@
 import { LatestValue } from "../../async/latest_value.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { formatHostPort } from "../../config/host_port.ts";
 import { serviceAddressOn } from "../../config/service_keys.ts";
-import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
+import {
+  type LeaderAddress,
+  leaderAddress,
+  type LeaderInformation,
+  type Leadership,
+} from "../../election/leadership.ts";
 import { VERSION } from "../version.ts";
 import type { ConnectionState, HighAvailabilityServices } from "./services.ts";
 
@@ -23,12 +27,13 @@ export function openStandaloneServices(configuration: Configuration): HighAvaila
   };
 }
 
-function configuredLeader({ jobmanager, rest, service }: Configuration): LeaderInformation {
+function configuredLeader({ jobmanager, rest, http, service }: Configuration): LeaderInformation {
   const { rpcAddress: host, rpcPort } = jobmanager;
-  const address = {
+  const address: LeaderAddress = {
     host,
     webuiPort: rest.port,
     rpcPort,
+    ...(http.restTls && { scheme: "https" }),
     ...serviceAddressOn(host, service.address),
   };
   return leaderAt(address, rest.address);
@@ -37,7 +42,7 @@ function configuredLeader({ jobmanager, rest, service }: Configuration): LeaderI
 function leaderAt(address: LeaderAddress, webHost: string = address.host): LeaderInformation {
   return {
     leaderSessionId: STANDALONE_LEADER_SESSION_ID,
-    address: `http://${formatHostPort({ host: webHost, port: address.webuiPort })}`,
+    address: leaderAddress({ ...address, host: webHost }),
     details: { ...address, epoch: 0n, version: VERSION },
   };
 }

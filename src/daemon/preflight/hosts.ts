@@ -51,10 +51,11 @@ function otherHosts({ masters, workers, zooCfg }: Installation, isLocal: LocalHo
 const LOCALHOST = "localhost";
 
 function loopbackListeners({ loaded }: Installation, others: string): Problem[] {
-  const { configuration: { jobmanager, rest }, places } = loaded;
+  const { configuration: { jobmanager, rest, http }, places } = loaded;
+  const webAddress = http.publicUrl === undefined ? rest.bindAddress : undefined;
   const listeners = [
     { key: KEYS.bindHost, address: jobmanager.bindHost, users: "workers" },
-    { key: KEYS.restBindAddress, address: rest.bindAddress, users: "clients and other masters" },
+    { key: KEYS.restBindAddress, address: webAddress, users: "clients and other masters" },
   ];
   return listeners.flatMap(({ key: { name: key }, address, users }) => {
     if (address === undefined || !isLoopback(address)) return [];

@@ -18,6 +18,7 @@ import { localHostTest, localIdentity, readEtcHosts } from "../local_host.ts";
 import { chooseServer, type ServerKind } from "../zookeeper_server/server_choice.ts";
 import { checkFiles } from "./files.ts";
 import { checkHosts } from "./hosts.ts";
+import { checkHttps } from "./https.ts";
 import { type Findings, type Installation, joinFindings } from "./installation.ts";
 import { checkService } from "./service.ts";
 import { checkStorage } from "./storage.ts";
@@ -54,6 +55,7 @@ export async function runPreflight(
     { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },
     await checkStorage(installation, { signal }),
     { problems: [], warnings: checkHosts(installation, isLocal) },
+    checkHttps(installation, isLocal),
     await checkService(installation, isLocal),
     await checkZooCfg(installation, options),
   ]);

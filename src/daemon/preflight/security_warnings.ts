@@ -13,13 +13,12 @@ const PROTECTIONS: readonly Protection[] = [
   {
     keys: /^security\.ssl\.rest\.(?:authentication-)?enabled$/,
     gap: "the HTTP port of each master (web page, status, API) is not encrypted",
-    advice: "put a TLS proxy in front of it, and bind it to localhost (rest.bind-address)",
+    advice: pemAdvice("rest"),
   },
   {
     keys: /^security\.ssl\.(?:internal\.)?enabled$/,
     gap: "connections between masters and workers are not encrypted",
-    advice: "use a private network or a VPN between the hosts, and masterd.token-file to " +
-      "authenticate calls",
+    advice: pemAdvice("internal"),
   },
   {
     keys: /^(?:fs\.)?s3a?\.(?:sse\.|server-side-encryption|encryption\.)/,
@@ -39,4 +38,9 @@ export function checkProtection(
     const message = `has no effect in masterd: ${protection.gap}; ${protection.advice}`;
     return [{ ...places.get(key), key, message }];
   });
+}
+
+function pemAdvice(port: string): string {
+  return `set masterd.${port}.tls.cert-file, .key-file and .ca-file, because masterd reads PEM ` +
+    "files instead of keystores (docs/https.md)";
 }

@@ -3,6 +3,7 @@ import { delay } from "../../async/delay.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import { runTogether } from "../../async/run_together.ts";
 import type { HostPort } from "../../config/host_port.ts";
+import type { WebClient } from "../../daemon/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
 import type { ClusterDocument } from "../../http/cluster_document.ts";
@@ -25,6 +26,7 @@ export interface ClusterFeedOptions {
   /** Undefined if ZooKeeper is not used. */
   candidates: LatestValue<Candidates | undefined> | undefined;
   pause: LatestValue<Pause | undefined>;
+  web?: WebClient;
   hub: EventHub;
   viewers: Viewers;
   logger: Logger;
@@ -89,11 +91,11 @@ export class ClusterFeed implements MasterObserver {
     leader: LatestValue<LeaderInformation | undefined>,
     signal: AbortSignal,
   ): Promise<void> {
-    const { candidates, pause, logger } = this.#options;
+    const { candidates, pause, web, logger } = this.#options;
     const own = () => this.#options.own().status.node;
     try {
       await runTogether([
-        (signal) => askLeader(this.#answer, { leader, own }, signal),
+        (signal) => askLeader(this.#answer, { leader, own, web }, signal),
         (signal) => this.#ringAt(leader, signal),
         (signal) => this.#ringAt(this.#answer, signal),
         (signal) => this.#ringAt(pause, signal),
@@ -197,7 +199,7 @@ export class ClusterFeed implements MasterObserver {
       configured,
     });
     const ticks = performance.now();
-    const options = { own, now: new Date(), ticks, acceptsSwitchovers };
+    const options = { own, now: new Date(), ticks, acceptsSwitchovers, web: this.#options.web };
     return {
       ticks,
       document: () => clusterDocument(snapshot, options),

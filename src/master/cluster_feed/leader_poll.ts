@@ -5,6 +5,7 @@ import { MAX_WORKERS } from "../../cluster/cluster_document.ts";
 import type { MasterView } from "../../cluster/collect/master_snapshot.ts";
 import { requestStatus } from "../../cluster/collect/master_status.ts";
 import { failureText } from "../../cluster/text.ts";
+import { HiddenMasterError, type WebClient } from "../../daemon/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 
 /** The result of the last request to the leader; `unasked`: there is no leader, or no other master. */
@@ -14,6 +15,7 @@ export interface LeaderPollOptions {
   leader: LatestValue<LeaderInformation | undefined>;
   /** The address of this master, which does not send requests to itself. */
   own: () => { host: string; webuiPort: number };
+  web?: WebClient;
   intervalMs?: number;
   limitMs?: number;
 }
@@ -42,7 +44,7 @@ export async function askLeader(
 
 async function answerOf(
   leader: LeaderInformation | undefined,
-  { own, limitMs }: LeaderPollOptions,
+  { own, web, limitMs }: LeaderPollOptions,
   signal: AbortSignal,
 ): Promise<LeaderAnswer> {
   if (leader?.details === undefined) return { kind: "unasked" };
@@ -51,7 +53,7 @@ async function answerOf(
   if (host === self.host && port === self.webuiPort) return { kind: "unasked" };
   const askedAt = performance.now();
   try {
-    const limits = { maxWorkers: MAX_WORKERS, limitMs, signal };
+    const limits = { web, maxWorkers: MAX_WORKERS, limitMs, signal };
     const { status } = await requestStatus({ host, port }, limits);
     const isLeader = status?.role === "leader" && status.leader?.own &&
       status.leader.leaderSessionId === leaderSessionId;
@@ -59,6 +61,7 @@ async function answerOf(
     return { kind: "unreachable", cause: "it does not report that it is the leader" };
   } catch (error) {
     signal.throwIfAborted();
+    if (error instanceof HiddenMasterError) return { kind: "unasked" };
     return { kind: "unreachable", cause: failureText(error) };
   }
 }

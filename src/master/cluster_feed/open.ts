@@ -1,4 +1,5 @@
 import { LatestValue } from "../../async/latest_value.ts";
+import { requestStatus } from "../../cluster/collect/master_status.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Pause } from "../../election/pause.ts";
 import type { ClusterCalls } from "../../http/cluster_routes.ts";
@@ -12,7 +13,7 @@ import { ClusterFeed, type ClusterFeedOptions } from "./cluster_feed.ts";
 import { Viewers } from "./viewers.ts";
 
 export interface ClusterWatchOptions
-  extends Pick<ClusterFeedOptions, "own" | "configured" | "acceptsSwitchovers"> {
+  extends Pick<ClusterFeedOptions, "own" | "web" | "configured" | "acceptsSwitchovers"> {
   configuration: Pick<Configuration, "highAvailability" | "zookeeper">;
   role: () => Role;
   logger: Logger;
@@ -28,7 +29,7 @@ export interface ClusterWatch extends AsyncDisposable {
 
 /** Loads the code for ZooKeeper only if it is used. */
 export async function openClusterWatch(options: ClusterWatchOptions): Promise<ClusterWatch> {
-  const { own, configured, acceptsSwitchovers, role, logger } = options;
+  const { own, web, configured, acceptsSwitchovers, role, logger } = options;
   const journal = new Journal();
   const pause = new LatestValue<Pause | undefined>(undefined);
   const hub: EventHub = new EventHub({ journal, onOpen: () => streamOpened() });
@@ -37,6 +38,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
   const candidates = election?.watch.candidates;
   const feed = new ClusterFeed({
     own,
+    web,
     configured,
     acceptsSwitchovers,
     candidates,
@@ -66,7 +68,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
 }
 
 async function watchElection(
-  { configuration, own, logger }: ClusterWatchOptions,
+  { configuration, own, web, logger }: ClusterWatchOptions,
   { pause, viewers: { wanted } }: { pause: LatestValue<Pause | undefined>; viewers: Viewers },
 ) {
   const { highAvailability: { mode }, zookeeper } = configuration;
@@ -82,6 +84,7 @@ async function watchElection(
       path: layout.history,
       acl: nodeAcl(zookeeper),
       node: () => own().status.node,
+      ask: (leader, { signal }) => requestStatus(leader, { web, signal }),
       logger,
     }),
   };

@@ -1,10 +1,10 @@
 import type { Configuration } from "../../config/configuration.ts";
-import { formatHostPort } from "../../config/host_port.ts";
 import type { SessionSource } from "../../daemon/high_availability/services.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import type { TokenDigest } from "../../daemon/tokens.ts";
 import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
 import { unauthorized } from "../../http/bearer_header.ts";
+import { rpcOrigin } from "../../http/call.ts";
 import type { LeaderPlace, StateCalls } from "../../http/state_calls.ts";
 import type { StateAccess, StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
@@ -23,7 +23,9 @@ import { watchAsStandby } from "./standby_watch.ts";
 import { notLeading, StateApi } from "./state_api.ts";
 
 export interface StateServiceOptions {
-  configuration: Pick<Configuration, "state" | "zookeeper" | "jobmanager">;
+  configuration: Pick<Configuration, "state" | "zookeeper" | "jobmanager" | "http">;
+  /** The port on 127.0.0.1 that the command uses instead of the RPC port. */
+  commandPort?: number;
   storage: Storage;
   /** The session for reads while this master does not lead. */
   zookeeper: SessionSource;
@@ -81,7 +83,7 @@ export class StateService implements AsyncDisposable {
     this.#api = new StateApi({
       leaderState: () => this.#leaderState,
       openReader: (signal) => this.#openReader(signal),
-      leader: () => placeOf(options.leader()),
+      leader: () => placeOf(options),
       isManaged: (name) => this.#files !== undefined && isFilesEntry(name),
       stopping: this.#stopping.signal,
     });
@@ -108,7 +110,7 @@ export class StateService implements AsyncDisposable {
     if (this.#options.clusterToken?.matches(token)) return this.#api;
     if (!this.#token?.matches(token)) throw unauthorized();
     if (this.#leaderState !== undefined) return this.#api;
-    throw notLeading(placeOf(this.#options.leader()));
+    throw notLeading(placeOf(this.#options));
   }
 
   /** Opens the state for this leadership; disposing of the result saves the files and closes it. */
@@ -131,7 +133,12 @@ export class StateService implements AsyncDisposable {
         }
         this.#coolDown.reset();
         leaderState.startMaintenance();
-        return { kind: "recovered", environment: stateEnvironment(leadership, address, token) };
+        const { commandPort } = this.#options;
+        const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
+        return {
+          kind: "recovered",
+          environment: stateEnvironment(leadership, rpcOrigin(server), token),
+        };
       },
       [Symbol.asyncDispose]: async () => {
         await token?.[Symbol.asyncDispose]();
@@ -225,22 +232,22 @@ export class StateService implements AsyncDisposable {
 
 function stateEnvironment(
   { leaderSessionId }: Leadership,
-  { host, rpcPort: port }: LeaderAddress,
+  rpcUrl: string,
   token: LeadershipToken | undefined,
 ): Record<string, string> {
   if (token === undefined) return {};
-  const rpcUrl = `http://${formatHostPort({ host, port })}`;
   return {
     MASTERD_STATE_URL: `${rpcUrl}/rpc/v1/leaderships/${leaderSessionId}/state`,
     MASTERD_STATE_TOKEN_FILE: token.path,
   };
 }
 
-function placeOf(leader: LeaderInformation | undefined): LeaderPlace | null {
+function placeOf(options: StateServiceOptions): LeaderPlace | null {
+  const leader = options.leader();
   if (leader === undefined) return null;
   const { address, leaderSessionId, details } = leader;
   const rpcUrl = details === undefined
     ? null
-    : `http://${formatHostPort({ host: details.host, port: details.rpcPort })}`;
+    : rpcOrigin(details, options.configuration.http.internalTls?.client);
   return { address, rpcUrl, leaderSessionId };
 }

@@ -1,5 +1,7 @@
 import type { Connection } from "./connection.ts";
 
+type Source = Pick<Connection, "peek" | "take">;
+
 /** The bytes received are not a complete HTTP/1.1 answer. */
 export class ProtocolError extends Error {
   override readonly name = "ProtocolError";
@@ -9,7 +11,7 @@ const LINE_FEED = 10;
 const LATIN1 = new TextDecoder("latin1");
 
 /** Reads one line without its end, at most `limit` bytes long. */
-async function readLine(connection: Connection, limit: number): Promise<string> {
+async function readLine(connection: Source, limit: number): Promise<string> {
   let line = "";
   while (true) {
     const bytes = await connection.peek();
@@ -35,7 +37,7 @@ const MAX_HEAD_BYTES = 65_536;
 
 /** Reads the head of the final answer. Calls `onContinue` for a `100 Continue` before it. */
 export async function readAnswerHead(
-  connection: Connection,
+  connection: Source,
   { onContinue }: { onContinue: () => void },
 ): Promise<AnswerHead> {
   while (true) {
@@ -48,7 +50,7 @@ export async function readAnswerHead(
 }
 
 /** Reads `name: value` lines up to an empty one (RFC 9112, 5); also the trailer of a chunked body. */
-async function readHeaders(connection: Connection): Promise<Headers> {
+async function readHeaders(connection: Source): Promise<Headers> {
   const headers = new Headers();
   let left = MAX_HEAD_BYTES;
   while (true) {
@@ -83,7 +85,7 @@ export function hasNoBody(method: string, { status, headers }: AnswerHead): bool
 }
 
 /** Reads a body: chunked, with a given length, or up to the end of the connection. */
-export async function* readBody(connection: Connection, headers: Headers): Pieces {
+export async function* readBody(connection: Source, headers: Headers): Pieces {
   const encoding = headers.get("transfer-encoding")?.toLowerCase();
   if (encoding === "chunked") return yield* readChunks(connection);
   if (encoding !== undefined) throw new ProtocolError(`unknown transfer-encoding ${encoding}`);
@@ -93,7 +95,7 @@ export async function* readBody(connection: Connection, headers: Headers): Piece
   yield* readExactly(connection, Number(length));
 }
 
-async function* readChunks(connection: Connection): Pieces {
+async function* readChunks(connection: Source): Pieces {
   while (true) {
     const size = /^[0-9a-f]{1,12}(?=\s*(;|$))/i.exec(await readLine(connection, MAX_LINE_BYTES));
     if (size === null) throw new ProtocolError("a chunk has no size");
@@ -107,7 +109,7 @@ async function* readChunks(connection: Connection): Pieces {
   await readHeaders(connection);
 }
 
-async function* readExactly(connection: Connection, length: number): Pieces {
+async function* readExactly(connection: Source, length: number): Pieces {
   for (let left = length; left > 0;) {
     const bytes = await connection.peek();
     if (bytes === null) {
@@ -120,7 +122,7 @@ async function* readExactly(connection: Connection, length: number): Pieces {
   }
 }
 
-async function* readToEnd(connection: Connection): Pieces {
+async function* readToEnd(connection: Source): Pieces {
   for (let bytes = await connection.peek(); bytes !== null; bytes = await connection.peek()) {
     const piece = bytes.slice();
     connection.take(piece.length);

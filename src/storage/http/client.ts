@@ -54,7 +54,7 @@ export async function exchange(request: HttpRequest): Promise<HttpAnswer> {
   let wasSent = false;
   try {
     const head = encodeHead(request);
-    const connection = await openConnection(request.url, watch, request.tls);
+    const connection = await openConnection(request.url, watch, request);
     resources.defer(connection.close);
     wasSent = true;
     const answer = await sendAndReadHead({ ...request, head }, connection, watch);

@@ -63,12 +63,12 @@ export class Connection {
 export async function openConnection(
   url: URL,
   watch: ProgressWatch,
-  tls: TlsClientSettings = {},
+  { tls, address: chosen }: { tls?: TlsClientSettings; address?: string } = {},
 ): Promise<Connection> {
   const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
   const isSecure = url.protocol === "https:";
   const port = Number(url.port || (isSecure ? 443 : 80));
-  const addresses = await abortable(addressesOf(hostname), watch.signal);
+  const addresses = await abortable(addressesOf(chosen ?? hostname), watch.signal);
   const timeoutMs = watch.timeoutMs / addresses.length;
   let failure: unknown;
   for (const address of addresses) {

@@ -16,6 +16,8 @@ export interface HttpRequest {
   headers?: Readonly<Record<string, string>>;
   /** An iterable is sent in chunks, unless the header `content-length` states its length. */
   body?: Uint8Array | Bytes;
+  /** The host to connect to, instead of that of the URL. */
+  address?: string;
   /** Timeout without progress. Waiting for the source or the reader of a body does not count. */
   timeoutMs: number;
   /** Cancels the request, and the reading of its answer. */
@@ -154,7 +156,8 @@ function checkLength(
   throw new SourceFailure("The source of the body has the wrong length", { cause });
 }
 
-function asChunk(piece: Uint8Array): Uint8Array {
+/** Frames a piece of a chunked body; the empty one ends it. */
+export function asChunk(piece: Uint8Array): Uint8Array {
   const size = ENCODER.encode(`${piece.length.toString(16)}\r\n`);
   const chunk = new Uint8Array(size.length + piece.length + LINE_END.length);
   chunk.set(size);

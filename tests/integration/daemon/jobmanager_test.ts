@@ -188,26 +188,17 @@ Deno.test("the first signal after an unexpected error does not interrupt the gra
   assert.match(master.text, /\nclosed/);
 });
 
-Deno.test("a master that runs out of file descriptors recovers once some are free", async () => {
+Deno.test("clients cannot use up a low limit of file descriptors", async () => {
   const port = freePort();
   await using home = await factoryHome();
   const address = ["--host", "localhost", "--webui-port", `${port}`];
   const master = home.startWithOpenFiles(100, "jobmanager", ...address);
   await says(master, LEADING);
-  // The kernel accepts connections before the master does, so that only a refused one shows that it
-  // had stopped listening.
-  const crowd: Deno.Conn[] = [];
-  const connect = () =>
-    Deno.connect({ hostname: "127.0.0.1", port }).then(
-      (connection) => crowd.push(connection) > 0,
-      () => false,
-    );
-  await Promise.all(Array.from({ length: 100 }, connect));
-  await until(connect, (isConnected) => !isConnected);
-  for (const connection of crowd) connection.close();
-  await says(master, "no longer accepts connections");
-  const leads = () => get(port, "/leader").then(({ status }) => status, () => 0);
-  await until(leads, (status) => status === 200);
+  using crowd = new DisposableStack();
+  for (let count = 0; count < 200; count++) crowd.use(await Deno.connect({ port }));
+  assert.equal((await get(port, "/leader")).status, 200);
+  await says(master, "too many connections");
+  assert.doesNotMatch(master.text, /open files/);
   assert.equal((await master.stop()).code, 0);
 });
 

@@ -188,6 +188,7 @@ export function testConfiguration(
       bindHost: changes.bindHost ?? "127.0.0.1",
     },
     rest: { port: 8081, bindAddress: "127.0.0.1", ...changes.rest },
+    http: { maxConnections: 4096, maxConnectionsPerAddress: 2048 },
     taskmanager: { ...changes.taskmanager },
     service: { holdTimeoutMs: 30_000 },
     registration: {

@@ -11,11 +11,11 @@ import {
 import { electionLayout } from "../../../src/election/layout.ts";
 import {
   isPublished,
-  leaderAddress,
   publish,
   type Publisher,
   withdraw,
 } from "../../../src/election/leader_publication.ts";
+import { leaderAddress } from "../../../src/election/leadership.ts";
 
 const layout = electionLayout("/flink/cluster_one");
 const LATCH_PATH = `${layout.latch}/_c_x-latch-0000000000`;

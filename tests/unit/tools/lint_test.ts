@@ -38,7 +38,7 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
   [
     "src/config/masters.ts",
     "../http/server.ts",
-    "Layer config may not import http; it may import async, log, zookeeper, election, storage, state, relay, process",
+    "Layer config may not import http; it may import async, log, security, zookeeper, election, storage, state, relay, process",
   ],
   [
     "src/zookeeper/session.ts",
@@ -63,7 +63,7 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
   [
     "src/daemon/lifetime.ts",
     "../master/master.ts",
-    "Layer daemon may not import master; it may import async, log, zookeeper, election, storage, " +
+    "Layer daemon may not import master; it may import async, log, security, zookeeper, election, storage, " +
     "state, relay, process, zookeeper/wire, zookeeper_server, config, http, deno.json",
   ],
   [

@@ -87,10 +87,9 @@ export function addressText({ host, port }) {
 
 /**
  * The URL of another master's page; undefined if its name is not a valid host.
- * @param {{host: string, port: number}} address
+ * @param {{host: string, port: number, url?: string}} master Without `url` from an older version behind the same proxy.
  */
-export function masterUrl({ host, port }) {
+export function masterUrl({ host, port, url = `http://${addressText({ host, port })}/` }) {
   if (!/^[A-Za-z0-9._:-]{1,255}$/.test(host)) return undefined;
-  const url = `http://${addressText({ host, port })}/`;
-  return URL.canParse(url) ? url : undefined;
+  return /^https?:/.test(url) && URL.canParse(url) ? url : undefined;
 }

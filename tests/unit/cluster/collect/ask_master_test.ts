@@ -100,7 +100,8 @@ Deno.test(
     const hungUp = await askRaw(async (visit) => void await visit.readUntil("\r\n\r\n"));
     assert.deepEqual(hungUp, {
       kind: "unreachable",
-      cause: "the server closed the connection without an answer",
+      cause: "the server closed the connection without an answer; " +
+        "if the master runs, check whether it expects TLS (security.ssl.*)",
     });
     const garbage = await askRaw((visit) => visit.say("SSH-2.0-\x1b[2J\r\n"));
     assert.equal(garbage.kind, "unreachable");

@@ -1,4 +1,4 @@
-import type { Fields, Logger } from "../log/logger.ts";
+import type { Fields, Logger } from "./logger.ts";
 
 const MAX_LINES = 20;
 const WINDOW_MS = 10_000;

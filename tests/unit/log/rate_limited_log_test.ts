@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createLogger } from "../../../src/log/logger.ts";
-import { RateLimitedLog } from "../../../src/zookeeper_server/rate_limited_log.ts";
+import { RateLimitedLog } from "../../../src/log/rate_limited_log.ts";
 
 Deno.test("RateLimitedLog limits the number of lines, and reports how many it suppressed", () => {
   const lines: string[] = [];
