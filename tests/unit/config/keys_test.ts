@@ -133,7 +133,7 @@ Deno.test("lookUpKey() recognizes the key prefixes that Flink passes to other pr
     "env.java.home",
     "env.MY_VARIABLE",
     "flink.hadoop.dfs.replication",
-    "security.ssl.rest.enabled",
+    "security.ssl.rest.keystore",
     "containerized.master.env.LD_LIBRARY_PATH",
     "s3.fast.upload",
     "fs.s3a.attempts.maximum",

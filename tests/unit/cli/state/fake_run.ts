@@ -92,6 +92,7 @@ export class FakeRun implements AsyncDisposable {
     const configuration = {
       tokenFile: `${this.homeDir}/token`,
       env: { pidDir: this.homeDir },
+      http: {},
     } as Configuration;
     return {
       configuration,
