@@ -68,10 +68,11 @@ high-availability.zookeeper.client.session-timeout: 10 s
 # s3.secret-key: something
 # s3.path.style.access: true
 
-# A file with a token of at least 16 characters. It must be the same on all hosts, and accessible only to its owner
-# (mode 0600). Masters and workers use the token for their requests, and `masterd state` needs it to change entries.
-# Without this file, workers need no token, and only the leader's command can change entries.
-# masterd.token-file: conf/token
+# A file with one token per line: its name, its roles (read, operate, worker), and at least 16 characters; see
+# docs/access-control.md. Without this file, workers need no token, and only the leader's command can change entries.
+# masterd.token-file: conf/tokens
+# With false, status, events and metrics require a token, too.
+# masterd.anonymous-read: true
 
 # --- Addresses -----------------------------------------------------------------------------------
 

@@ -15,6 +15,9 @@ rule_files:
 scrape_configs:
   # The rules use this name.
   - job_name: masterd
+    # With `masterd.anonymous-read: false`, a file that contains only a token with the role read:
+    # authorization:
+    #   credentials_file: /etc/prometheus/masterd.token
     static_configs:
       # All lines in conf/masters, and a name for the cluster. Add one such entry for each cluster.
       - targets:

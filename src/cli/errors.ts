@@ -1,4 +1,4 @@
-import { TokenError } from "../daemon/tokens.ts";
+import { TokenError } from "../http/token_header.ts";
 import { describeError } from "../log/logger.ts";
 import { StateError } from "../state/errors.ts";
 import { StorageError } from "../storage/errors.ts";

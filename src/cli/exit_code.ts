@@ -1,7 +1,7 @@
 import { ConfigError } from "../config/config_error.ts";
 import { StartError } from "../daemon/start_error.ts";
-import { TokenError } from "../daemon/tokens.ts";
 import { OperationError } from "../hosts/errors.ts";
+import { TokenError } from "../http/token_header.ts";
 import {
   CorruptDataError,
   DataDirectoryError,

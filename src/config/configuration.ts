@@ -63,8 +63,10 @@ export interface Configuration {
   readonly shutdownTimeoutMs: number;
   readonly storage: Readonly<StorageOptions>;
   readonly state: StateConfiguration;
-  /** File with the token for requests between nodes. If it is not set, they contain no token. */
+  /** File with the tokens for requests between nodes. If it is not set, they contain no token. */
   readonly tokenFile?: string;
+  /** Whether reading the status requires a token. */
+  readonly isReadProtected?: boolean;
   /** Whether start and stop of the cluster include ZooKeeper and the installation on new hosts. */
   readonly isManaged: boolean;
   /** Whether `masterd drill` may cause failovers. */

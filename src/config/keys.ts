@@ -1,3 +1,4 @@
+import { ACCESS_KEYS } from "./access_keys.ts";
 import { parseAuthorizations } from "./authorization.ts";
 import { COMMAND_KEYS } from "./command_keys.ts";
 import { parsePositiveDuration } from "./duration.ts";
@@ -253,6 +254,7 @@ export const KEYS = {
     parse: parseSshOptions,
     parseItems: checkSshOptions,
   }),
+  ...ACCESS_KEYS,
   ...COMMAND_KEYS,
   ...KERBEROS_KEYS,
   ...HTTP_KEYS,

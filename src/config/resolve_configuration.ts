@@ -50,7 +50,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     registration: resolveRegistration(resolver),
     shutdownTimeoutMs,
     ...resolveState(resolver, highAvailability),
-    tokenFile: resolver.get(KEYS.tokenFile),
+    ...resolveTokens(resolver),
     isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
     env: resolveEnv(resolver),
@@ -202,4 +202,21 @@ function resolveEnv(resolver: SettingResolver): EnvConfiguration {
     logLevel: resolver.get(KEYS.logLevel),
     sshOptions: resolver.get(KEYS.sshOpts),
   };
+}
+
+function resolveTokens(
+  resolver: SettingResolver,
+): Pick<Configuration, "tokenFile" | "isReadProtected"> {
+  const { tokenFile, anonymousRead } = KEYS;
+  const access = {
+    tokenFile: resolver.get(tokenFile),
+    isReadProtected: !resolver.get(anonymousRead),
+  };
+  if (access.isReadProtected && !resolver.isSet(tokenFile)) {
+    resolver.addProblem(
+      anonymousRead,
+      `false requires tokens; set ${tokenFile.name}, for example conf/tokens`,
+    );
+  }
+  return access;
 }

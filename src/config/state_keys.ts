@@ -111,6 +111,7 @@ export const STATE_KEYS = {
   hdfsDelegationTokenFile: optional({
     name: "masterd.storage.hdfs.delegation-token-file",
     description: "File with an HDFS delegation token.",
+    isSecretFile: true,
     parse: parsePath,
   }),
   stateHistory: defaulted({
@@ -157,11 +158,5 @@ export const STATE_KEYS = {
     default: "1 s",
     description: "Interval between checks of masterd.jobmanager.files for changes.",
     parse: parsePositiveDuration,
-  }),
-  tokenFile: optional({
-    name: "masterd.token-file",
-    description:
-      "File (mode 0600) with the token that authenticates requests between the nodes of the cluster.",
-    parse: parsePath,
   }),
 } as const;

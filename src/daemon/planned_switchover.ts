@@ -12,10 +12,11 @@ import {
 import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/plan.ts";
 import { describeError } from "../log/logger.ts";
 import { StateError } from "../state/errors.ts";
+import { recordAction, type RecordOptions } from "./audit_records.ts";
 import { clientOptions, nodeAcl } from "./high_availability/zookeeper_access.ts";
 import { StartError } from "./start_error.ts";
 
-export interface PlannedSwitchoverOptions {
+export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
   to: string | undefined;
   timeoutMs: number;
@@ -39,7 +40,7 @@ const CONNECT_LIMIT_MS = 10_000;
  */
 export async function planAndSwitchOver(
   configuration: Configuration,
-  { to, timeoutMs, onPlan, signal }: PlannedSwitchoverOptions,
+  { to, timeoutMs, onPlan, actor, logger, signal }: PlannedSwitchoverOptions,
 ): Promise<PlannedSwitchover> {
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") {
@@ -47,6 +48,7 @@ export async function planAndSwitchOver(
   }
   const layout = electionLayout(zookeeper.namespace);
   await using zk = await openSession(configuration, signal);
+  await recordAction(zk, "switchover", { zookeeper, detail: to, actor, logger, signal });
   const planning = await prepareSwitchover(zk, { layout, to, signal });
   if (planning.kind !== "plan") return planning;
   const { plan } = planning;

@@ -1,10 +1,10 @@
+import { TokenError } from "../http/token_header.ts";
 import type { Collection } from "../state/garbage_collector.ts";
 import type { Entry } from "../state/entry.ts";
 import { StateError, type StateErrorKind } from "../state/errors.ts";
 import { asObject, type JsonObject } from "../state/json.ts";
 import { StorageError, type StorageErrorKind } from "../storage/errors.ts";
 import type { BlobInfo } from "../storage/storage.ts";
-import { TokenError } from "./tokens.ts";
 
 /** The response of the state API. */
 export interface Answer {

@@ -3,11 +3,14 @@ import type { Configuration } from "../config/configuration.ts";
 import type { HostPort } from "../config/host_port.ts";
 import { expandPublicUrl, HTTP_KEYS } from "../config/http_keys.ts";
 import { isLoopback } from "../config/locality.ts";
+import { fields } from "../election/json_document.ts";
 import { leaderAddress } from "../election/leadership.ts";
 import { type Answer, call, type CallOptions, type Transport } from "../http/call.ts";
 import { type ReceivedEvent, receiveEvents, type ReceiveOptions } from "../http/events_client.ts";
+import { isDenial, READ_DENIED, TokenError } from "../http/token_header.ts";
 import { readSecretFile } from "../security/secret_file.ts";
 import { localHostTest } from "./local_host.ts";
+import { readStatusToken } from "./token_file.ts";
 
 /** A master listens only on the loopback interface of another host, so its silence means nothing. */
 export class HiddenMasterError extends Error {
@@ -17,14 +20,30 @@ export class HiddenMasterError extends Error {
 /** The web port of a master; `address` selects one IP address of its host. */
 export type WebPort = HostPort & { address?: string };
 
+type TokenSource = () => string | undefined | Promise<string | undefined>;
+
 /** Sends requests to the web port of masters: directly, or through the proxy if they listen on loopback. */
 export class WebClient {
   readonly #http: Partial<Configuration["http"]>;
   /** `rest.bind-address`, if other hosts cannot connect to it. */
   readonly #loopback: string | undefined;
   readonly #isLocal: (host: string) => boolean;
+  readonly #token: TokenSource | undefined;
 
-  constructor({ rest, http }: Partial<Pick<Configuration, "rest" | "http">> = {}) {
+  /**
+   * A client for the CLI. It reads its token for each request, because a command may run while that is replaced.
+   * @throws {TokenError} if it needs one and has none
+   */
+  static async withToken(configuration: Configuration): Promise<WebClient> {
+    const first = await readStatusToken(configuration);
+    return new WebClient(configuration, () => readStatusToken(configuration).catch(() => first));
+  }
+
+  constructor(
+    { rest, http }: Partial<Pick<Configuration, "rest" | "http">> = {},
+    token?: TokenSource,
+  ) {
+    this.#token = token;
     this.#http = http ?? {};
     this.#loopback = isLoopback(rest?.bindAddress ?? "") ? rest?.bindAddress : undefined;
     this.#isLocal = this.#loopback === undefined ? () => false : localHostTest();
@@ -45,15 +64,19 @@ export class WebClient {
   async get(
     master: WebPort,
     path: string,
-    options: Pick<CallOptions, "maxBytes" | "token" | "signal">,
+    options: Pick<CallOptions, "maxBytes" | "signal">,
   ): Promise<Answer> {
     const { base, ...transport } = await this.#locate(master);
     try {
-      const answer = await call(base + path, { method: "GET", ...options, ...transport });
+      const token = await this.#token?.();
+      const answer = await call(base + path, { method: "GET", token, ...options, ...transport });
       // The errors of a master are JSON.
       if (this.#route(master) === "proxy" && answer.status >= 300 && answer.body === undefined) {
         const advice = answer.status === 401 ? `; check ${HTTP_KEYS.proxyPasswordFile.name}` : "";
         throw new Error(`HTTP ${answer.status}${advice}`);
+      }
+      if (isDenial(answer.status) && typeof fields(answer.body).error === "string") {
+        throw new TokenError(READ_DENIED);
       }
       return answer;
     } catch (error) {
@@ -68,7 +91,8 @@ export class WebClient {
   ): AsyncGenerator<ReceivedEvent, void, void> {
     const { base, ...transport } = await this.#locate(master);
     try {
-      yield* receiveEvents(`${base}/api/v1/events`, { ...options, ...transport });
+      const token = await this.#token?.();
+      yield* receiveEvents(`${base}/api/v1/events`, { token, ...options, ...transport });
     } catch (error) {
       options.signal.throwIfAborted();
       throw this.#explain(error, master);
@@ -97,6 +121,7 @@ export class WebClient {
   }
 
   #explain(error: unknown, master: HostPort): unknown {
+    if (error instanceof TokenError) return error;
     const route = this.#route(master);
     if (route === "proxy") {
       return new Error(`at the proxy ${this.#publicUrl(master)}: ${(error as Error).message}`);

@@ -16,6 +16,8 @@ export interface ElectionLayout {
   pause: string;
   /** The last leaderships as JSON; persistent. */
   history: string;
+  /** The parent of the records of what operators have requested; persistent. */
+  audit: string;
 }
 
 /** The Flink component whose leader is the web endpoint. */
@@ -35,5 +37,6 @@ export function electionLayout(namespace: string): ElectionLayout {
     switchover: { request: joinPath(switchover, "request"), ready: joinPath(switchover, "ready") },
     pause: joinPath(own, "pause"),
     history: joinPath(own, "history"),
+    audit: joinPath(own, "audit"),
   };
 }

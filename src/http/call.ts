@@ -2,6 +2,7 @@ import { type LeaderAddress, leaderAddress } from "../election/leadership.ts";
 import type { TlsClientSettings } from "../security/tls/connect.ts";
 import { ProtocolError } from "../storage/http/answer.ts";
 import { exchange, ExchangeError, type HttpRequest } from "../storage/http/client.ts";
+import { credentialHeaders } from "./token_header.ts";
 
 const MAX_ANSWER_BYTES = 1024 * 1024;
 /** Callers set their own timeout with the signal. */
@@ -40,8 +41,7 @@ export interface Answer {
 
 /** Sends a JSON request to another node of the cluster. */
 export async function call(url: string, options: CallOptions): Promise<Answer> {
-  const { method, body, token, tls, address, proxyLogin, maxBytes = MAX_ANSWER_BYTES, signal } =
-    options;
+  const { method, body, tls, address, maxBytes = MAX_ANSWER_BYTES, signal } = options;
   try {
     const answer = await exchange({
       method,
@@ -49,8 +49,7 @@ export async function call(url: string, options: CallOptions): Promise<Answer> {
       headers: {
         "accept": "application/json",
         "content-type": "application/json",
-        ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
-        ...(proxyLogin && { authorization: proxyLogin }),
+        ...credentialHeaders(options),
       },
       tls,
       address,

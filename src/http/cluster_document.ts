@@ -95,7 +95,9 @@ export type JournalKind =
   | "state"
   | "command"
   | "switchover"
-  | "pause";
+  | "pause"
+  | "audit"
+  | "rejection";
 
 /** An event that this master observed; further fields are details of the message. */
 export interface JournalEvent {

@@ -16,12 +16,19 @@ export function clusterRoutes({ document, events }: ClusterCalls): Route[] {
     {
       method: "GET",
       path: "/api/v1/cluster",
+      access: "status",
       answer: async () => jsonResponse(200, await document()),
     },
-    { method: "GET", path: "/api/v1/events", answer: (request) => events.open(request) },
+    {
+      method: "GET",
+      path: "/api/v1/events",
+      access: "status",
+      answer: (request) => events.open(request),
+    },
     {
       method: "GET",
       path: "/api/v1/journal",
+      access: "status",
       answer: () => jsonResponse(200, events.journal.document()),
     },
   ];

@@ -1,6 +1,8 @@
 import { ProtocolError } from "../storage/http/answer.ts";
 import { exchange, ExchangeError, type HttpAnswer } from "../storage/http/client.ts";
 import type { Transport } from "./call.ts";
+import { ROLE_HEADER } from "./role_header.ts";
+import { credentialHeaders, isDenial, READ_DENIED, TokenError } from "./token_header.ts";
 
 /** A server-sent event. */
 export interface ReceivedEvent {
@@ -12,6 +14,7 @@ export interface ReceivedEvent {
 export interface ReceiveOptions extends Transport {
   /** Continues after this event. */
   lastEventId?: string;
+  token?: string;
   /** Maximum time without any data, including comments. */
   idleMs: number;
   signal: AbortSignal;
@@ -45,11 +48,11 @@ export async function* receiveEvents(
 }
 
 async function open(url: string, options: ReceiveOptions): Promise<HttpAnswer> {
-  const { lastEventId, idleMs: timeoutMs, tls, address, proxyLogin, signal } = options;
+  const { lastEventId, idleMs: timeoutMs, tls, address, signal } = options;
   const headers = {
     "accept": "text/event-stream",
     ...(lastEventId === undefined ? {} : { "last-event-id": lastEventId }),
-    ...(proxyLogin && { authorization: proxyLogin }),
+    ...credentialHeaders(options),
   };
   const request = { method: "GET", url: new URL(url), headers, tls, address, timeoutMs, signal };
   const answer = await exchange(request)
@@ -59,6 +62,7 @@ async function open(url: string, options: ReceiveOptions): Promise<HttpAnswer> {
   const type = answer.headers.get("content-type") ?? "";
   if (answer.status === 200 && /^text\/event-stream/i.test(type)) return answer;
   answer.discard();
+  if (isDenial(answer.status) && answer.headers.has(ROLE_HEADER)) throw new TokenError(READ_DENIED);
   throw new NoEventsError(`The answer is not an event stream (HTTP ${answer.status})`);
 }
 

@@ -94,6 +94,11 @@ export class EventHub implements EventFeed, Disposable {
   [Symbol.dispose](): void {
     this.#isClosed = true;
     this.#stopListening();
+    this.endStreams();
+  }
+
+  /** Ends all streams. Their readers reconnect, for which they need a token that is still valid. */
+  endStreams(): void {
     for (const stream of this.#streams) stream.end();
     this.#streams.clear();
   }

@@ -10,7 +10,7 @@ const UPLOAD_LIMIT_MS = 60_000;
  * recognizes an error only if `errors` is the only field. Otherwise, it repeats the request for a minute.
  */
 export function flinkRoutes(): Route[] {
-  return METHODS.map((method) => ({ method, path: "/v1/*path", answer: refuse }));
+  return METHODS.map((method) => ({ method, path: "/v1/*path", access: "public", answer: refuse }));
 }
 
 async function refuse({ body }: Request, { path }: { path?: string }): Promise<Response> {

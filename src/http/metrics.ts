@@ -12,6 +12,7 @@ export function metricsRoutes(read: () => Promise<MetricsText>): Route[] {
   return [{
     method: "GET",
     path: "/metrics",
+    access: "status",
     answer: async () => {
       const { contentType, text } = await read();
       return textResponse(200, text, contentType);

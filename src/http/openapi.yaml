@@ -12,6 +12,8 @@ info:
     `error`. Epochs and versions are strings of decimal digits, because they do not fit into JSON numbers. New versions may add fields;
     clients must ignore fields that they do not know.
 
+    `security` names the role that a token needs; `operate` includes `read`. A missing or invalid token gets 401, another role 403.
+
     Requests of Flink's client (`/v1/…`) get 404 with an error in Flink's format, `{"errors": ["…"]}`.
 
     Every response of the web UI port contains the role of its master in the header `Masterd-Role`. It is `leader` only if the master led
@@ -27,10 +29,11 @@ tags:
   - name: role
     description: The role as a status code, for clients that do not read the body
   - name: status
+    description: Reading requires a token if `masterd.anonymous-read` is false
   - name: workers
     description: On the RPC port; a token is required if `masterd.token-file` is set
   - name: state
-    description: On the RPC port; the token of the leader's command, or that of `masterd.token-file`, is required
+    description: On the RPC port; the token of the leader's command, or one of `masterd.token-file`, is required
 paths:
   /:
     get:
@@ -45,11 +48,14 @@ paths:
       tags: [status]
       operationId: status
       summary: The status of this master
+      security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
           description: The master is running
           content:
             application/json: { schema: { $ref: "#/components/schemas/Status" } }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "503":
           description: The master is stopping
           content:
@@ -59,11 +65,14 @@ paths:
       tags: [status]
       operationId: cluster
       summary: The status of the whole cluster; the same from every master
+      security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
           description: What this master knows about the cluster
           content:
             application/json: { schema: { $ref: "#/components/schemas/Cluster" } }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
   /api/v1/events:
     get:
       tags: [status]
@@ -79,31 +88,37 @@ paths:
           in: header
           description: The ID of the last event that was received
           schema: { type: string }
+      security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
           description: A stream of events that does not end
           content:
             text/event-stream: { schema: { type: string } }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Error" }
   /api/v1/journal:
     get:
       tags: [status]
       operationId: journal
       summary: The latest events that this master observed
+      security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
           description: All stored events, oldest first
           content:
             application/json: { schema: { $ref: "#/components/schemas/Journal" } }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
   /api/v1/switchover:
     post:
       tags: [status]
       operationId: switchover
       summary: Transfers leadership to another master
       description: |
-        Requires the token of the cluster (`masterd.token-file`). Takes as long as the leader's command needs to stop and the next one needs to
+        Requires a token with the role `operate` (`masterd.token-file`). Takes as long as the leader's command needs to stop and the next one needs to
         start, and at most 30 s until the target leads. Each master runs only one switchover at a time.
-      security: [{ token: [] }]
+      security: [{ token: [operate] }, { tokenHeader: [operate] }]
       requestBody:
         required: false
         content:
@@ -169,11 +184,14 @@ paths:
       tags: [status]
       operationId: metrics
       summary: Metrics for Prometheus
+      security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
           description: Prometheus's text format
           content:
             text/plain: { schema: { type: string } }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
   /api/v1/openapi.yaml:
     get:
       tags: [status]
@@ -196,7 +214,7 @@ paths:
       tags: [workers]
       operationId: registerWorker
       summary: Registers a worker with the leader
-      security: [{}, { token: [] }]
+      security: [{}, { token: [worker] }, { tokenHeader: [worker] }]
       requestBody:
         required: true
         content:
@@ -214,6 +232,7 @@ paths:
                   heartbeatIntervalMs: { type: integer }
         "400": { $ref: "#/components/responses/Error" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/Refused" }
         "413": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Error" }
@@ -224,7 +243,7 @@ paths:
       tags: [workers]
       operationId: heartbeat
       summary: Sends a heartbeat of a worker
-      security: [{}, { token: [] }]
+      security: [{}, { token: [worker] }, { tokenHeader: [worker] }]
       requestBody:
         required: true
         content:
@@ -238,6 +257,7 @@ paths:
         "204": { description: The worker stays registered }
         "400": { $ref: "#/components/responses/Error" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "404": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/Refused" }
   /rpc/v1/workers/{id}:
@@ -247,7 +267,7 @@ paths:
       tags: [workers]
       operationId: unregisterWorker
       summary: Unregisters a worker
-      security: [{}, { token: [] }]
+      security: [{}, { token: [worker] }, { tokenHeader: [worker] }]
       parameters:
         - name: leaderSessionId
           in: query
@@ -257,6 +277,7 @@ paths:
         "204": { description: The worker is no longer registered }
         "400": { $ref: "#/components/responses/Error" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "404": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/Refused" }
   /rpc/v1/leaderships/{leaderSessionId}/state:
@@ -266,13 +287,14 @@ paths:
       tags: [state]
       operationId: listEntries
       summary: Lists the entries
-      security: [{ token: [] }]
+      security: [{ token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
           description: All readable entries, and the broken ones
           content:
             application/json: { schema: { $ref: "#/components/schemas/StateListing" } }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "404": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/StateError" }
         "503": { $ref: "#/components/responses/StateError" }
@@ -280,7 +302,7 @@ paths:
       tags: [state]
       operationId: collectGarbage
       summary: Deletes blobs that no entry refers to
-      security: [{ token: [] }]
+      security: [{ token: [operate] }, { tokenHeader: [operate] }]
       requestBody:
         required: true
         content:
@@ -305,6 +327,7 @@ paths:
             application/json: { schema: { $ref: "#/components/schemas/StateCollection" } }
         "400": { $ref: "#/components/responses/Error" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/StateError" }
         "503": { $ref: "#/components/responses/StateError" }
   /rpc/v1/leaderships/{leaderSessionId}/state/{name}:
@@ -320,7 +343,7 @@ paths:
       tags: [state]
       operationId: readEntry
       summary: The content of an entry, or its versions
-      security: [{ token: [] }]
+      security: [{ token: [read] }, { tokenHeader: [read] }]
       parameters:
         - name: version
           in: query
@@ -354,6 +377,7 @@ paths:
         "304": { description: The client already has this version }
         "400": { $ref: "#/components/responses/StateError" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "404": { $ref: "#/components/responses/StateError" }
         "409": { $ref: "#/components/responses/StateError" }
         "500": { $ref: "#/components/responses/StateError" }
@@ -362,7 +386,7 @@ paths:
       tags: [state]
       operationId: writeEntry
       summary: Creates an entry, or a new version of it
-      security: [{ token: [] }]
+      security: [{ token: [operate] }, { tokenHeader: [operate] }]
       parameters:
         - $ref: "#/components/parameters/IfMatch"
         - name: If-None-Match
@@ -385,6 +409,7 @@ paths:
             application/json: { schema: { $ref: "#/components/schemas/StateEntry" } }
         "400": { $ref: "#/components/responses/StateError" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "408": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/StateError" }
         "411": { $ref: "#/components/responses/Error" }
@@ -396,12 +421,13 @@ paths:
       tags: [state]
       operationId: deleteEntry
       summary: Deletes an entry with all its versions
-      security: [{ token: [] }]
+      security: [{ token: [operate] }, { tokenHeader: [operate] }]
       parameters: [{ $ref: "#/components/parameters/IfMatch" }]
       responses:
         "204": { description: The entry is deleted }
         "400": { $ref: "#/components/responses/StateError" }
         "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
         "404": { $ref: "#/components/responses/StateError" }
         "409": { $ref: "#/components/responses/StateError" }
         "412": { $ref: "#/components/responses/StateError" }
@@ -409,6 +435,11 @@ paths:
 components:
   securitySchemes:
     token: { type: http, scheme: bearer }
+    tokenHeader:
+      type: apiKey
+      in: header
+      name: Masterd-Token
+      description: For clients behind a proxy that uses `Authorization`. An invalid token gets 403 instead of 401
   parameters:
     WorkerId:
       name: id
@@ -756,7 +787,20 @@ components:
       required: [at, kind, message]
       properties:
         at: { $ref: "#/components/schemas/Time" }
-        kind: { enum: [role, leader, connection, worker, state, command, switchover, pause] }
+        kind: {
+          enum: [
+            role,
+            leader,
+            connection,
+            worker,
+            state,
+            command,
+            switchover,
+            pause,
+            audit,
+            rejection,
+          ],
+        }
         message: { type: string }
     Journal:
       type: object

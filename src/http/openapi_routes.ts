@@ -7,6 +7,7 @@ export function openapiRoutes(): Route[] {
   return [{
     method: "GET",
     path: "/api/v1/openapi.yaml",
+    access: "public",
     answer: () => textResponse(200, document, "application/yaml; charset=utf-8"),
   }];
 }

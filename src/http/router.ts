@@ -5,6 +5,9 @@ export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 /** The values of the parameters in a path, by name. */
 export type PathParameters = Readonly<Record<string, string>>;
 
+/** What a route gives access to, which decides who may use it. */
+export type Access = "public" | "status" | "switchover" | "workers" | "read-state" | "write-state";
+
 export interface Route {
   method: Method;
   /**
@@ -12,6 +15,7 @@ export interface Route {
    * with an asterisk matches the rest of the path, `/files/*path`.
    */
   path: string;
+  access: Access;
   answer: (request: Request, parameters: PathParameters) => Response | Promise<Response>;
 }
 

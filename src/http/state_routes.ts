@@ -24,8 +24,8 @@ import type { StateCall, StateCalls } from "./state_calls.ts";
 
 interface StateRoutesOptions {
   /**
-   * Checks the token of a request, and returns the functions that answer it.
-   * @throws {RequestError} 401 | {StateError}
+   * Returns the functions that answer a request.
+   * @throws {RequestError} | {StateError}
    */
   callsFor: (request: Request) => StateCalls;
   /** Limits for the content of an entry. */
@@ -49,6 +49,7 @@ export function stateRoutes({ callsFor, limits }: StateRoutesOptions): Route[] {
   const route = (method: Method, path: string, answer: Answer): Route => ({
     method,
     path,
+    access: method === "GET" ? "read-state" : "write-state",
     answer: (request, parameters) =>
       answering(request, async () => {
         const calls = callsFor(request);

@@ -111,10 +111,16 @@ export function statusRoutes(status: (options?: { maxWorkers: number }) => NodeS
   const route = (path: string, answer: (status: NodeStatus) => Response): Route => ({
     method: "GET",
     path,
+    access: "public",
     answer: () => answer(status({ maxWorkers: 0 })),
   });
   return [
-    { method: "GET", path: "/api/v1/status", answer: () => statusResponse(status()) },
+    {
+      method: "GET",
+      path: "/api/v1/status",
+      access: "status",
+      answer: () => statusResponse(status()),
+    },
     route("/leader", (now) => roleResponse(now, "leader")),
     route("/standby", (now) => roleResponse(now, "standby")),
     route("/live", () => jsonResponse(200, { live: true })),

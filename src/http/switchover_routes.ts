@@ -1,16 +1,14 @@
-import { bearerToken, unauthorized } from "./bearer_header.ts";
 import { readJson } from "./request_body.ts";
 import { jsonResponse, RequestError } from "./responses.ts";
 import type { Route } from "./router.ts";
 
-/** Starts switchovers for clients with the token of the cluster. */
+/** Starts switchovers. */
 export interface SwitchoverCalls {
-  isAccepted(token: string | undefined): boolean;
   /**
    * Transfers leadership to a master, `host:port`, or to the next in the queue if `to` is undefined.
    * @throws {RequestError} if `to` is not the name of a master
    */
-  switchOver(to: string | undefined): Promise<SwitchoverAnswer>;
+  switchOver(to: string | undefined, request: Request): Promise<SwitchoverAnswer>;
 }
 
 /** `undone`: it failed, or its outcome is unknown; the message names the leader, if known. */
@@ -25,19 +23,20 @@ const MAX_NAME = 300;
 
 /**
  * The route that starts a switchover. Browsers do not let a page of another origin send the required
- * `Authorization` header, so such a page cannot start a switchover in the name of an operator.
+ * token header, so such a page cannot start a switchover in the name of an operator.
  */
 export function switchoverRoutes(calls: SwitchoverCalls | undefined): Route[] {
   return [{
     method: "POST",
     path: "/api/v1/switchover",
+    // Everybody may learn why there are no switchovers.
+    access: calls === undefined ? "public" : "switchover",
     answer: async (request) => {
       if (calls === undefined) {
         const message = "Switchovers over HTTP require masterd.token-file and ZooKeeper";
         throw new RequestError(403, message);
       }
-      if (!calls.isAccepted(bearerToken(request))) throw unauthorized();
-      const { outcome, message } = await calls.switchOver(targetOf(await body(request)));
+      const { outcome, message } = await calls.switchOver(targetOf(await body(request)), request);
       return jsonResponse(STATUSES[outcome], { outcome, message });
     },
   }];

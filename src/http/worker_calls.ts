@@ -34,7 +34,7 @@ export type HeartbeatAnswer = { kind: "alive" } | { kind: "unknown" } | Refusal;
 export interface WorkerCalls {
   register(registration: WorkerRegistration): RegistrationAnswer;
   heartbeat(workerId: string, leaderSessionId: string): HeartbeatAnswer;
-  unregister(workerId: string, leaderSessionId: string): HeartbeatAnswer;
+  unregister(workerId: string, leaderSessionId: string, address?: string): HeartbeatAnswer;
 }
 
 /** Routes on the RPC port with which workers register and send heartbeats. */
@@ -43,6 +43,7 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
     {
       method: "POST",
       path: "/rpc/v1/workers",
+      access: "workers",
       answer: async (request) => {
         const address = clientAddress(request);
         const registration = parseRegistration(await readJson(request));
@@ -54,6 +55,7 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
     {
       method: "PUT",
       path: "/rpc/v1/workers/:id/heartbeat",
+      access: "workers",
       answer: async (request, { id }) => {
         const { leaderSessionId } = asRecord(await readJson(request));
         return heartbeatResponse(
@@ -64,10 +66,11 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
     {
       method: "DELETE",
       path: "/rpc/v1/workers/:id",
+      access: "workers",
       answer: (request, { id }) => {
         const query = new URLSearchParams(request.url.split("?")[1] ?? "");
         const leaderSessionId = parseText("leaderSessionId", query.get("leaderSessionId"));
-        return heartbeatResponse(calls.unregister(id!, leaderSessionId));
+        return heartbeatResponse(calls.unregister(id!, leaderSessionId, clientAddress(request)));
       },
     },
   ];

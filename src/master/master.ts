@@ -14,7 +14,7 @@ import { followLeader } from "../daemon/leader_follower.ts";
 import { announce } from "../daemon/lifetime.ts";
 import { reportToServiceManager, type ServiceManager } from "../daemon/service_manager.ts";
 import { statusLine } from "../daemon/status_line.ts";
-import { readClusterToken, TokenDigest } from "../daemon/tokens.ts";
+import { statusToken, TokenFile } from "../daemon/token_file.ts";
 import { WebClient } from "../daemon/web_client.ts";
 import {
   type LeaderAddress,
@@ -23,6 +23,7 @@ import {
 } from "../election/leadership.ts";
 import type { NodeStatus } from "../http/status.ts";
 import type { Logger } from "../log/logger.ts";
+import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
 import type { LeaderHeartbeat } from "./history/leader_heartbeat.ts";
 import { type LeaderCommand, openLeaderCommand } from "./leader_command.ts";
@@ -76,10 +77,16 @@ export interface MasterOptions {
 export async function runMaster(options: MasterOptions, signal: AbortSignal): Promise<void> {
   const { configuration, logger } = options;
   const openServices = await (options.loadServices ?? loadHighAvailability)(configuration);
-  const token = await readClusterToken(configuration.tokenFile);
-  const clusterToken = token === undefined ? undefined : new TokenDigest(token);
-  const switchovers = openSwitchoverService(options, clusterToken);
-  const webClient = new WebClient(configuration);
+  const { isReadProtected } = configuration;
+  const tokenFile = await TokenFile.open(
+    configuration.tokenFile,
+    isReadProtected ? "read" : undefined,
+  );
+  const switchovers = openSwitchoverService(options);
+  const webClient = new WebClient(
+    configuration,
+    () => statusToken(tokenFile?.tokens, configuration),
+  );
   const limits = await connectionLimits(configuration.http);
 
   // These report what the master does, and ask it for its status. They only do so once it exists.
@@ -94,6 +101,13 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   });
   const observer = observeTogether([metrics, watch.observer], logger);
   const workers = openWorkerRegistry(options, observer);
+  const state = () => master.components?.state;
+  const access = new AccessControl({
+    tokenFile,
+    isReadProtected,
+    isCommandToken: (token): boolean => state()?.isCommandToken(token) ?? false,
+    audit: watch.audit,
+  });
 
   await using stack = new AsyncDisposableStack();
   // Requests are answered only after the master was created: nothing is awaited until then.
@@ -107,13 +121,13 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       cluster: watch.calls,
       metrics: () => metrics.read(),
       switchovers,
+      access,
     }),
   });
   stack.use(web);
   stack.use(watch);
   stack.use(switchovers);
-  const state = () => master.components?.state;
-  const answer = rpcAnswer({ configuration, workers, state, clusterToken });
+  const answer = rpcAnswer({ configuration, workers, state, access });
   const rpc = stack.use(claimRpcServer({ ...options, limits, answer }));
   const commandPort = stack.use(openCommandServer({ ...options, limits, answer }))?.port;
   const address: LeaderAddress = {
@@ -139,11 +153,15 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     master,
     metrics,
     watch,
-    clusterToken,
     stack,
     signal,
   });
-  await master.serve(components, signal);
+  const onChange = isReadProtected ? watch.endStreams : undefined;
+  await runTogether([
+    (signal) => master.serve(components, signal),
+    (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
+    (signal) => watch.audit.run(signal),
+  ], signal);
 }
 
 /** The components that a master opens after binding its ports. */
@@ -161,13 +179,12 @@ interface Components {
 
 async function openComponents(
   options: MasterOptions,
-  { openServices, commandPort, master, metrics, watch, clusterToken, stack, signal }: {
+  { openServices, commandPort, master, metrics, watch, stack, signal }: {
     openServices: Awaited<ReturnType<typeof loadHighAvailability>>;
     commandPort: number | undefined;
     master: Master;
     metrics: MasterMetrics;
     watch: ClusterWatch;
-    clusterToken: TokenDigest | undefined;
     stack: AsyncDisposableStack;
     signal: AbortSignal;
   },
@@ -202,7 +219,6 @@ async function openComponents(
     configuration,
     zookeeper,
     commandPort,
-    clusterToken,
     leader: () => master.leader.value,
     logger: logger.named("state"),
     times: options.maintenance,
@@ -324,12 +340,13 @@ async function openHeartbeat(
 }
 
 function openWorkerRegistry(
-  { configuration: { heartbeat }, logger }: MasterOptions,
+  { configuration: { heartbeat, tokenFile }, logger }: MasterOptions,
   observer: MasterObserver,
 ): WorkerRegistry {
   return new WorkerRegistry({
     heartbeatIntervalMs: heartbeat.intervalMs,
     heartbeatTimeoutMs: heartbeat.timeoutMs,
+    isAnonymous: tokenFile === undefined,
     logger,
     onChange: (change) => observer.workerChanged?.(change),
   });

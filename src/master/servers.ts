@@ -1,8 +1,6 @@
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort, type HostPort } from "../config/host_port.ts";
 import { StartError } from "../daemon/start_error.ts";
-import type { TokenDigest } from "../daemon/tokens.ts";
-import { bearerToken, withToken } from "../http/bearer_header.ts";
 import { type ClusterCalls, clusterRoutes } from "../http/cluster_routes.ts";
 import { dashboardRoutes } from "../http/dashboard/routes.ts";
 import { flinkRoutes } from "../http/flink_routes.ts";
@@ -10,19 +8,22 @@ import { metricsRoutes, type MetricsText } from "../http/metrics.ts";
 import { openapiRoutes } from "../http/openapi_routes.ts";
 import { jsonResponse, RequestError } from "../http/responses.ts";
 import { withRole } from "../http/role_header.ts";
-import { answerBy } from "../http/router.ts";
+import { answerBy, type Route } from "../http/router.ts";
 import { HttpServer } from "../http/server.ts";
 import type { ConnectionLimits } from "../http/server/connection_table.ts";
 import type { StateCalls } from "../http/state_calls.ts";
 import { stateRoutes } from "../http/state_routes.ts";
 import { type NodeStatus, type Role, statusRoutes } from "../http/status.ts";
-import { type SwitchoverCalls, switchoverRoutes } from "../http/switchover_routes.ts";
+import { switchoverRoutes } from "../http/switchover_routes.ts";
+import { tokenOf } from "../http/token_header.ts";
 import { type WorkerCalls, workerRoutes } from "../http/worker_calls.ts";
 import type { Logger } from "../log/logger.ts";
 import { TlsError } from "../security/tls/errors.ts";
 import { StateError } from "../state/errors.ts";
+import type { AccessControl } from "./access/access_control.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import type { StateService } from "./state/state_service.ts";
+import type { SwitchoverService } from "./switchover_service.ts";
 
 type Answer = (request: Request) => Promise<Response>;
 
@@ -177,21 +178,32 @@ export interface WebCalls {
   cluster: ClusterCalls;
   metrics: () => Promise<MetricsText>;
   /** Undefined if switchovers cannot be requested over HTTP. */
-  switchovers: SwitchoverCalls | undefined;
+  switchovers: Pick<SwitchoverService, "switchOver"> | undefined;
+  access: AccessControl;
 }
 
 /** Answers the requests to the web UI port. */
-export function webAnswer({ status, role, link, cluster, metrics, switchovers }: WebCalls): Answer {
-  const answer = answerBy([
+export function webAnswer(calls: WebCalls): Answer {
+  return withRole(answerBy(calls.access.protect(webRoutes(calls))), calls.role);
+}
+
+/** All routes of the web UI port. */
+export function webRoutes(
+  { status, link, cluster, metrics, switchovers, access }: WebCalls,
+): Route[] {
+  return [
     ...statusRoutes(status),
-    ...dashboardRoutes(() => withLeaderLink(status(), link)),
+    ...dashboardRoutes(access.isOpen("status") ? () => withLeaderLink(status(), link) : undefined),
     ...clusterRoutes(cluster),
     ...metricsRoutes(metrics),
     ...openapiRoutes(),
-    ...switchoverRoutes(switchovers),
+    ...switchoverRoutes(
+      switchovers && {
+        switchOver: (to, request) => switchovers.switchOver(to, access.actorOf(request)),
+      },
+    ),
     ...flinkRoutes(),
-  ]);
-  return withRole(answer, role);
+  ];
 }
 
 /** The page links to the address of the leader, which browsers behind a proxy cannot reach. */
@@ -207,8 +219,7 @@ export interface RpcCalls {
   workers: WorkerCalls;
   /** Undefined while the master is starting, or if no state is stored. */
   state: () => StateService | undefined;
-  /** If one is configured, every caller must send it. */
-  clusterToken?: TokenDigest;
+  access: AccessControl;
 }
 
 /** How long an upload may make no progress. */
@@ -216,16 +227,27 @@ const IDLE_LIMIT_MS = 30_000;
 
 /** Answers the requests of workers, commands and operators to the RPC port. */
 export function rpcAnswer(options: RpcCalls): Answer {
-  const { configuration: { state: { maxBytes } }, workers, clusterToken } = options;
-  const isAccepted = (token: string | undefined) =>
-    clusterToken === undefined || clusterToken.matches(token);
-  return answerBy([
-    ...withToken(workerRoutes(workers), isAccepted),
+  const { access, state } = options;
+  const answer = answerBy(access.protect(rpcRoutes(options)));
+  // Without state, its routes only tell everybody why there is none.
+  const stateless = rpcRoutes({ ...options, state: () => undefined })
+    .map((route): Route =>
+      route.access.endsWith("-state") ? { ...route, access: "public" } : route
+    );
+  const answerWithoutState = answerBy(access.protect(stateless));
+  return (request) => state() === undefined ? answerWithoutState(request) : answer(request);
+}
+
+/** All routes of the RPC port. */
+export function rpcRoutes(options: RpcCalls): Route[] {
+  const { configuration: { state: { maxBytes } }, workers } = options;
+  return [
+    ...workerRoutes(workers),
     ...stateRoutes({
       callsFor: (request) => stateCallsFor(request, options),
       limits: { maxBytes, idleMs: IDLE_LIMIT_MS },
     }),
-  ]);
+  ];
 }
 
 function stateCallsFor(request: Request, { configuration, state }: RpcCalls): StateCalls {
@@ -237,5 +259,5 @@ function stateCallsFor(request: Request, { configuration, state }: RpcCalls): St
   }
   const service = state();
   if (service === undefined) throw new StateError("unavailable", "This master is starting");
-  return service.callsFor(bearerToken(request));
+  return service.callsFor(tokenOf(request)!);
 }

@@ -1,14 +1,13 @@
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort, parseHostPort } from "../config/host_port.ts";
+import type { Actor } from "../daemon/audit_records.ts";
 import type { PlannedSwitchover, PlannedSwitchoverOptions } from "../daemon/planned_switchover.ts";
-import type { TokenDigest } from "../daemon/tokens.ts";
 import { RequestError } from "../http/responses.ts";
-import type { SwitchoverAnswer, SwitchoverCalls } from "../http/switchover_routes.ts";
+import type { SwitchoverAnswer } from "../http/switchover_routes.ts";
 import { describeError, type Logger } from "../log/logger.ts";
 
 export interface SwitchoverServiceOptions {
   configuration: Configuration;
-  clusterToken: TokenDigest;
   logger: Logger;
   planAndSwitchOver?: (
     configuration: Configuration,
@@ -16,14 +15,13 @@ export interface SwitchoverServiceOptions {
   ) => Promise<PlannedSwitchover>;
 }
 
-/** Opens the service; undefined without a cluster token to protect it, or without elections. */
+/** Opens the service; undefined without tokens to protect it, or without elections. */
 export function openSwitchoverService(
   { configuration, logger }: { configuration: Configuration; logger: Logger },
-  clusterToken: TokenDigest | undefined,
 ): SwitchoverService | undefined {
   const hasElection = configuration.highAvailability.mode.kind === "zookeeper";
-  if (!hasElection || clusterToken === undefined) return undefined;
-  return new SwitchoverService({ configuration, clusterToken, logger: logger.named("switchover") });
+  if (!hasElection || configuration.tokenFile === undefined) return undefined;
+  return new SwitchoverService({ configuration, logger: logger.named("switchover") });
 }
 
 /** How long the target has to become the leader. */
@@ -33,7 +31,7 @@ const TIMEOUT_MS = 30_000;
  * Executes switchovers that were requested over HTTP, one at a time. Each uses its own session, because
  * this master may be the leader that has to stop.
  */
-export class SwitchoverService implements SwitchoverCalls, AsyncDisposable {
+export class SwitchoverService implements AsyncDisposable {
   readonly #options: SwitchoverServiceOptions;
   readonly #stop = new AbortController();
   #running: Promise<SwitchoverAnswer> | undefined;
@@ -42,17 +40,13 @@ export class SwitchoverService implements SwitchoverCalls, AsyncDisposable {
     this.#options = options;
   }
 
-  isAccepted(token: string | undefined): boolean {
-    return this.#options.clusterToken.matches(token);
-  }
-
-  async switchOver(to: string | undefined): Promise<SwitchoverAnswer> {
+  async switchOver(to: string | undefined, actor: Actor): Promise<SwitchoverAnswer> {
     const target = this.#targetOf(to);
     if (this.#stop.signal.aborted) return { outcome: "undone", message: "This master is stopping" };
     if (this.#running !== undefined) {
       return { outcome: "refused", message: "This master is already executing a switchover" };
     }
-    this.#running = this.#carryOut(target);
+    this.#running = this.#carryOut(target, actor);
     try {
       return await this.#running;
     } finally {
@@ -66,13 +60,15 @@ export class SwitchoverService implements SwitchoverCalls, AsyncDisposable {
     await this.#running;
   }
 
-  async #carryOut(to: string | undefined): Promise<SwitchoverAnswer> {
+  async #carryOut(to: string | undefined, actor: Actor): Promise<SwitchoverAnswer> {
     const { configuration, logger } = this.#options;
-    logger.info("switchover requested over HTTP", { to });
+    logger.info("switchover requested over HTTP", { to, ...actor });
     try {
       const { switchoverText } = await import("../daemon/switchover_text.ts");
       const result = await (await this.#operation())(configuration, {
         to,
+        actor,
+        logger,
         timeoutMs: TIMEOUT_MS,
         onPlan: () => {},
         signal: this.#stop.signal,

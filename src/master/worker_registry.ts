@@ -1,4 +1,5 @@
 import { delay } from "../async/delay.ts";
+import { isLoopback } from "../config/locality.ts";
 import type { Leadership } from "../election/leadership.ts";
 import type { WorkerStatus } from "../http/status.ts";
 import type {
@@ -18,6 +19,8 @@ export interface WorkerRegistryOptions {
   /** A monotonic clock in milliseconds. */
   now?: () => number;
   maxWorkers?: number;
+  /** Whether workers send no token. Then only their addresses tell them from other clients. */
+  isAnonymous?: boolean;
   /** Called for each worker that registers or leaves; must not throw. */
   onChange?: (change: WorkerChange) => void;
 }
@@ -38,6 +41,8 @@ interface Worker extends WorkerRegistration {
 
 /** Limits the memory of a leader, and the length of its status. */
 export const MAX_WORKERS = 10_000;
+/** An address with more than this share of a full list has to make room for others. */
+const FAIR_SHARE = 0.01;
 
 /**
  * The workers that are registered with this leader. Every request contains the leader session ID that the
@@ -75,11 +80,13 @@ export class WorkerRegistry implements WorkerCalls {
   register(registration: WorkerRegistration): RegistrationAnswer {
     const refusal = this.#refusal(registration.leaderSessionId);
     if (refusal) return refusal;
-    const { workerId, host } = registration;
-    const isNew = !this.#workers.has(workerId);
-    if (isNew && this.#isFull()) return this.#reject(workerId);
+    const { workerId, host, address } = registration;
+    const known = this.#workers.get(workerId);
+    const isNew = known === undefined;
+    if (isNew && this.#isFull() && !this.#makeRoomFor(address)) return this.#reject(workerId);
     this.#rejected.delete(workerId);
-    this.#workers.set(workerId, { ...registration, lastHeartbeatMs: this.#now() });
+    const entry = isNew || this.#mayChange(known, address) ? registration : known;
+    this.#workers.set(workerId, { ...entry, lastHeartbeatMs: this.#now() });
     if (isNew) {
       this.#options.logger.info("worker registered", { workerId, host });
       this.#options.onChange?.({ kind: "registered", workerId, host });
@@ -97,11 +104,11 @@ export class WorkerRegistry implements WorkerCalls {
     return { kind: "alive" };
   }
 
-  unregister(workerId: string, leaderSessionId: string): HeartbeatAnswer {
+  unregister(workerId: string, leaderSessionId: string, address?: string): HeartbeatAnswer {
     const refusal = this.#refusal(leaderSessionId);
     if (refusal) return refusal;
     const worker = this.#workers.get(workerId);
-    if (!worker) return { kind: "unknown" };
+    if (!worker || !this.#mayChange(worker, address)) return { kind: "unknown" };
     this.#workers.delete(workerId);
     this.#options.logger.info("worker unregistered", { workerId });
     this.#options.onChange?.({ kind: "unregistered", workerId, host: worker.host });
@@ -147,6 +154,28 @@ export class WorkerRegistry implements WorkerCalls {
     if (this.#workers.size < this.#maxWorkers) return false;
     this.#removeSilent();
     return this.#workers.size >= this.#maxWorkers;
+  }
+
+  /** The IDs of workers are no secret: the status lists them. */
+  #mayChange(worker: Worker, address: string | undefined): boolean {
+    return !this.#options.isAnonymous || worker.address === address || isLoopback(address ?? "");
+  }
+
+  /** Removes the newest worker of the address that has the most, so that one client cannot keep all others out. */
+  #makeRoomFor(address: string | undefined): boolean {
+    if (!this.#options.isAnonymous) return false;
+    const groups = Map.groupBy(this.#workers.values(), (worker) => worker.address);
+    const largest = groups.values().reduce((one, other) => other.length > one.length ? other : one);
+    const ownCount = groups.get(address)?.length ?? 0;
+    if (largest.length <= Math.max(ownCount + 1, this.#maxWorkers * FAIR_SHARE)) return false;
+    const { workerId, host, address: from } = largest.at(-1)!;
+    this.#workers.delete(workerId);
+    this.#options.logger.warn("worker removed: its address has too many; set masterd.token-file", {
+      workerId,
+      from,
+    });
+    this.#options.onChange?.({ kind: "unregistered", workerId, host });
+    return true;
   }
 
   #reject(workerId: string): RegistrationAnswer {

@@ -25,13 +25,13 @@ export class LeaderClient {
   readonly #worker: WorkerIdentity;
   readonly #leaderSessionId: string;
   readonly #tls: TlsClientSettings | undefined;
-  readonly #token: string | undefined;
+  readonly #token: (() => string | undefined) | undefined;
 
   constructor(leader: Pick<LeaderAddress, "host" | "rpcPort">, options: {
     worker: WorkerIdentity;
     leaderSessionId: string;
-    /** The token of the cluster, if one is configured. */
-    token?: string;
+    /** The current token, if one is configured. */
+    token?: () => string | undefined;
     tls?: TlsClientSettings;
   }) {
     const { host, rpcPort: port } = leader;
@@ -65,7 +65,7 @@ export class LeaderClient {
     options: { timeoutMs: number; signal?: AbortSignal },
   ): Promise<CallOutcome> {
     try {
-      const token = this.#token;
+      const token = this.#token?.();
       const step = (signal: AbortSignal) =>
         call(url, { ...request, token, tls: this.#tls, signal });
       return outcomeOf(await withLimit(step, { act: `${request.method} ${url}`, ...options }));

@@ -18,8 +18,8 @@ export type RegistrationState =
 export interface RegistrationOptions {
   worker: WorkerIdentity;
   configuration: Pick<Configuration, "registration" | "heartbeat">;
-  /** The token of the cluster, if one is configured. */
-  token?: string;
+  /** The current token, if one is configured. */
+  token?: () => string | undefined;
   tls?: TlsClientSettings;
   state: LatestValue<RegistrationState>;
   /** Aborts when the worker stops. Only then does it unregister; a former leader does not need that. */

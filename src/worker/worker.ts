@@ -12,7 +12,7 @@ import { announce } from "../daemon/lifetime.ts";
 import { ownProgram } from "../daemon/own_program.ts";
 import { reportToServiceManager, type ServiceManager } from "../daemon/service_manager.ts";
 import { workerStatusLine } from "../daemon/status_line.ts";
-import { readClusterToken } from "../daemon/tokens.ts";
+import { TokenFile } from "../daemon/token_file.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
 import { limitUnregistered, registerWithLeaders, type RegistrationState } from "./registration.ts";
@@ -36,7 +36,7 @@ export async function runWorker(
 ): Promise<void> {
   const { configuration, hostname, logger, ready } = options;
   const open = options.openServices ?? openHighAvailabilityServices;
-  const token = await readClusterToken(configuration.tokenFile);
+  const tokenFile = await TokenFile.open(configuration.tokenFile, "worker");
   await using services = await open(configuration, { logger, signal });
   const leader = new LatestValue<LeaderInformation | undefined>(undefined);
   const registration = new LatestValue<RegistrationState>({ kind: "unregistered" });
@@ -45,8 +45,8 @@ export async function runWorker(
   const registrationOptions = {
     worker,
     configuration,
-    token,
     tls: configuration.http.internalTls?.client,
+    token: () => tokenFile?.tokens.for("worker"),
     state: registration,
     stopping: signal,
     logger,
@@ -57,6 +57,7 @@ export async function runWorker(
     (signal) =>
       limitUnregistered(registration, configuration.taskmanager.registrationTimeoutMs, signal),
     (signal) => runCommand({ ...options, host }, { leader, registration }, signal),
+    (signal) => tokenFile?.watch({ logger }, signal) ?? aborted(signal),
     (signal) => announce(ready, worker.workerId, signal),
     (signal) =>
       reportToServiceManager(options.serviceManager, {

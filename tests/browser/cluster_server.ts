@@ -12,7 +12,7 @@ import { NODE_STATUS, NOW } from "./example_clusters.ts";
 
 /** A switchover request: its token and target. */
 export interface SwitchoverCall {
-  authorization: string | null;
+  token: string | null;
   body: unknown;
 }
 
@@ -94,7 +94,12 @@ export class ClusterServer implements AsyncDisposable {
         document: () => Promise.resolve(this.#cluster),
         events: { open: (request) => this.#open(request), journal: this.#journal },
       }),
-      { method: "POST", path: "/api/v1/switchover", answer: (request) => this.#ask(request) },
+      {
+        method: "POST",
+        path: "/api/v1/switchover",
+        access: "switchover",
+        answer: (request) => this.#ask(request),
+      },
     ];
   }
 
@@ -106,7 +111,7 @@ export class ClusterServer implements AsyncDisposable {
 
   async #ask(request: Request): Promise<Response> {
     const body = await readJson(request);
-    this.asked.push({ authorization: request.headers.get("authorization"), body });
+    this.asked.push({ token: request.headers.get("masterd-token"), body });
     return jsonResponse(this.switchoverAnswer.status, this.switchoverAnswer.body);
   }
 

@@ -118,7 +118,7 @@ Deno.test("a switchover can be started from the keyboard, with the token, after 
   await page.press("Enter");
   await until(() => focused(page), (id) => id === "token");
   await page.write("wrong");
-  server.switchoverAnswer = { status: 401, body: { error: "A valid token is needed" } };
+  server.switchoverAnswer = { status: 403, body: { error: "A valid token is needed" } };
   await page.press("Enter");
   await page.untilText("#question-error", /The token was refused/);
   await until(() => focused(page), (id) => id === "token");
@@ -128,8 +128,8 @@ Deno.test("a switchover can be started from the keyboard, with the token, after 
   await page.press(" ");
   await page.untilText("#switchover-result", /switched over/);
   assert.deepEqual(server.asked, [
-    { authorization: "Bearer wrong", body: {} },
-    { authorization: "Bearer right", body: {} },
+    { token: "wrong", body: {} },
+    { token: "right", body: {} },
   ]);
   assert.deepEqual(await page.evaluate("[document.cookie, localStorage.length]"), ["", 0]);
 });

@@ -47,3 +47,30 @@ Deno.test("init reports the problems of all hosts and writes nothing", async () 
   assert.equal((await init(installation, ["host1,host2"])).code, 64);
   assert.ok(!(await installation.files(installation.home)).includes("conf"));
 });
+
+Deno.test("init creates tokens once for a new cluster of several hosts, and none for an existing one", async () => {
+  await using installation = await unpacked();
+  const [tokens, conf] = [
+    installation.path("conf", "tokens"),
+    installation.path("conf", "flink-conf.yaml"),
+  ];
+  const initHosts = async (...args: string[]) => {
+    const { code, errors } = await init(installation, [
+      "--skip-checks",
+      "localhost",
+      "dark1",
+      ...args,
+    ]);
+    assert.equal(code, 0, errors);
+  };
+  await initHosts();
+  const created = await readFile(tokens, "utf8");
+  assert.match(created, /^workers worker [0-9a-f]{64}$/m);
+  assert.equal((await Deno.stat(tokens)).mode! & 0o777, 0o600);
+  await initHosts("dark2");
+  assert.equal(await readFile(tokens, "utf8"), created);
+  assert.match(await readFile(conf, "utf8"), /^masterd\.token-file: conf\/tokens$/m);
+  await initHosts("-D", "masterd.token-file=");
+  await initHosts();
+  assert.doesNotMatch(await readFile(conf, "utf8"), /token/);
+});

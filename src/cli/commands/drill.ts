@@ -1,4 +1,5 @@
 import type { Configuration } from "../../config/configuration.ts";
+import { recordAction } from "../../daemon/audit_records.ts";
 import { openHighAvailabilityServices } from "../../daemon/high_availability/open.ts";
 import { StartError } from "../../daemon/start_error.ts";
 import { createLogger } from "../../log/logger.ts";
@@ -20,6 +21,7 @@ import type { Options } from "../options.ts";
 import { ClusterCollector } from "../../cluster/collect/cluster_collector.ts";
 import { programDirOf } from "../../daemon/own_program.ts";
 import { UsageError } from "../errors.ts";
+import { openZooKeeper } from "../zookeeper_session.ts";
 import { targetOf } from "./switchover.ts";
 
 const MAX_ROUNDS = 10_000;
@@ -69,8 +71,12 @@ async function run(
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
   await using cluster = await ClusterCollector.open(configuration, { signal });
   const restart = restarter(configuration, options, context);
-  const kill = (leader: DrilledLeader) =>
-    killRound(leader, { services, namespace, timeoutMs, restart, signal });
+  const kill = async (leader: DrilledLeader) => {
+    const { zookeeper } = configuration;
+    await using zk = await openZooKeeper(zookeeper, { signal });
+    await recordAction(zk, "kill in a drill", { zookeeper, detail: leader.name, signal });
+    return await killRound(leader, { services, namespace, timeoutMs, restart, signal });
+  };
   return await runDrill({
     cluster,
     rounds,

@@ -1,6 +1,7 @@
 import { withLimit } from "../../async/abortable.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../../config/host_port.ts";
 import { WebClient } from "../../daemon/web_client.ts";
+import { TokenError } from "../../http/token_header.ts";
 import { StateError } from "../../state/errors.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor } from "../configuration_files.ts";
@@ -24,7 +25,7 @@ export async function events(options: Options, context: CommandContext): Promise
   const named = options.parsedOperand((text) => parseHostPort(text, { defaultPort }));
   const format = options.flag("json") ? eventJson : eventLine;
   const show = (event: ReadEvent) => writeLine(context.output, format(event));
-  const web = new WebClient(configuration);
+  const web = await WebClient.withToken(configuration);
   using interruption = new Interruption();
   const { signal } = interruption;
   try {
@@ -60,6 +61,7 @@ async function readJournal(
   } catch (cause) {
     signal.throwIfAborted();
     const message = `The journal of ${name} cannot be read: ${failureText(cause)}`;
+    if (cause instanceof TokenError) throw new TokenError(message, { cause });
     throw new StateError("unavailable", message, { cause });
   }
 }

@@ -26,6 +26,7 @@ import { accessFinding, checkHost, type InspectedHost } from "../../hosts/init/h
 import { type HostNeeds, readHostFacts } from "../../hosts/init/host_facts.ts";
 import { hostNeeds } from "../../hosts/init/host_needs.ts";
 import { type ClusterRequest, planCluster, WEB_PORT } from "../../hosts/init/plan.ts";
+import { tokenFile, tokenSettings } from "../../hosts/init/tokens.ts";
 import type { Operation } from "../../hosts/installation.ts";
 import { quoted } from "../../hosts/ssh.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -51,7 +52,8 @@ export async function init(options: Options, context: CommandContext): Promise<n
   const directories = findDirectories(options, context);
   const { confDir } = directories;
   const request = requestFrom(options);
-  const bodies = planCluster(request);
+  const tokens = await tokenSettings(request, directories);
+  const bodies = planCluster({ ...request, settings: [...tokens, ...request.settings] });
   if (options.flag("dry-run")) {
     for (const [name, body] of Object.entries(bodies)) {
       context.print(`==> ${join(confDir, name)} <==\n${body}`);
@@ -60,13 +62,18 @@ export async function init(options: Options, context: CommandContext): Promise<n
   }
   const exampleDir = context.package && join(context.package.directory, "conf.example");
   const files = await compareFiles(bodies, confDir, { exampleDir });
-  const { configuration, needs } = await validate(files, { ...directories, ...request, context });
+  const tokenFiles = tokens.length > 0 ? [await tokenFile(confDir)] : [];
+  const { configuration, needs } = await validate(files, {
+    ...directories,
+    ...request,
+    tokenFiles,
+    context,
+  });
   return await runOperation({ options, context, configuration }, async (operation) => {
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
     // The checks can take long enough for somebody to edit a file.
-    const changed = (await compareFiles(bodies, confDir, { exampleDir })).filter(({ isKept }) =>
-      !isKept
-    );
+    const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
+      .filter(({ isKept }) => !isKept);
     await warnOfNewStorage(configuration, { ...directories, context });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
@@ -76,7 +83,8 @@ export async function init(options: Options, context: CommandContext): Promise<n
     );
     reportServers(needs, context);
     if (context.package) {
-      for (const step of stepsWithPackage(needs, { ...directories, files, context })) {
+      const all = [...files, ...tokenFiles];
+      for (const step of stepsWithPackage(needs, { ...directories, files: all, context })) {
         context.print(`Next: ${step}`);
       }
       return EXIT_OK;
@@ -131,7 +139,11 @@ function parseHost(text: string, options: HostLineOptions): HostLine {
 /** Runs the checks of check-config on a temporary copy of the files. */
 async function validate(
   files: readonly GeneratedFile[],
-  options: Directories & { clientPort: number; context: CommandContext },
+  options: Directories & {
+    clientPort: number;
+    tokenFiles: readonly GeneratedFile[];
+    context: CommandContext;
+  },
 ): Promise<{ configuration: Configuration; needs: HostNeeds[] }> {
   const { homeDir, context: { environment, printError } } = options;
   // `su` and `sudo` can keep the TMPDIR of another user, which is not writable.
@@ -139,12 +151,14 @@ async function validate(
   const parent = await asLocalFileError("create a temporary directory", create);
   try {
     const confDir = join(parent, basename(options.confDir));
-    await writeFiles(files, confDir);
+    await writeFiles([...files, ...options.tokenFiles], confDir);
     const loaded = await readConfiguration({
       confDir,
       homeDir,
       environment,
-      dynamicProperties: [],
+      dynamicProperties: options.tokenFiles.map(({ name }) =>
+        `${KEYS.tokenFile.name}=${join(confDir, name)}`
+      ),
     });
     const { configuration } = loaded;
     const preflight = await runPreflight(loaded, {

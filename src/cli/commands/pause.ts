@@ -1,5 +1,6 @@
 import type { ZooKeeper } from "zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
+import { recordAction } from "../../daemon/audit_records.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import { currentUser } from "../../daemon/local_host.ts";
 import { named } from "../../daemon/switchover_text.ts";
@@ -38,6 +39,12 @@ export async function pause(options: Options, context: CommandContext): Promise<
   return await inSession(configuration, context, async (zk, { layout, signal }) => {
     const acl = nodeAcl(configuration.zookeeper);
     const isForced = options.flag("force");
+    await recordAction(zk, "pause", {
+      zookeeper: configuration.zookeeper,
+      detail: options.text("reason"),
+      createsCluster: isForced,
+      signal,
+    });
     const outcome = await asStateError(
       "pause failovers",
       () => pauseFailovers(zk, wanted, { layout, acl, isForced, timeoutMs, signal }),
@@ -50,6 +57,7 @@ export async function pause(options: Options, context: CommandContext): Promise<
 export async function resume(options: Options, context: CommandContext): Promise<number> {
   const configuration = requireZooKeeper(await loadFor(options, context), NO_FAILOVERS);
   return await inSession(configuration, context, async (zk, { layout, signal }) => {
+    await recordAction(zk, "resume", { zookeeper: configuration.zookeeper, signal });
     const ended = await asStateError(
       "resume failovers",
       () => resumeFailovers(zk, { layout, signal }),

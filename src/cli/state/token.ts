@@ -1,8 +1,9 @@
 import { join } from "node:path";
 import type { Configuration } from "../../config/configuration.ts";
-import { readClusterToken, TokenError } from "../../daemon/tokens.ts";
+import { readTokens } from "../../daemon/token_file.ts";
 import { localHostTest } from "../../daemon/local_host.ts";
 import { StartError } from "../../daemon/start_error.ts";
+import { TokenError } from "../../http/token_header.ts";
 import { tokenPath } from "../../master/state/open_state.ts";
 import type { LeaderAddress } from "../../election/leadership.ts";
 
@@ -17,7 +18,7 @@ export interface FoundToken {
 }
 
 /**
- * Finds the token for calls to a leader: the token of the cluster or, on the host of the leader, the one that its
+ * Finds the token for calls to a leader: one of masterd.token-file or, on the host of the leader, the one that its
  * daemon created for this leadership.
  * @throws {TokenError}
  */
@@ -29,10 +30,12 @@ export async function findToken(
     runtimeDir?: string;
   } = {},
 ): Promise<FoundToken> {
-  const clusterToken = await readClusterToken(tokenFile).catch((cause) => {
-    throw cause instanceof StartError ? new TokenError(cause.message, { cause }) : cause;
-  });
-  if (clusterToken !== undefined) return { token: clusterToken, file: tokenFile! };
+  if (tokenFile !== undefined) {
+    const tokens = await readTokens(tokenFile, "operate").catch((cause) => {
+      throw cause instanceof StartError ? new TokenError(cause.message, { cause }) : cause;
+    });
+    return { token: tokens.for("operate")!, file: tokenFile };
+  }
   const { host, webuiPort } = leader;
   if (!isLocal(host)) {
     throw new TokenError(

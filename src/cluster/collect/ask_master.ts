@@ -3,6 +3,7 @@ import { withLimit } from "../../async/abortable.ts";
 import { AnySignal } from "../../async/any_signal.ts";
 import { formatHostPort, type HostPort } from "../../config/host_port.ts";
 import type { WebClient, WebPort } from "../../daemon/web_client.ts";
+import { TokenError } from "../../http/token_header.ts";
 import { type MasterStatus, requestStatus } from "./master_status.ts";
 import type { Clock, MasterAnswer } from "../snapshot.ts";
 import { failureText, shortText } from "../text.ts";
@@ -32,6 +33,7 @@ export async function askMaster(place: HostPort, options: AskOptions): Promise<M
     if (signal.aborted) throw signal.reason;
     const isUnknownHost = error instanceof UnknownHostError;
     const cause = failureText(error);
+    if (error instanceof TokenError) return { kind: "unreachable", cause, isDenied: true };
     return { kind: "unreachable", cause, ...(isUnknownHost ? { isUnknownHost } : {}) };
   }
 }
@@ -71,7 +73,8 @@ async function firstMaster(answers: readonly Promise<MasterAnswer>[]): Promise<M
   const results = await Promise.allSettled(answers);
   const foreign = results.find((result) => result.status === "fulfilled");
   if (foreign !== undefined) return foreign.value;
-  throw results.find((result) => result.status === "rejected")?.reason ??
+  const errors = results.flatMap((result) => result.status === "rejected" ? [result.reason] : []);
+  throw errors.find((error) => error instanceof TokenError) ?? errors[0] ??
     new Error("it has no address");
 }
 

@@ -2,6 +2,7 @@ import { resolveHost } from "zookeeper";
 import { inParallel } from "../../async/in_parallel.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { WebClient } from "../../daemon/web_client.ts";
+import { READ_DENIED, TokenError } from "../../http/token_header.ts";
 import { askMaster } from "./ask_master.ts";
 import { ElectionSource } from "./election_source.ts";
 import { type ConfiguredCluster, loadConfiguredCluster } from "./configured_cluster.ts";
@@ -47,26 +48,31 @@ export class ClusterCollector implements AsyncDisposable {
     configuration: Configuration,
     options: { signal: AbortSignal },
   ): Promise<ClusterCollector> {
+    const web = await WebClient.withToken(configuration);
     const expected = await loadConfiguredCluster(configuration);
     const election = await ElectionSource.open(configuration, options);
-    return new ClusterCollector(configuration, expected, election);
+    return new ClusterCollector(configuration, { expected, election, web });
   }
 
   private constructor(
     configuration: Configuration,
-    expected: ConfiguredCluster,
-    election: ElectionSource,
+    { expected, election, web }: {
+      expected: ConfiguredCluster;
+      election: ElectionSource;
+      web: WebClient;
+    },
   ) {
     this.#mode = configuration.highAvailability.mode.kind;
-    this.#web = new WebClient(configuration);
+    this.#web = web;
     this.#expected = expected;
     this.#election = election;
   }
 
-  /** Rejects only with the signal's reason: all other errors are part of the snapshot. */
+  /** Rejects only with the signal's reason or a TokenError: all other errors are part of the snapshot. */
   async collect(options: CollectOptions): Promise<ClusterSnapshot> {
     const election = await this.#election.read(options);
     const masters = await this.#askMasters(election, options);
+    requireAccess(masters);
     const { clusterId, workerHosts } = this.#expected;
     const seen = { clusterId, mode: this.#mode, election, masters };
     const [workers, failovers] = await Promise.all([
@@ -157,4 +163,11 @@ export class ClusterCollector implements AsyncDisposable {
     await this.#names.lookUp([...expected, ...registered], { signal: options.signal });
     return count();
   }
+}
+
+/** Without a valid token, a healthy cluster would seem to be down. */
+function requireAccess(masters: readonly MasterSnapshot[]): void {
+  const denying = masters.find(({ answer }) => answer.kind === "unreachable" && answer.isDenied);
+  if (denying === undefined || answering({ masters }).length > 0) return;
+  throw new TokenError(`Cannot read the status of ${denying.name}: ${READ_DENIED}`);
 }

@@ -4,7 +4,8 @@ import type { Problem } from "../../config/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { findProgramProblem } from "../../process/program_check.ts";
-import { readClusterToken } from "../tokens.ts";
+import type { TokenRole } from "../../security/tokens.ts";
+import { readTokens } from "../token_file.ts";
 import { StartError } from "../start_error.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import type { Installation } from "./installation.ts";
@@ -29,10 +30,13 @@ export async function checkFiles(
   const hasMaster = configuration.highAvailability.mode.kind === "none" ||
     masters.some(({ host }) => isLocal(host));
   const hasWorker = workers.some(({ host }) => isLocal(host));
+  const roles: TokenRole[] = [];
+  if (workers.length > 0) roles.push("worker");
+  if (hasMaster && configuration.isReadProtected) roles.push("read");
   const needs = [
     ...(hasMaster ? masterNeeds(installation, options) : []),
     ...(hasWorker ? workerNeeds(installation, options) : []),
-    ...(hasMaster || hasWorker ? commonNeeds(installation) : []),
+    ...(hasMaster || hasWorker ? commonNeeds(installation, roles) : []),
   ];
   const problems = await Promise.all(needs.map(async ({ key: { name: key }, value, problem }) => {
     const message = await problem;
@@ -62,14 +66,17 @@ function workerNeeds(installation: Installation, options: { signal?: AbortSignal
   return [programNeed(KEYS.taskmanagerCommand, command.argv, { installation, ...options })];
 }
 
-function commonNeeds({ loaded: { configuration } }: Installation): Need[] {
+function commonNeeds(
+  { loaded: { configuration } }: Installation,
+  roles: readonly TokenRole[],
+): Need[] {
   const { tokenFile, env: { pidDir, logDir } } = configuration;
   return [
     { key: KEYS.pidDir, value: pidDir, problem: directoryProblem(pidDir) },
     { key: KEYS.logDir, value: logDir, problem: directoryProblem(logDir) },
     ...(tokenFile === undefined
       ? []
-      : [{ key: KEYS.tokenFile, value: tokenFile, problem: tokenProblem(tokenFile) }]),
+      : [{ key: KEYS.tokenFile, value: tokenFile, problem: tokenProblem(tokenFile, roles) }]),
   ];
 }
 
@@ -84,9 +91,12 @@ function programNeed(
   return { key, value: program, problem };
 }
 
-async function tokenProblem(path: string): Promise<string | undefined> {
+async function tokenProblem(
+  path: string,
+  roles: readonly TokenRole[],
+): Promise<string | undefined> {
   try {
-    await readClusterToken(path);
+    for (const role of [undefined, ...roles]) await readTokens(path, role);
   } catch (error) {
     if (!(error instanceof StartError)) throw error;
     return error.message;

@@ -60,7 +60,8 @@ export async function writeFiles(files: readonly GeneratedFile[], confDir: strin
 
 /** Only its owner can read such a file. */
 export function hasSecret(text: string): boolean {
-  return SECRET_NAME.test(text) || text.includes("authorization");
+  return SECRET_NAME.test(text.replace(/^masterd\.token-file: .*/m, "")) ||
+    text.includes("authorization");
 }
 
 function isUnchanged(text: string): boolean {

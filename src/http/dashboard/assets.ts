@@ -1,3 +1,4 @@
+import access from "./page/access.js" with { type: "text" };
 import base from "./page/base.css" with { type: "text" };
 import clock from "./page/clock.js" with { type: "text" };
 import clusterFeed from "./page/cluster_feed.js" with { type: "text" };
@@ -32,6 +33,7 @@ export interface Asset {
 }
 
 const SCRIPTS: Readonly<Record<string, string>> = {
+  access,
   clock,
   cluster_feed: clusterFeed,
   element,

@@ -17,19 +17,25 @@ const POLICY = [
   "require-trusted-types-for 'script'",
 ].join("; ");
 
-/** The web page at `/`, and the files that it loads. */
-export function dashboardRoutes(status: () => NodeStatus): Route[] {
-  const page: Route = { method: "GET", path: "/", answer: () => pageResponse(status()) };
+/** The web page at `/`, and the files that it loads. Without `status`, it contains no data and asks for a token. */
+export function dashboardRoutes(status: (() => NodeStatus) | undefined): Route[] {
+  const page: Route = {
+    method: "GET",
+    path: "/",
+    access: "public",
+    answer: () => pageResponse(status?.()),
+  };
   const files = ASSETS.map(({ path, type, text }): Route => ({
     method: "GET",
     path: `/${path}`,
+    access: "public",
     answer: () => textResponse(200, text, `${type}; charset=utf-8`),
   }));
   return [page, ...files];
 }
 
-function pageResponse(status: NodeStatus): Response {
-  const code = status.role === "stopping" ? 503 : 200;
+function pageResponse(status: NodeStatus | undefined): Response {
+  const code = status?.role === "stopping" ? 503 : 200;
   const response = textResponse(code, renderPage(status), "text/html; charset=utf-8");
   response.headers.set("content-security-policy", POLICY);
   response.headers.set("referrer-policy", "no-referrer");

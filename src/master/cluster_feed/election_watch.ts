@@ -5,10 +5,12 @@ import { delay } from "../../async/delay.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import { runTogether } from "../../async/run_together.ts";
 import { type Candidates, ElectionReader } from "../../cluster/collect/election_reader.ts";
+import { AuditRecordReader } from "../../daemon/audit_records.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
 import { type Pause, readPause } from "../../election/pause.ts";
 import { describeError, type Logger } from "../../log/logger.ts";
 import type { SessionSource } from "../../daemon/high_availability/services.ts";
+import type { AuditLog } from "../access/audit_log.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { whileTrue } from "./viewers.ts";
 
@@ -17,13 +19,14 @@ export interface ElectionWatchOptions {
   pause: LatestValue<Pause | undefined>;
   /** Whether there are viewers who need the candidates of the election. */
   wanted: LatestValue<boolean>;
+  audit: Pick<AuditLog, "record">;
   logger: Logger;
 }
 
 /** Limits the load if the queue changes continuously. */
 const MIN_PAUSE_MS = 50;
 
-/** Watches whether failovers are paused and, while there are viewers, the candidates of the election. */
+/** Watches the pause, the requests of operators and, while there are viewers, the candidates of the election. */
 export class ElectionWatch implements MasterObserver, Disposable {
   /** Undefined while there are no viewers. */
   readonly candidates: LatestValue<Candidates | undefined> = new LatestValue<
@@ -43,6 +46,7 @@ export class ElectionWatch implements MasterObserver, Disposable {
     const { wanted } = this.#options;
     await runTogether([
       (signal) => this.#watchPause(source, signal),
+      (signal) => this.#watchRequests(source, signal),
       (signal) => whileTrue(wanted, (signal) => this.#watchQueue(source, signal), signal),
     ], signal);
   }
@@ -57,6 +61,20 @@ export class ElectionWatch implements MasterObserver, Disposable {
       source,
       follow: (zk, signal) => watchPause(zk, { path, pause }, signal),
       failure: "cannot watch whether failovers are paused",
+      logger,
+    }, signal);
+  }
+
+  async #watchRequests(source: SessionSource, signal: AbortSignal): Promise<void> {
+    const { layout, audit, logger } = this.#options;
+    const reader = new AuditRecordReader(
+      layout.audit,
+      ({ id: _, action, ...details }) => audit.record(`${action} requested`, details),
+    );
+    await followByEachSession({
+      source,
+      follow: (zk, signal) => reader.follow(zk, signal),
+      failure: "cannot read the records for the audit log",
       logger,
     }, signal);
   }

@@ -6,6 +6,7 @@ import type { ClusterCalls } from "../../http/cluster_routes.ts";
 import { EventHub } from "../../http/events_hub.ts";
 import type { Role, StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
+import { AuditLog } from "../access/audit_log.ts";
 import { JournalWriter } from "../journal/journal_writer.ts";
 import { Journal } from "../journal/journal.ts";
 import { type MasterObserver, observeTogether } from "../master_observer.ts";
@@ -23,6 +24,9 @@ export interface ClusterWatchOptions
 export interface ClusterWatch extends AsyncDisposable {
   readonly observer: MasterObserver;
   readonly calls: ClusterCalls;
+  readonly audit: AuditLog;
+  /** Makes the readers of events connect again. */
+  readonly endStreams: () => void;
   /** The health of the stored state has changed. */
   stateChanged(state: StateStatus): void;
 }
@@ -31,10 +35,11 @@ export interface ClusterWatch extends AsyncDisposable {
 export async function openClusterWatch(options: ClusterWatchOptions): Promise<ClusterWatch> {
   const { own, web, configured, acceptsSwitchovers, role, logger } = options;
   const journal = new Journal();
+  const audit = new AuditLog(journal, logger);
   const pause = new LatestValue<Pause | undefined>(undefined);
   const hub: EventHub = new EventHub({ journal, onOpen: () => streamOpened() });
   const viewers = new Viewers({ streams: () => hub.size });
-  const election = await watchElection(options, { pause, viewers });
+  const election = await watchElection(options, { pause, viewers, audit });
   const candidates = election?.watch.candidates;
   const feed = new ClusterFeed({
     own,
@@ -57,8 +62,11 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
   return {
     observer: observeTogether([journalWriter, ...others, feed], logger),
     calls: { document: () => feed.document(), events: hub },
+    audit,
+    endStreams: () => hub.endStreams(),
     stateChanged: (state) => journalWriter.stateChanged(state),
     async [Symbol.asyncDispose]() {
+      audit[Symbol.dispose]();
       // An open stream would prevent the server from closing, even before the master runs.
       hub[Symbol.dispose]();
       election?.watch[Symbol.dispose]();
@@ -69,7 +77,11 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
 
 async function watchElection(
   { configuration, own, web, logger }: ClusterWatchOptions,
-  { pause, viewers: { wanted } }: { pause: LatestValue<Pause | undefined>; viewers: Viewers },
+  { pause, viewers: { wanted }, audit }: {
+    pause: LatestValue<Pause | undefined>;
+    viewers: Viewers;
+    audit: AuditLog;
+  },
 ) {
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") return undefined;
@@ -79,7 +91,7 @@ async function watchElection(
   const { HistoryWriter } = await import("../history/history_writer.ts");
   const layout = electionLayout(zookeeper.namespace);
   return {
-    watch: new ElectionWatch({ layout, pause, wanted, logger }),
+    watch: new ElectionWatch({ layout, pause, wanted, audit, logger }),
     recorder: new HistoryWriter({
       path: layout.history,
       acl: nodeAcl(zookeeper),

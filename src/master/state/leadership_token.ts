@@ -1,18 +1,21 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
-import { TokenDigest } from "../../daemon/tokens.ts";
+import { digestOf } from "../../security/tokens.ts";
 
 /** Gives the command access to the state during one leadership. */
 export class LeadershipToken implements AsyncDisposable {
   /** The file with the token, for the command. */
   readonly path: string;
-  readonly digest: TokenDigest;
   readonly #token = randomBytes(32).toString("hex");
+  readonly #digest = digestOf(this.#token);
 
   /** Only creates the token, so that this can be done before the leadership begins. */
   constructor(path: string) {
     this.path = path;
-    this.digest = new TokenDigest(this.#token);
+  }
+
+  matches(candidate: string): boolean {
+    return digestOf(candidate) === this.#digest;
   }
 
   /**

@@ -1,9 +1,7 @@
 import type { Configuration } from "../../config/configuration.ts";
 import type { SessionSource } from "../../daemon/high_availability/services.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
-import type { TokenDigest } from "../../daemon/tokens.ts";
 import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
-import { unauthorized } from "../../http/bearer_header.ts";
 import { rpcOrigin } from "../../http/call.ts";
 import type { LeaderPlace, StateCalls } from "../../http/state_calls.ts";
 import type { StateAccess, StateStatus } from "../../http/status.ts";
@@ -31,8 +29,6 @@ export interface StateServiceOptions {
   zookeeper: SessionSource;
   /** The file with the token for the command. */
   tokenPath: string;
-  /** If one is configured, it gives every node of the cluster access to the state. */
-  clusterToken?: TokenDigest;
   /** The published leader. */
   leader: () => LeaderInformation | undefined;
   logger: Logger;
@@ -72,7 +68,7 @@ export class StateService implements AsyncDisposable {
   #leaderState: LeaderState | undefined;
   #files: LeaderFiles | undefined;
   #access: StateAccess | undefined;
-  #token: TokenDigest | undefined;
+  #token: LeadershipToken | undefined;
   #nextToken: LeadershipToken;
 
   constructor(options: StateServiceOptions) {
@@ -102,14 +98,17 @@ export class StateService implements AsyncDisposable {
     return this.#leaderState === undefined ? this.#access : undefined;
   }
 
+  /** Whether the command got this token for the latest leadership. */
+  isCommandToken(token: string): boolean {
+    return this.#token?.matches(token) ?? false;
+  }
+
   /**
-   * Returns the functions that a client with this token may call.
-   * @throws {RequestError} 401; {StateError} `not-leading` if it was valid under a former leadership
+   * Returns the functions for a client whose token was accepted.
+   * @throws {StateError} `not-leading` for the command of a former leadership
    */
-  callsFor(token: string | undefined): StateCalls {
-    if (this.#options.clusterToken?.matches(token)) return this.#api;
-    if (!this.#token?.matches(token)) throw unauthorized();
-    if (this.#leaderState !== undefined) return this.#api;
+  callsFor(token: string): StateCalls {
+    if (this.#leaderState !== undefined || !this.isCommandToken(token)) return this.#api;
     throw notLeading(placeOf(this.#options));
   }
 
@@ -219,7 +218,7 @@ export class StateService implements AsyncDisposable {
     this.#nextToken = new LeadershipToken(tokenPath);
     try {
       token.write();
-      this.#token = token.digest;
+      this.#token = token;
       return token;
     } catch (error) {
       logger.error("the command cannot access the state: cannot write its token", {

@@ -139,10 +139,10 @@ Deno.test("check-config rejects every file with which a daemon would exit", asyn
       /:9: masterd\.token-file: .*conf\/token .*there is no such file/,
     ],
     [
-      "a token file that others may read",
-      "masterd.token-file: conf/open-token\n",
-      /Cannot use the token file .*it must be 0600/,
-      /:9: masterd\.token-file: .*it must be 0600/,
+      "a token file with an unknown role",
+      "masterd.token-file: conf/tokens\n",
+      /Cannot use the token file .*unknown role/,
+      /:9: masterd\.token-file: .*unknown role/,
     ],
     [
       "hdfs:/// without a Hadoop configuration",
@@ -160,7 +160,7 @@ Deno.test("check-config rejects every file with which a daemon would exit", asyn
   for (const [name, conf, exit, received] of cases) {
     await t.step(name, async () => {
       const { home, master } = await createHome(server, conf, {
-        "conf/open-token": "0123456789abcdef\n",
+        "conf/tokens": "ann admin 0123456789abcdef\n",
         "conf/core-site.xml": "fs.defaultFS=hdfs://nn1\n",
       });
       await using _ = home;

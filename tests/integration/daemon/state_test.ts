@@ -157,15 +157,15 @@ Deno.test("a worker sends the cluster token", async () => {
   assert.equal((await intruder.ends()).code, 1);
 });
 
-Deno.test("a daemon does not start if its token file is readable by others", async () => {
+Deno.test("a daemon does not start if its token file is writable by all users", async () => {
   await using cluster = await StateCluster.create();
-  await Deno.chmod(`${cluster.home.homeDir}/token`, 0o644);
+  await Deno.chmod(`${cluster.home.homeDir}/token`, 0o666);
   for (
     const args of [["jobmanager", "--host", "localhost", "--webui-port", "0"], ["taskmanager"]]
   ) {
     const { code, text } = await cluster.home.run(...args);
     assert.equal(code, 1);
-    assert.match(text, /Cannot use the token file .*token .*mode 0644/);
+    assert.match(text, /Cannot use the token file .*token .*mode 0666/);
     assert.doesNotMatch(text, /a-token-of/);
   }
 });

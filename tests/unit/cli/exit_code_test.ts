@@ -3,7 +3,7 @@ import { exitCodeOf } from "../../../src/cli/exit_code.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "../../../src/cli/errors.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
 import { StartError } from "../../../src/daemon/start_error.ts";
-import { TokenError } from "../../../src/daemon/tokens.ts";
+import { TokenError } from "../../../src/http/token_header.ts";
 import { StateError, type StateErrorKind } from "../../../src/state/errors.ts";
 import { StorageError, type StorageErrorKind } from "../../../src/storage/errors.ts";
 

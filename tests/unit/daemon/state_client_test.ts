@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { StateClient } from "../../../src/daemon/state_client.ts";
-import { TokenError } from "../../../src/daemon/tokens.ts";
+import { TokenError } from "../../../src/http/token_header.ts";
 import { StateError, type StateErrorKind } from "../../../src/state/errors.ts";
 import { isStorageError } from "../../../src/storage/errors.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../support/fake_leader.ts";

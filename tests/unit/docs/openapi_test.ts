@@ -134,7 +134,6 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   metricsRoutes: metricsRoutes(() => Promise.resolve({ contentType: "text/plain", text: "" })),
   openapiRoutes: openapiRoutes(),
   switchoverRoutes: switchoverRoutes({
-    isAccepted: (token) => token === "right",
     switchOver: (to) =>
       Promise.resolve({ outcome: to === "a:1" ? "done" : "refused", message: "x" }),
   }),
@@ -235,7 +234,6 @@ Deno.test("openapi.yaml matches the answers to switchover requests", async () =>
   await compare(path, 200, { headers: sent, body: '{"to":"a:1"}' });
   await compare(path, 409, { headers });
   await compare(path, 400, { headers: { ...headers, "content-length": "2" }, body: "[]" });
-  await compare(path, 401, { headers: { authorization: "Bearer wrong" } });
 });
 
 Deno.test("openapi.yaml matches the answers to workers", async () => {

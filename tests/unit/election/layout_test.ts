@@ -13,6 +13,7 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
     },
     pause: "/flink/cluster_one/masterd/pause",
     history: "/flink/cluster_one/masterd/history",
+    audit: "/flink/cluster_one/masterd/audit",
   });
 });
 

@@ -4,13 +4,29 @@ import { answerBy } from "../../../src/http/router.ts";
 import { request } from "./requests.ts";
 
 const answer = answerBy([
-  { method: "GET", path: "/", answer: () => jsonResponse(200, "root") },
-  { method: "GET", path: "/items/:id", answer: (_, { id }) => jsonResponse(200, id) },
-  { method: "DELETE", path: "/items/:id", answer: () => jsonResponse(200, "deleted") },
-  { method: "GET", path: "/files/*path", answer: (_, { path }) => jsonResponse(200, path) },
+  { method: "GET", path: "/", access: "public", answer: () => jsonResponse(200, "root") },
+  {
+    method: "GET",
+    path: "/items/:id",
+    access: "public",
+    answer: (_, { id }) => jsonResponse(200, id),
+  },
+  {
+    method: "DELETE",
+    path: "/items/:id",
+    access: "public",
+    answer: () => jsonResponse(200, "deleted"),
+  },
+  {
+    method: "GET",
+    path: "/files/*path",
+    access: "public",
+    answer: (_, { path }) => jsonResponse(200, path),
+  },
   {
     method: "POST",
     path: "/items",
+    access: "public",
     answer: () => {
       throw new RequestError(418, "short and stout", {
         fields: { kind: "teapot" },
@@ -21,6 +37,7 @@ const answer = answerBy([
   {
     method: "GET",
     path: "/broken",
+    access: "public",
     answer: () => {
       throw new TypeError("a defect");
     },

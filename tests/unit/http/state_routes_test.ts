@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { unauthorized } from "../../../src/http/bearer_header.ts";
+import { unauthorized } from "../../../src/http/token_header.ts";
 import { answerBy } from "../../../src/http/router.ts";
 import { NotLeadingError, type StateCalls } from "../../../src/http/state_calls.ts";
 import { stateRoutes } from "../../../src/http/state_routes.ts";
@@ -274,7 +274,7 @@ for (const [error, status, fields] of FAILURES) {
 Deno.test("stateRoutes() rejects a request without an accepted token before it calls the state", async () => {
   const answer = answerBy(stateRoutes({
     callsFor: () => {
-      throw unauthorized();
+      throw unauthorized(new Request("http://node.example/"));
     },
     limits: { maxBytes: 100, idleMs: 1000 },
   }));

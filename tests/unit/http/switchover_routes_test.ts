@@ -2,8 +2,6 @@ import assert from "node:assert/strict";
 import { answerBy } from "../../../src/http/router.ts";
 import { type SwitchoverCalls, switchoverRoutes } from "../../../src/http/switchover_routes.ts";
 
-const RIGHT = { authorization: "Bearer right" };
-
 /** Sends a request to a fake master that records the target and returns the given result. */
 async function ask(
   init: { body?: string; headers?: Record<string, string>; method?: string },
@@ -11,7 +9,6 @@ async function ask(
 ) {
   const asked: (string | undefined)[] = [];
   const calls: SwitchoverCalls = {
-    isAccepted: (token) => token === "right",
     switchOver: (to) => {
       asked.push(to);
       return Promise.resolve({ outcome, message: "what became of it" });
@@ -27,44 +24,36 @@ async function ask(
 }
 
 Deno.test("switchoverRoutes() starts a switchover to the named master, or to the next one", async () => {
-  const named = await ask({ headers: RIGHT, body: '{"to":"b:8082"}' });
+  const named = await ask({ body: '{"to":"b:8082"}' });
   assert.deepEqual(named, {
     status: 200,
     body: { outcome: "done", message: "what became of it" },
     asked: ["b:8082"],
   });
   for (const body of ["{}", undefined]) {
-    assert.deepEqual((await ask({ headers: RIGHT, body })).asked, [undefined]);
+    assert.deepEqual((await ask({ body })).asked, [undefined]);
   }
 });
 
 Deno.test("switchoverRoutes() returns a status that shows why a switchover was rejected or failed", async () => {
-  assert.equal((await ask({ headers: RIGHT }, "refused")).status, 409);
-  assert.equal((await ask({ headers: RIGHT }, "undone")).status, 503);
-});
-
-Deno.test("switchoverRoutes() does nothing without the token", async () => {
-  for (const authorization of ["", "Bearer wrong", "Basic right", "Bearer", "bearer right x"]) {
-    const { status, asked } = await ask({ headers: { authorization }, body: "{" });
-    assert.deepEqual([status, asked], [401, []], authorization);
-  }
+  assert.equal((await ask({}, "refused")).status, 409);
+  assert.equal((await ask({}, "undone")).status, 503);
 });
 
 Deno.test("switchoverRoutes() rejects other bodies and methods", async () => {
   const bodies = ["[]", "null", '"b:8082"', "{", '{"to":1}', '{"to":""}', '{"too":"b:8082"}'];
   for (const body of [...bodies, JSON.stringify({ to: "b".repeat(301) })]) {
-    const { status, asked } = await ask({ headers: RIGHT, body });
+    const { status, asked } = await ask({ body });
     assert.deepEqual([status, asked], [400, []], body);
   }
   const long = JSON.stringify({ to: "b".repeat(5000) });
-  assert.equal((await ask({ headers: RIGHT, body: long })).status, 413);
-  assert.equal((await ask({ headers: RIGHT, method: "GET" })).status, 405);
+  assert.equal((await ask({ body: long })).status, 413);
+  assert.equal((await ask({ method: "GET" })).status, 405);
 });
 
 Deno.test("switchoverRoutes() explains why switchovers are disabled without a token", async () => {
   const request = new Request("http://localhost/api/v1/switchover", {
     method: "POST",
-    headers: RIGHT,
   });
   const response = await answerBy(switchoverRoutes(undefined))(request);
   assert.equal(response.status, 403);

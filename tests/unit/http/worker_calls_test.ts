@@ -69,7 +69,7 @@ Deno.test("workerRoutes() unregisters a worker", async () => {
   const { calls, answer } = serve();
   const response = await answer(request("DELETE", "/rpc/v1/workers/w-1?leaderSessionId=s-1"));
   assert.equal(response.status, 204);
-  assert.deepEqual(calls, [["unregister", "w-1", "s-1"]]);
+  assert.deepEqual(calls, [["unregister", "w-1", "s-1", undefined]]);
 });
 
 Deno.test("workerRoutes() answers 400 to an invalid registration", async () => {

@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { rpcAnswer } from "../../../src/master/servers.ts";
-import { TokenDigest } from "../../../src/daemon/tokens.ts";
+import { AccessControl } from "../../../src/master/access/access_control.ts";
+import { Tokens } from "../../../src/security/tokens.ts";
 import type { WorkerCalls } from "../../../src/http/worker_calls.ts";
 import { testConfiguration } from "../daemon/fakes.ts";
 
 const STATE = "/rpc/v1/leaderships/current/state";
+const TOKEN = "0123456789abcdef";
 const WORKERS: WorkerCalls = {
   register: () => ({ kind: "full", limit: 1 }),
   heartbeat: () => ({ kind: "unknown" }),
@@ -21,7 +23,11 @@ function ask(
     configuration: testConfiguration({ mode: { kind: mode } }),
     workers: WORKERS,
     state: () => undefined,
-    clusterToken: clusterToken === undefined ? undefined : new TokenDigest(clusterToken),
+    access: new AccessControl({
+      tokenFile: clusterToken === undefined ? undefined : { tokens: new Tokens(clusterToken) },
+      isCommandToken: () => false,
+      audit: { record() {}, recordRepeated() {} },
+    }),
   });
   const headers: HeadersInit = token === undefined ? {} : { authorization: `Bearer ${token}` };
   return answer(new Request(`http://node.example${path}`, { method, headers }));
@@ -30,9 +36,9 @@ function ask(
 Deno.test("rpcAnswer() requires the cluster token from workers, if there is one", async () => {
   const path = "/rpc/v1/workers/w?leaderSessionId=s";
   assert.equal((await ask({}, "DELETE", path)).status, 204);
-  assert.equal((await ask({ clusterToken: "c" }, "DELETE", path)).status, 401);
-  assert.equal((await ask({ clusterToken: "c", token: "d" }, "DELETE", path)).status, 401);
-  assert.equal((await ask({ clusterToken: "c", token: "c" }, "DELETE", path)).status, 204);
+  assert.equal((await ask({ clusterToken: TOKEN }, "DELETE", path)).status, 401);
+  assert.equal((await ask({ clusterToken: TOKEN, token: "d" }, "DELETE", path)).status, 401);
+  assert.equal((await ask({ clusterToken: TOKEN, token: TOKEN }, "DELETE", path)).status, 204);
 });
 
 Deno.test("rpcAnswer() reports that there is no state without ZooKeeper", async () => {

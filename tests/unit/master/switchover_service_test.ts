@@ -5,9 +5,9 @@ import type {
   PlannedSwitchoverOptions,
 } from "../../../src/daemon/planned_switchover.ts";
 import { SwitchoverService } from "../../../src/master/switchover_service.ts";
-import { TokenDigest } from "../../../src/daemon/tokens.ts";
 import { recordedLog } from "../daemon/fakes.ts";
 
+const ACTOR = { by: "ann", from: "192.0.2.1" };
 const CONFIGURATION = { rest: { port: 8081 } } as Configuration;
 const LEADER = { address: "http://a:8081", leaderSessionId: "x", details: undefined };
 const REFUSED: PlannedSwitchover = { kind: "refused", refusal: { kind: "no-standby" } };
@@ -18,7 +18,6 @@ function service(carry: RunSwitchover) {
   const log = recordedLog();
   return new SwitchoverService({
     configuration: CONFIGURATION,
-    clusterToken: new TokenDigest("right"),
     logger: log.logger,
     planAndSwitchOver: (_, options) => carry(options),
   });
@@ -31,11 +30,11 @@ Deno.test("SwitchoverService runs a switchover and returns its outcome", async (
     targets.push(to);
     return Promise.resolve(results.shift()!);
   });
-  assert.deepEqual(await switchovers.switchOver("b"), {
+  assert.deepEqual(await switchovers.switchOver("b", ACTOR), {
     outcome: "done",
     message: "http://a:8081 is already the leader",
   });
-  assert.deepEqual(await switchovers.switchOver(undefined), {
+  assert.deepEqual(await switchovers.switchOver(undefined, ACTOR), {
     outcome: "refused",
     message: "No other master takes part in the election",
   });
@@ -44,24 +43,24 @@ Deno.test("SwitchoverService runs a switchover and returns its outcome", async (
 
 Deno.test("SwitchoverService rejects an invalid name before it does anything", async () => {
   await using switchovers = service(() => assert.fail());
-  await assert.rejects(switchovers.switchOver("b:x"), { name: "RequestError", status: 400 });
+  await assert.rejects(switchovers.switchOver("b:x", ACTOR), { name: "RequestError", status: 400 });
 });
 
 Deno.test("SwitchoverService runs one switchover at a time", async () => {
   const under = Promise.withResolvers<PlannedSwitchover>();
   await using switchovers = service(() => under.promise);
-  const first = switchovers.switchOver("b");
-  const second = await switchovers.switchOver("b");
+  const first = switchovers.switchOver("b", ACTOR);
+  const second = await switchovers.switchOver("b", ACTOR);
   assert.equal(second.outcome, "refused");
   assert.match(second.message, /already/);
   under.resolve(REFUSED);
   assert.match((await first).message, /No other master/);
-  assert.match((await switchovers.switchOver("b")).message, /No other master/);
+  assert.match((await switchovers.switchOver("b", ACTOR)).message, /No other master/);
 });
 
 Deno.test("SwitchoverService reports an unknown outcome if a switchover fails", async () => {
   await using switchovers = service(() => Promise.reject(new Error("the wire was cut")));
-  assert.deepEqual(await switchovers.switchOver("b"), {
+  assert.deepEqual(await switchovers.switchOver("b", ACTOR), {
     outcome: "undone",
     message: "The outcome is unknown: the wire was cut",
   });
@@ -75,21 +74,14 @@ Deno.test("SwitchoverService aborts the running switchover when its master stops
       signal.addEventListener("abort", () => reject(signal.reason));
     });
   });
-  const running = switchovers.switchOver("b");
+  const running = switchovers.switchOver("b", ACTOR);
   const signal = await asked.promise;
   const end = switchovers[Symbol.asyncDispose]();
   assert.equal(signal.aborted, true);
   assert.equal((await running).outcome, "undone");
   await end;
-  assert.deepEqual(await switchovers.switchOver("b"), {
+  assert.deepEqual(await switchovers.switchOver("b", ACTOR), {
     outcome: "undone",
     message: "This master is stopping",
   });
-});
-
-Deno.test("SwitchoverService accepts only the cluster token", async () => {
-  await using switchovers = service(() => assert.fail());
-  assert.equal(switchovers.isAccepted("right"), true);
-  assert.equal(switchovers.isAccepted("rights"), false);
-  assert.equal(switchovers.isAccepted(undefined), false);
 });

@@ -126,3 +126,23 @@ Deno.test("watch() removes silent workers without a request", async () => {
   stop.abort();
   await assert.rejects(watching, { name: "AbortError" });
 });
+
+Deno.test("without tokens, an address that has filled the list makes room for other workers", () => {
+  const { registry } = setUp({ isAnonymous: true, maxWorkers: 100 });
+  const register = (id: string, address: string) =>
+    registry.register({ ...worker(id), address }).kind;
+  for (let index = 0; index < 100; index++) register(`fake-${index}`, "192.0.2.1");
+  assert.equal(register("real", "192.0.2.2"), "registered");
+  assert.equal(register("fake-100", "192.0.2.1"), "full");
+  assert.equal(registry.heartbeat("real", "s-1").kind, "alive");
+  assert.equal(registry.size, 100);
+});
+
+Deno.test("without tokens, another host can neither replace nor remove a worker", () => {
+  const { registry } = setUp({ isAnonymous: true });
+  registry.register({ ...worker(), address: "192.0.2.1" });
+  registry.register({ ...worker(), host: "fake", address: "192.0.2.2" });
+  assert.equal(registry.unregister("w-1", "s-1", "192.0.2.2").kind, "unknown");
+  assert.equal(registry.list()[0]?.host, "localhost");
+  assert.equal(registry.unregister("w-1", "s-1", "192.0.2.1").kind, "alive");
+});

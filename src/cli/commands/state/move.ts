@@ -5,6 +5,7 @@ import { KEYS } from "../../../config/keys.ts";
 import { loadConfiguration } from "../../../config/read_configuration.ts";
 import type { ConfigurationSource } from "../../../config/sources.ts";
 import { parseStorageUrl } from "../../../config/storage_url.ts";
+import { recordAction } from "../../../daemon/audit_records.ts";
 import { nodeAcl } from "../../../daemon/high_availability/zookeeper_access.ts";
 import { candidatePrefix, latchQueue } from "../../../election/latch_order.ts";
 import { electionLayout } from "../../../election/layout.ts";
@@ -50,13 +51,14 @@ async function moveTo(source: ConfigurationSource, run: StateCommandContext): Pr
   const { zookeeper: { namespace }, highAvailability: { storageDir } } = configuration;
   const reader = new StateReader({ zk, namespace, storage: fencedStorage(storage, holder) });
   await using target = await openStorageOf(configuration, zk);
+  const { url } = storageDir!;
+  await recordAction(zk, "state move", { zookeeper: configuration.zookeeper, detail: url, signal });
   const progress = await openProgress("move", run);
   const result = await moveState(reader, fencedStorage(target, holder), {
     fence: holder.fence,
     onProgress: (done, total) => progress.update(done, total),
     signal,
   }).finally(() => progress[Symbol.dispose]());
-  const { url } = storageDir!;
   if (result.kind === "moved" && result.warning) context.printError(`masterd: ${result.warning}`);
   context.print(isJson ? JSON.stringify({ ...result, url }) : describe(result, url));
   return EXIT_OK;

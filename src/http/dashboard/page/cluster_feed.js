@@ -1,3 +1,4 @@
+import { askForToken, fetchFromMaster, isDenied, signedIn } from "./access.js";
 import { readEvents } from "./event_stream.js";
 /** @import { JournalEvent, LeaseStatus } from "../../cluster_document.ts" */
 /** @import { Cluster, Link, ServerSentEvent } from "./types.ts" */
@@ -43,6 +44,7 @@ export class ClusterFeed {
     // Timers may not have run while the page was hidden or the computer was asleep.
     document.addEventListener("visibilitychange", () => document.hidden || void this.#poll());
     while (true) {
+      await signedIn();
       await this.#stream();
       await this.#poll();
       // A random delay, so that not all pages reconnect at the same moment when a master is back.
@@ -89,6 +91,7 @@ export class ClusterFeed {
 
   /** Requests the cluster once; returns false without an answer. */
   async #poll() {
+    await signedIn();
     const sinceMs = this.#receivedMs;
     this.#isPolling = true;
     try {
@@ -124,7 +127,8 @@ async function fetchCluster() {
   const limit = new AbortController();
   const timer = setTimeout(() => limit.abort(), POLL_TIMEOUT_MS);
   try {
-    const response = await fetch("api/v1/cluster", { cache: "no-store", signal: limit.signal });
+    const response = await fetchFromMaster("api/v1/cluster", { signal: limit.signal });
+    if (isDenied(response)) askForToken();
     if (!response.ok) throw new Error(`No cluster: ${response.status}`);
     return await response.json();
   } finally {

@@ -1,3 +1,4 @@
+import { fetchFromMaster } from "./access.js";
 import { EventParser } from "./event_parser.js";
 /** @import { ServerSentEvent } from "./types.ts" */
 
@@ -37,9 +38,8 @@ async function open(url, { lastEventId, stream }) {
   /** @type {Record<string, string>} */
   const resume = lastEventId === undefined ? {} : { "last-event-id": lastEventId };
   try {
-    return await fetch(url, {
+    return await fetchFromMaster(url, {
       headers: { accept: "text/event-stream", ...resume },
-      cache: "no-store",
       signal: stream.signal,
     });
   } finally {

@@ -1,3 +1,4 @@
+import { askForToken } from "./access.js";
 import { masterNow } from "./clock.js";
 import { ClusterFeed } from "./cluster_feed.js";
 import { byId } from "./element.js";
@@ -43,13 +44,14 @@ function draw() {
   const atMs = performance.now();
   const { cluster, link, lease } = shown;
   const isDisconnected = link.kind === "disconnected";
-  byId("link").hidden = false;
+  byId("link").hidden = !byId("sign-in").hidden;
   byId("link").dataset.kind = link.kind;
   patchChildren(byId("link"), renderLink(shown, atMs));
   document.body.classList.toggle("disconnected", isDisconnected);
   if (cluster === undefined) return;
   byId("plain").hidden = true;
-  byId("live").hidden = false;
+  byId("live").hidden = !byId("sign-in").hidden;
+  patchChildren(byId("cluster-id"), [new Text(cluster.value.clusterId)]);
   // While the master is disconnected, the ages in its data do not increase.
   const dataMs = link.kind === "disconnected" ? link.sinceMs : atMs;
   const view = { atMs, dataMs, isDisconnected, isCurrent: isUpToDate(cluster.value, link) };
@@ -127,4 +129,5 @@ const feed = new ClusterFeed({
 
 byId("zone").textContent = `Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
 setInterval(draw, 1000);
+if (document.body.dataset.access === "token") askForToken();
 await feed.run();

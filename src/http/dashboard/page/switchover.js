@@ -1,3 +1,4 @@
+import { fetchFromMaster } from "./access.js";
 import { byId, element } from "./element.js";
 import { patchChildren } from "./patch.js";
 import { addressText } from "./format.js";
@@ -52,10 +53,10 @@ export class Switchover {
     this.#showResult("Switching over …");
     const { status, message } = await request(tokenInput().value.trim(), targetSelect().value);
     this.#setInProgress(false);
-    this.#showResult(status === 401 ? "" : message);
-    if (status !== 401) return;
+    this.#showResult(status === 403 ? "" : message);
+    if (status !== 403) return;
     tokenInput().value = "";
-    this.#openDialog("The token was refused.");
+    this.#openDialog(`The token was refused. ${message}.`);
   }
 
   /** @param {boolean} isInProgress */
@@ -80,9 +81,10 @@ async function request(token, to) {
   const limit = new AbortController();
   const timer = setTimeout(() => limit.abort(), ANSWER_LIMIT_MS);
   try {
-    const response = await fetch("api/v1/switchover", {
+    const response = await fetchFromMaster("api/v1/switchover", {
       method: "POST",
-      headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },
+      token,
+      headers: { "content-type": "application/json" },
       body: JSON.stringify(to === "" ? {} : { to }),
       signal: limit.signal,
     });

@@ -60,7 +60,7 @@ Deno.test("dashboardRoutes() escapes text of other parties", async () => {
     node: { ...STATUS.node, host: "<b>" },
   });
   assert.match(html, /<td>javascript:&lt;script&gt;&quot;&#39;<\/td>/);
-  assert.match(html, /<span class="cluster">\{\{ rows \}\}&lt;img&gt;<\/span>/);
+  assert.match(html, / class="cluster">\{\{ rows \}\}&lt;img&gt;<\/span>/);
   assert.match(html, /<title>&lt;b&gt;:8081 - standby<\/title>/);
   assert.doesNotMatch(html, /<script>|<img>|<b>/);
 });

@@ -18,12 +18,12 @@ Deno.test("LeadershipToken is stored in a file while its leadership lasts", asyn
     text = (await Deno.readTextFile(path)).trim();
     assert.match(text, /^[0-9a-f]{64}$/);
     assert.equal(await modeOf(path) & OTHERS, 0);
-    assert.ok(token.digest.matches(text));
+    assert.ok(token.matches(text));
   }
   await assert.rejects(Deno.lstat(path), Deno.errors.NotFound);
   await using next = new LeadershipToken(path);
   next.write();
-  assert.ok(!next.digest.matches(text));
+  assert.ok(!next.matches(text));
 });
 
 Deno.test("LeadershipToken replaces an existing file, and follows no symbolic link", async () => {

@@ -5,7 +5,6 @@ import {
   StateService,
   type StateServiceOptions,
 } from "../../../../src/master/state/state_service.ts";
-import { TokenDigest } from "../../../../src/daemon/tokens.ts";
 import type { LeadershipEnd } from "../../../../src/master/role.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import {
@@ -69,8 +68,7 @@ Deno.test("StateService gives the command access to the state while this master 
   const token = (await Deno.readTextFile(directory.path("m.token"))).trim();
   assert.equal(own.state.status?.kind, "healthy");
   await state.callsFor(token).delete("a", { leaderSessionId, signal });
-  assert.throws(() => state.callsFor("another"), { status: 401 });
-  assert.throws(() => state.callsFor(undefined), { status: 401 });
+  assert.equal(state.isCommandToken(`${token}0`), false);
   await opened[Symbol.asyncDispose]();
   assert.equal(state.status, null);
   assert.ok(own.store.isDisposed);
@@ -86,13 +84,13 @@ Deno.test("StateService rejects the token of another leadership", async () => {
     await using opened = own.state.open(leadership);
     await opened.recover(OPTIONS);
     tokens.push((await Deno.readTextFile(own.directory.path("m.token"))).trim());
-    if (round === 2) assert.throws(() => own.state.callsFor(tokens[0]), { status: 401 });
+    assert.equal(own.state.isCommandToken(tokens[0]!), round === 1);
   }
   assert.notEqual(tokens[0], tokens[1]);
 });
 
-Deno.test("StateService accepts the cluster token on leaders and standbys", async () => {
-  await using own = await service({ clusterToken: new TokenDigest(CLUSTER_TOKEN) });
+Deno.test("StateService answers other clients than the command on standbys, too", async () => {
+  await using own = await service();
   const calls = own.state.callsFor(CLUSTER_TOKEN);
   const call = { leaderSessionId: "current", signal };
   await assert.rejects(calls.delete("a", call), { kind: "not-leading" });

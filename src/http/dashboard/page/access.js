@@ -1,0 +1,52 @@
+import { byId } from "./element.js";
+
+/** Kept only in memory, because other programs behind the same proxy could read the storage of the browser. */
+let readToken = "";
+/** @type {Promise<void> | undefined} */
+let signingIn;
+
+/**
+ * Sends a request to the master of this page. `Authorization` is left to a proxy in front of it.
+ * @param {string} path
+ * @param {RequestInit & {headers?: Record<string, string>, token?: string}} options
+ */
+export function fetchFromMaster(path, { token = readToken, headers, ...options }) {
+  // fetch() refuses a relative URL if the address of the page contains the password for the proxy.
+  return fetch(new URL(path, location.origin + location.pathname), {
+    ...options,
+    cache: "no-store",
+    headers: token === "" ? headers : { ...headers, "masterd-token": token },
+  });
+}
+
+/**
+ * Whether the master has refused the token. A proxy's own responses have no role.
+ * @param {Response} response
+ */
+export function isDenied({ status, headers }) {
+  return (status === 401 || status === 403) && headers.has("masterd-role");
+}
+
+/** Asks for a token that may read, unless that question is already open. */
+export function askForToken() {
+  signingIn ??= new Promise((resolve) => {
+    const form = byId("sign-in");
+    const input = /** @type {HTMLInputElement} */ (byId("read-token"));
+    byId("sign-in-error").textContent = readToken === "" ? "" : "The token was refused.";
+    form.hidden = false;
+    input.focus();
+    form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      readToken = input.value.trim();
+      input.value = "";
+      form.hidden = true;
+      signingIn = undefined;
+      resolve();
+    }, { once: true });
+  });
+}
+
+/** Waits while the page asks for a token. */
+export async function signedIn() {
+  await signingIn;
+}

@@ -1,0 +1,109 @@
+import type { Actor } from "../../daemon/audit_records.ts";
+import { RequestError } from "../../http/responses.ts";
+import type { Access, PathParameters, Route } from "../../http/router.ts";
+import { clientAddress } from "../../http/server.ts";
+import { tokenOf, unauthorized } from "../../http/token_header.ts";
+import { hasRole, type TokenRole, type Tokens } from "../../security/tokens.ts";
+import type { AuditLog } from "./audit_log.ts";
+
+export interface AccessOptions {
+  /** Undefined without masterd.token-file. */
+  tokenFile: { readonly tokens: Tokens } | undefined;
+  isReadProtected?: boolean;
+  /** Whether this master has given the token to its command. */
+  isCommandToken: (token: string) => boolean;
+  audit: Pick<AuditLog, "record" | "recordRepeated">;
+}
+
+const ROLES: Readonly<Record<Exclude<Access, "public">, TokenRole>> = {
+  "status": "read",
+  "switchover": "operate",
+  "workers": "worker",
+  "read-state": "read",
+  "write-state": "operate",
+};
+
+/** No token can have this name. */
+const COMMAND = "the command";
+
+/** Decides who may use which route, and reports rejected tokens and changes of the state to the audit log. */
+export class AccessControl {
+  readonly #options: AccessOptions;
+
+  constructor(options: AccessOptions) {
+    this.#options = options;
+  }
+
+  /** Returns the routes with a check before each answer. */
+  protect(routes: readonly Route[]): Route[] {
+    return routes.map((route) => {
+      const { access } = route;
+      if (access === "public" || this.isOpen(access)) return route;
+      const answer: Route["answer"] = (request, parameters) => {
+        this.#authorize(request, route, ROLES[access]);
+        return access === "write-state"
+          ? this.#changeState(route, request, parameters)
+          : route.answer(request, parameters);
+      };
+      return { ...route, answer };
+    });
+  }
+
+  /** Whether these routes need no token. One that is sent anyway is ignored: it may be meant for a proxy. */
+  isOpen(access: Access): boolean {
+    const { tokenFile, isReadProtected } = this.#options;
+    return access === "status" ? !isReadProtected : access === "workers" && tokenFile === undefined;
+  }
+
+  actorOf(request: Request): Actor {
+    const { tokenFile, isCommandToken } = this.#options;
+    const token = tokenOf(request) ?? "";
+    return {
+      by: tokenFile?.tokens.holderOf(token)?.name ??
+        (isCommandToken(token) ? COMMAND : "an unknown client"),
+      from: clientAddress(request) ?? "unknown",
+      // Proxies append to this header, so a client cannot push their entry out of its end.
+      forwardedFor: request.headers.get("x-forwarded-for")?.slice(-100),
+    };
+  }
+
+  #authorize(request: Request, { method, path, access }: Route, role: TokenRole): void {
+    const { tokenFile, isCommandToken, audit } = this.#options;
+    const token = tokenOf(request);
+    if (token === undefined) throw unauthorized(request);
+    const holder = tokenFile?.tokens.holderOf(token);
+    if (holder !== undefined && hasRole(holder, role)) return;
+    if ((access === "read-state" || access === "write-state") && isCommandToken(token)) return;
+    const reason = holder ? `lacks the role ${role}` : "is not valid";
+    const details = { ...this.actorOf(request), route: `${method} ${path}`, reason };
+    audit.recordRepeated("rejection", "token rejected", details);
+    throw holder
+      ? new RequestError(403, `The token ${holder.name} ${reason}`)
+      : unauthorized(request);
+  }
+
+  async #changeState(
+    route: Route,
+    request: Request,
+    parameters: PathParameters,
+  ): Promise<Response> {
+    const { audit } = this.#options;
+    const actor = this.actorOf(request);
+    let status = 500;
+    try {
+      const response = await route.answer(request, parameters);
+      status = response.status;
+      return response;
+    } catch (error) {
+      if (error instanceof RequestError) status = error.status;
+      throw error;
+    } finally {
+      // Failures are recorded, too, because their outcome can be unknown.
+      const action = route.method === "PUT" ? "put" : route.method === "DELETE" ? "rm" : "gc";
+      const event = `state ${action} requested`;
+      const details = { ...actor, entry: parameters.name, status };
+      if (actor.by === COMMAND) audit.recordRepeated("state", event, details);
+      else audit.record(event, details);
+    }
+  }
+}
