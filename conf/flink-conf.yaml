@@ -67,6 +67,19 @@ high-availability.zookeeper.client.session-timeout: 10 s
 # s3.access-key: somebody
 # s3.secret-key: something
 # s3.path.style.access: true
+# s3.connection.ssl.enabled: true
+# s3.endpoint.fips: false
+# s3.encryption.algorithm: SSE-KMS
+# s3.encryption.key: alias/masterd
+
+# File with temporary S3 credentials, instead of the keys above. It can be replaced at any time.
+# masterd.storage.s3.credentials-file: /etc/masterd/s3.credentials
+# masterd.storage.s3.profile: default
+
+# For S3 or HDFS servers with a private CA or client certificates. For Apache Knox, see docs/secure-storage.md.
+# masterd.storage.tls.ca-file: /etc/masterd/storage-ca.pem
+# masterd.storage.tls.cert-file: /etc/masterd/client.pem
+# masterd.storage.tls.key-file: /etc/masterd/client.key
 
 # A file with one token per line: its name, its roles (read, operate, worker), and at least 16 characters; see
 # docs/access-control.md. Without this file, workers need no token, and only the leader's command can change entries.

@@ -18,6 +18,7 @@ export const KERBEROS_KEYS = {
     oldNames: ["security.keytab"],
     description:
       "Kerberos keytab for ZooKeeper and HDFS. It takes precedence over the ticket cache.",
+    isSecretFile: true,
     parse: parseSharedPath,
   }),
   kerberosPrincipal: optional({

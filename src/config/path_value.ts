@@ -43,7 +43,7 @@ function absolutePath(text: string, { homeDir, userHome = homeDir }: ParseContex
   return posix.resolve(homeDir, withoutReferences(path));
 }
 
-function exists(path: string): boolean {
+export function exists(path: string): boolean {
   try {
     Deno.lstatSync(path);
     return true;

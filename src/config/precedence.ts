@@ -1,7 +1,9 @@
 import { formatPlace, type Problem, type ProblemList } from "./config_error.ts";
 import { lookUpKey } from "./key_lookup.ts";
+import { KEYS } from "./keys.ts";
 import {
   type ConfigurationSource,
+  CREDENTIALS,
   fromDynamicProperties,
   fromEnvironment,
   fromFallbacks,
@@ -27,14 +29,36 @@ export function mergeSources(
   mainFile: MainFile | undefined,
   { problems, warn }: { problems: ProblemList; warn: (problem: Problem) => void },
 ): GivenSettings {
-  const merged = overlay([
+  const given = overlay([
     fromYarn(environment),
     mainFile?.settings ?? [],
     fromEnvironment(environment),
     fromDynamicProperties(dynamicProperties, problems),
     fromNamespaceOption(zookeeperNamespace, problems),
   ].map((settings) => classifySettings(settings, warn)));
+  const merged = withBucketSettings(given, warn);
   return overlay([classifySettings(fromFallbacks(environment, merged.known), warn), merged]);
+}
+
+/** As in Hadoop, `fs.s3a.bucket.NAME.endpoint` overrides `fs.s3a.endpoint` if the storage is in that bucket. */
+function withBucketSettings(given: GivenSettings, warn: (problem: Problem) => void): GivenSettings {
+  const storageDir = given.known.get(KEYS.storageDir.name)?.value.trim() ?? "";
+  const bucket = /^s3[ap]?:\/\/([^/]+)/i.exec(storageDir)?.[1];
+  if (bucket === undefined) return given;
+  const prefixes = ["s3", "s3a", "fs.s3a"].map((start) => `${start}.bucket.${bucket}.`);
+  const withoutEffect = new Map(given.withoutEffect);
+  const settings: GivenSetting[] = [];
+  for (const [name, setting] of given.withoutEffect) {
+    const prefix = prefixes.find((prefix) => name.startsWith(prefix));
+    const key = prefix && `fs.s3a.${name.slice(prefix.length)}`;
+    if (!key || lookUpKey(key).kind !== "known") continue;
+    settings.push({ ...setting, key });
+    withoutEffect.delete(name);
+  }
+  const own = classifySettings(settings, warn);
+  const known = new Map(given.known);
+  if (own.known.has(KEYS.s3AccessKey.name)) CREDENTIALS.forEach(({ name }) => known.delete(name));
+  return overlay([{ known, withoutEffect }, own]);
 }
 
 /**

@@ -49,7 +49,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     heartbeat: resolveHeartbeat(resolver),
     registration: resolveRegistration(resolver),
     shutdownTimeoutMs,
-    ...resolveState(resolver, highAvailability),
+    ...resolveState(resolver, highAvailability, kerberos),
     ...resolveTokens(resolver),
     isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),

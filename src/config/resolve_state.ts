@@ -1,9 +1,16 @@
 import { join } from "node:path";
 import type { Configuration, HighAvailabilityConfiguration } from "./configuration.ts";
 import type { Key } from "./key.ts";
+import { resolveS3 } from "./resolve_s3.ts";
 import { contains } from "./saved_files.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
-import { MAX_ZOOKEEPER_BLOB_BYTES, type StorageOptions } from "../storage/options.ts";
+import type { KerberosLogin } from "../security/kerberos/login.ts";
+import type { TlsFiles } from "../security/tls/files.ts";
+import {
+  type HdfsOptions,
+  MAX_ZOOKEEPER_BLOB_BYTES,
+  type StorageOptions,
+} from "../storage/options.ts";
 import {
   FILE_PART_BYTES,
   type FilesConfiguration,
@@ -12,7 +19,12 @@ import {
 import { STATE_KEYS as KEYS } from "./state_keys.ts";
 
 // Without the keys that can also be set for other programs: for those, a warning would be wrong.
-const HDFS_KEYS: readonly Key<unknown>[] = [KEYS.hdfsNameNodes, KEYS.hdfsDelegationTokenFile];
+const HDFS_KEYS: readonly Key<unknown>[] = [
+  KEYS.hdfsNameNodes,
+  KEYS.hdfsDelegationTokenFile,
+  KEYS.hdfsGatewayPath,
+  KEYS.hdfsPasswordFile,
+];
 const STATE_ONLY_KEYS: readonly Key<unknown>[] = [
   KEYS.stateHistory,
   KEYS.stateRequired,
@@ -25,9 +37,15 @@ const STATE_ONLY_KEYS: readonly Key<unknown>[] = [
 export function resolveState(
   resolver: SettingResolver,
   { mode, storageDir }: Pick<HighAvailabilityConfiguration, "mode" | "storageDir">,
+  { login }: { login?: KerberosLogin },
 ): { storage: StorageOptions; state: StateConfiguration } {
   const isHdfs = storageDir?.scheme.endsWith("hdfs") ?? false;
-  const storage = resolveStorage(resolver, { isHdfs });
+  const storage = {
+    timeoutMs: resolver.get(KEYS.storageTimeout),
+    tls: resolveTls(resolver),
+    s3: resolveS3(resolver, { isUsed: storageDir?.scheme === "s3" }),
+    hdfs: resolveHdfs(resolver, { isHdfs, login }),
+  };
   const state = {
     history: resolver.get(KEYS.stateHistory),
     required: resolver.get(KEYS.stateRequired),
@@ -37,7 +55,6 @@ export function resolveState(
   if (mode.kind !== "zookeeper") {
     resolver.warnOfUnused(STATE_ONLY_KEYS, "high-availability: zookeeper");
   }
-  if (storageDir?.scheme === "s3") checkCredentials(resolver);
   if (!isHdfs) resolver.warnOfUnused(HDFS_KEYS, "an hdfs:// storageDir");
   return { storage, state };
 }
@@ -92,48 +109,42 @@ function resolveLimits(
   };
 }
 
-function resolveStorage(
-  resolver: SettingResolver,
-  { isHdfs }: { isHdfs: boolean },
-): StorageOptions {
-  return {
-    timeoutMs: resolver.get(KEYS.storageTimeout),
-    s3: {
-      endpoint: resolver.get(KEYS.s3Endpoint),
-      region: resolver.get(KEYS.s3Region),
-      accessKey: resolver.get(KEYS.s3AccessKey),
-      secretKey: resolver.get(KEYS.s3SecretKey),
-      sessionToken: resolver.get(KEYS.s3SessionToken),
-      pathStyle: resolver.get(KEYS.s3PathStyle),
-    },
-    hdfs: {
-      nameNodes: resolver.get(KEYS.hdfsNameNodes) ?? [],
-      // This key can be set for Flink only. Without HDFS, do not report an invalid value.
-      confDir: resolver.get(KEYS.hdfsConfDir) ??
-        (isHdfs ? resolver.get(KEYS.hadoopConfDir) : undefined),
-      user: resolver.get(KEYS.hdfsUser),
-      delegationTokenFile: resolver.get(KEYS.hdfsDelegationTokenFile),
-    },
+function resolveTls(resolver: SettingResolver): TlsFiles | undefined {
+  const files = {
+    caFile: resolver.get(KEYS.storageCaFile),
+    certFile: resolver.get(KEYS.storageCertFile),
+    keyFile: resolver.get(KEYS.storageKeyFile),
   };
+  return Object.values(files).some((path) => path !== undefined) ? files : undefined;
 }
 
-function checkCredentials(resolver: SettingResolver): void {
-  const hasAccessKey = resolver.isSet(KEYS.s3AccessKey);
-  const hasSecretKey = resolver.isSet(KEYS.s3SecretKey);
-  if (hasAccessKey && hasSecretKey) return;
-  const [missing, given] = hasAccessKey
-    ? [KEYS.s3SecretKey, KEYS.s3AccessKey]
-    : [KEYS.s3AccessKey, KEYS.s3SecretKey];
-  if (resolver.isSet(given)) {
-    return resolver.addProblem(
-      missing,
-      `is missing, but ${given.name} is set; write both or neither`,
+function resolveHdfs(
+  resolver: SettingResolver,
+  { isHdfs, login }: { isHdfs: boolean; login?: KerberosLogin },
+): HdfsOptions {
+  const options = {
+    nameNodes: resolver.get(KEYS.hdfsNameNodes) ?? [],
+    // This key can be set for Flink only. Without HDFS, do not report an invalid value.
+    confDir: resolver.get(KEYS.hdfsConfDir) ??
+      (isHdfs ? resolver.get(KEYS.hadoopConfDir) : undefined),
+    user: resolver.get(KEYS.hdfsUser),
+    delegationTokenFile: resolver.get(KEYS.hdfsDelegationTokenFile),
+  };
+  if (!isHdfs) return options;
+  const gatewayPath = resolver.get(KEYS.hdfsGatewayPath);
+  const passwordFile = resolver.get(KEYS.hdfsPasswordFile);
+  const hasToken = options.delegationTokenFile !== undefined;
+  if (hasToken && passwordFile !== undefined) {
+    resolver.addProblem(
+      KEYS.hdfsPasswordFile,
+      `conflicts with ${KEYS.hdfsDelegationTokenFile.name}; remove one of the two`,
+    );
+  } else if (hasToken && login?.keytab !== undefined) {
+    resolver.warn(
+      KEYS.hdfsDelegationTokenFile,
+      "is used instead of the keytab, and its token expires; remove it to let masterd get and renew tokens",
     );
   }
-  // Not an error: the daemons can have environment variables that `masterd check-config` does not have.
-  resolver.warn(
-    missing,
-    "is missing, but an s3:// storageDir requires it; write it and s3.secret-key, or set for the daemons " +
-      "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-  );
+  const kerberos = hasToken || passwordFile !== undefined ? undefined : login;
+  return { ...options, gatewayPath, passwordFile, kerberos };
 }

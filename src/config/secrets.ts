@@ -1,6 +1,6 @@
 /** Matches names of settings and options whose values must stay secret. */
 export const SECRET_NAME =
-  /password|passwd|secret|token|api-?key|access-?key|account\.key|service-key|credential|basic-auth|auth-params|jaas\.config|http-headers/i;
+  /password|passwd|secret|token|api-?key|access-?key|account\.key|encryption\.key|service-key|credential|basic-auth|auth-params|jaas\.config|http-headers/i;
 
 // The value of an option such as `--token-file` or `--token-ttl` is a path or a number, not a secret.
 const PATH_OR_NUMBER =

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import { yarnApplicationId } from "./cluster_id.ts";
 import { type ConfFile, displayName, findConfFile, hasConfFile, missingFile } from "./conf_file.ts";
 import type { Place, Problem, ProblemList } from "./config_error.ts";
@@ -5,6 +6,7 @@ import type { Environment } from "./environment.ts";
 import { type ConfContent, type ConfEntry, parseConfigYaml, parseFlinkConf } from "./flink_conf.ts";
 import type { Key } from "./key.ts";
 import { KEYS } from "./keys.ts";
+import { exists } from "./path_value.ts";
 
 const FLINK_CONF = "flink-conf.yaml";
 const CONFIG_YAML = "config.yaml";
@@ -103,33 +105,46 @@ const S3_URL = /^s3[ap]?:/i;
 const HDFS_URL = /^(?:s?web)?hdfs:/i;
 
 // Never combined from different sources: an access key does not work with the secret key of another account.
-const CREDENTIALS: readonly Key<unknown>[] = [
+export const CREDENTIALS: readonly Key<unknown>[] = [
   KEYS.s3AccessKey,
   KEYS.s3SecretKey,
   KEYS.s3SessionToken,
 ];
+const PROFILE: readonly Key<unknown>[] = [KEYS.s3CredentialsFile, KEYS.s3Profile];
 
 /**
  * The settings in environment variables of other programs, if the storage directory in `given` needs them.
- * Credentials are used only if `given` contains none.
+ * The order for S3 credentials is: keys in `given`, its profile, keys in the environment, its profile.
  */
 export function fromFallbacks(
   environment: Environment,
   given: ReadonlyMap<string, GivenSetting>,
 ): GivenSetting[] {
   const storageDir = given.get(KEYS.storageDir.name)?.value.trim() ?? "";
-  const hasCredentials = CREDENTIALS.some(({ name }) => given.has(name));
+  const hasKeys = CREDENTIALS.some(({ name }) => given.has(name));
+  const hasProfile = PROFILE.some(({ name }) => given.has(name));
+  const usesProfile = !hasKeys && (hasProfile || !environment.AWS_ACCESS_KEY_ID);
   const settings: GivenSetting[] = [];
   const keys: readonly Key<unknown>[] = Object.values(KEYS);
   for (const key of keys) {
-    if (hasCredentials && CREDENTIALS.includes(key)) continue;
-    if (!(key.name.startsWith("s3.") ? S3_URL : HDFS_URL).test(storageDir)) continue;
+    if ((hasKeys || hasProfile) && CREDENTIALS.includes(key)) continue;
+    if (!usesProfile && PROFILE.includes(key)) continue;
+    if (!(key.name.includes("s3.") ? S3_URL : HDFS_URL).test(storageDir)) continue;
     const variable = key.fallbacks?.find((name) => environment[name]);
     const value = variable && environment[variable];
-    if (!value) continue;
-    settings.push({ key: key.name, value, place: { origin: `environment ${variable}` } });
+    if (value) {
+      settings.push({ key: key.name, value, place: { origin: `environment ${variable}` } });
+    } else if (key === KEYS.s3CredentialsFile) {
+      settings.push(...defaultCredentialsFile(environment));
+    }
   }
   return settings;
+}
+
+function defaultCredentialsFile({ HOME }: Environment): GivenSetting[] {
+  const value = HOME && posix.join(HOME, ".aws/credentials");
+  if (!value || !exists(value)) return [];
+  return [{ key: KEYS.s3CredentialsFile.name, value, place: { origin: "environment HOME" } }];
 }
 
 /** The settings of `-D key=value`. */

@@ -1,16 +1,13 @@
+import { invalidValue } from "./config_error.ts";
 import { parseDuration, parsePositiveDuration } from "./duration.ts";
 import { parseEntryNames } from "./entry_list.ts";
 import { formatHostPort, parseHostPorts } from "./host_port.ts";
 import { defaulted, optional } from "./key.ts";
 import { warnOfListenAddress } from "./listen_address.ts";
 import { parseMemorySize } from "./memory_size.ts";
-import { parseBoolean, parseInteger, parsePath, parseSecret, parseText } from "./plain_values.ts";
-import { parseEndpoint } from "./s3_endpoint.ts";
+import { parseInteger, parsePath, parseText } from "./plain_values.ts";
+import { S3_KEYS } from "./s3_keys.ts";
 import { parseSavedPaths } from "./saved_files.ts";
-
-/** The names of an S3 setting in Flink's Hadoop plug-in, which accepts `s3a.*` and `fs.s3a.*`. */
-const hadoopNames = (...names: readonly string[]) =>
-  ["s3a.", "fs.s3a."].flatMap((prefix) => names.map((name) => prefix + name));
 
 /** The settings of the state and its storage. */
 export const STATE_KEYS = {
@@ -27,57 +24,24 @@ export const STATE_KEYS = {
       "Maximum size of all state in the storage zookeeper:, including old versions. Every ZooKeeper server keeps it in memory.",
     parse: (text) => parseMemorySize(text, { minBytes: 1024 * 1024 }),
   }),
-  s3Endpoint: optional({
-    name: "s3.endpoint",
-    foreignNames: hadoopNames("endpoint"),
-    fallbacks: ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"],
-    description: "URL of the S3 server. Default: the Amazon S3 server of the region.",
-    parse: parseEndpoint,
-  }),
-  s3Region: optional({
-    name: "s3.endpoint.region",
-    otherNames: ["s3.region"],
-    foreignNames: hadoopNames("endpoint.region", "region"),
-    fallbacks: ["AWS_REGION", "AWS_DEFAULT_REGION"],
-    description: "Region of the S3 bucket.",
-    parse: parseText,
-  }),
-  s3AccessKey: optional({
-    name: "s3.access-key",
-    otherNames: ["s3.access.key"],
-    foreignNames: hadoopNames("access-key", "access.key"),
-    fallbacks: ["AWS_ACCESS_KEY_ID"],
-    description: "S3 access key ID.",
-    isSensitive: true,
-    parse: parseSecret,
-  }),
-  s3SecretKey: optional({
-    name: "s3.secret-key",
-    otherNames: ["s3.secret.key"],
-    foreignNames: hadoopNames("secret-key", "secret.key"),
-    fallbacks: ["AWS_SECRET_ACCESS_KEY"],
-    description: "S3 secret access key.",
-    isSensitive: true,
-    parse: parseSecret,
-  }),
-  s3SessionToken: optional({
-    name: "s3.session-token",
-    otherNames: ["s3.session.token"],
-    foreignNames: hadoopNames("session-token", "session.token"),
-    fallbacks: ["AWS_SESSION_TOKEN"],
-    description: "S3 session token for temporary credentials.",
-    isSensitive: true,
-    parse: parseSecret,
-  }),
-  s3PathStyle: defaulted({
-    name: "s3.path.style.access",
-    otherNames: ["s3.path-style-access"],
-    foreignNames: hadoopNames("path.style.access", "path-style-access"),
-    default: "false",
+  storageCaFile: optional({
+    name: "masterd.storage.tls.ca-file",
     description:
-      "Whether URLs contain the bucket in the path instead of the host name. Most S3 servers other than Amazon S3 need this.",
-    parse: parseBoolean,
+      "PEM file with the CAs or self-signed certificates of the S3 or HDFS servers. Default: the CAs of the host.",
+    parse: parsePath,
   }),
+  storageCertFile: optional({
+    name: "masterd.storage.tls.cert-file",
+    description: "PEM file with a client certificate for the S3 or HDFS servers.",
+    parse: parsePath,
+  }),
+  storageKeyFile: optional({
+    name: "masterd.storage.tls.key-file",
+    description: "PEM file with the key of masterd.storage.tls.cert-file.",
+    isSecretFile: true,
+    parse: parsePath,
+  }),
+  ...S3_KEYS,
   hdfsNameNodes: optional({
     name: "masterd.storage.hdfs.namenodes",
     description: "HTTP addresses of the HDFS NameNodes: host:port, separated by commas.",
@@ -111,6 +75,17 @@ export const STATE_KEYS = {
   hdfsDelegationTokenFile: optional({
     name: "masterd.storage.hdfs.delegation-token-file",
     description: "File with an HDFS delegation token.",
+    isSecretFile: true,
+    parse: parsePath,
+  }),
+  hdfsGatewayPath: optional({
+    name: "masterd.storage.hdfs.gateway-path",
+    description: "Path before /webhdfs/v1 in the URLs of a gateway such as Apache Knox.",
+    parse: parseGatewayPath,
+  }),
+  hdfsPasswordFile: optional({
+    name: "masterd.storage.hdfs.password-file",
+    description: "File with the password of masterd.storage.hdfs.user at the gateway.",
     isSecretFile: true,
     parse: parsePath,
   }),
@@ -160,3 +135,12 @@ export const STATE_KEYS = {
     parse: parsePositiveDuration,
   }),
 } as const;
+
+function parseGatewayPath(text: string): string {
+  const path = text.trim().replace(/(?:\/webhdfs(?:\/v1)?)?\/?$/, "");
+  if (/^(?:\/[\w.~-]+)*$/.test(path)) return path;
+  throw invalidValue(
+    text,
+    `${JSON.stringify(text)} is not a path; write for example /gateway/default`,
+  );
+}

@@ -1,3 +1,5 @@
+import { TlsError } from "../security/tls/errors.ts";
+
 /** Why a storage operation failed. Callers handle each kind differently. */
 export type StorageErrorKind =
   /** The blob does not exist. */
@@ -35,4 +37,10 @@ export function isStorageError(
   ...kinds: StorageErrorKind[]
 ): error is StorageError {
   return error instanceof StorageError && kinds.includes(error.kind);
+}
+
+/** The message of a failed request, with the storage's keys in advice about certificates. */
+export function describeExchange({ message, cause }: Error): string {
+  if (!(cause instanceof TlsError)) return message;
+  return message.replace(/\b(?:the|a) ((?:ca|cert)-file)\b/g, "masterd.storage.tls.$1");
 }

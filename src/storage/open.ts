@@ -1,4 +1,7 @@
 import type { Logger } from "../log/logger.ts";
+import { TlsError } from "../security/tls/errors.ts";
+import { readCredentials } from "../security/tls/files.ts";
+import { StorageError } from "./errors.ts";
 import type { StorageLocation, StorageOptions } from "./options.ts";
 import type { Storage } from "./storage.ts";
 
@@ -17,13 +20,26 @@ export async function openStorage(
     }
     case "s3": {
       const { openS3Storage } = await import("./s3/s3_storage.ts");
-      return openS3Storage(location, options);
+      checkTlsFiles(options);
+      const storage = openS3Storage(location, options);
+      await storage.checkCredentials();
+      return storage;
     }
     case "zookeeper":
       throw new TypeError("The storage in ZooKeeper needs a session: use ZooKeeperStorage");
     default: {
       const { openHdfsStorage } = await import("./hdfs/hdfs_storage.ts");
+      checkTlsFiles(options);
       return await openHdfsStorage(location, options);
     }
+  }
+}
+
+function checkTlsFiles({ tls }: StorageOptions): void {
+  try {
+    if (tls !== undefined) readCredentials(tls);
+  } catch (error) {
+    if (!(error instanceof TlsError)) throw error;
+    throw new StorageError("misconfigured", `Cannot use masterd.storage.tls.*: ${error.message}`);
   }
 }

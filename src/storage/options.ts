@@ -1,3 +1,6 @@
+import type { KerberosLogin } from "../security/kerberos/login.ts";
+import type { TlsFiles } from "../security/tls/files.ts";
+
 /** The storage directory of the state. */
 export interface StorageLocation {
   scheme: "file" | "hdfs" | "webhdfs" | "swebhdfs" | "s3" | "zookeeper";
@@ -17,6 +20,11 @@ export const ZOOKEEPER_LOCATION: StorageLocation = {
 /** The largest blob in ZooKeeper. Blobs are held in memory while they are transferred. */
 export const MAX_ZOOKEEPER_BLOB_BYTES = 4 * 1024 * 1024;
 
+/** Server-side encryption with a key of the server, or with our own 256 bits in base64. */
+export type S3Encryption =
+  | { algorithm: "AES256" | "aws:kms" | "aws:kms:dsse"; keyId?: string }
+  | { algorithm: "customer"; key: string };
+
 /** Access to S3 object stores. */
 export interface S3Options {
   /** `http://host:port` or `https://…`; by default Amazon's endpoint of the region. */
@@ -25,6 +33,12 @@ export interface S3Options {
   accessKey?: string;
   secretKey?: string;
   sessionToken?: string;
+  /** Used if there is no access key. */
+  credentialsFile?: string;
+  profile?: string;
+  encryption?: S3Encryption;
+  /** True: Amazon's endpoint is the FIPS endpoint of the region. */
+  isFips?: boolean;
   /** True: the bucket is part of the URL's path instead of its host name. */
   pathStyle: boolean;
 }
@@ -39,11 +53,18 @@ export interface HdfsOptions {
   user?: string;
   /** File that contains a delegation token. */
   delegationTokenFile?: string;
+  /** File with the password of the user, for a gateway such as Apache Knox. */
+  passwordFile?: string;
+  /** The part of a gateway's URLs before `/webhdfs/v1`. */
+  gatewayPath?: string;
+  /** Used if a server asks for Kerberos. Not set together with a token or password file. */
+  kerberos?: KerberosLogin;
 }
 
 export interface StorageOptions {
   /** Time without progress after which an attempt fails. */
   timeoutMs: number;
+  tls?: TlsFiles;
   s3: S3Options;
   hdfs: HdfsOptions;
 }

@@ -5,6 +5,13 @@ import { findJava } from "../support/zookeeper_installation.ts";
 // Hadoop's web server generates classes, which newer Java versions allow only with these options.
 const JVM_OPTIONS = ["--add-opens=java.base/java.lang=ALL-UNNAMED", "-Xmx768m", "-XX:+UseSerialGC"];
 
+export interface HdfsClusterOptions {
+  properties?: Readonly<Record<string, string | number | boolean>>;
+  krb5Conf?: string;
+  /** The directory of ssl-server.xml. */
+  resources?: string;
+}
+
 /** A real Hadoop cluster with two name nodes, the first of them active, and two data nodes. */
 export class HdfsCluster implements AsyncDisposable {
   readonly #process: TestProcess;
@@ -12,13 +19,20 @@ export class HdfsCluster implements AsyncDisposable {
   readonly confDir: string;
 
   /** @throws {Error} if `MASTERD_HADOOP_JARS` does not contain the jars */
-  static async start(): Promise<HdfsCluster> {
+  static async start(
+    { properties = {}, krb5Conf, resources = "." }: HdfsClusterOptions = {},
+  ): Promise<HdfsCluster> {
     const jars = Deno.env.get("MASTERD_HADOOP_JARS");
     if (!jars) throw new Error("MASTERD_HADOOP_JARS is not set: run tools/interop_extra_hdfs.sh");
     const directory = await Deno.makeTempDir({ prefix: "masterd-hdfs-" });
     const program = new URL("./java/HdfsCluster.java", import.meta.url).pathname;
     const process = TestProcess.start(findJava(), {
-      args: [...JVM_OPTIONS, "-cp", join(jars, "*"), program, directory],
+      args: [...JVM_OPTIONS, ...(krb5Conf ? [`-Djava.security.krb5.conf=${krb5Conf}`] : []), ...[
+        "-cp",
+        `${resources}:${join(jars, "*")}`,
+        program,
+        directory,
+      ], ...Object.entries(properties).map((property) => property.join("="))],
       cwd: directory,
       // The superuser.
       env: { HADOOP_USER_NAME: "masterd" },

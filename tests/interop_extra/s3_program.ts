@@ -52,11 +52,6 @@ export class RealS3 implements AsyncDisposable {
     return this.#program !== "moto_server";
   }
 
-  /** False if it lists only the uploads of one key, like MinIO, which deletes old ones itself. */
-  get listsUploads(): boolean {
-    return this.#program !== "minio";
-  }
-
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#process?.kill();
     if (this.#directory !== undefined) await Deno.remove(this.#directory, { recursive: true });
@@ -107,6 +102,8 @@ async function startProgram(): Promise<RealS3> {
       MINIO_ROOT_USER: OWN_KEYS.accessKey,
       MINIO_ROOT_PASSWORD: OWN_KEYS.secretKey,
       MINIO_BROWSER: "off",
+      MINIO_UPDATE: "off",
+      MINIO_KMS_SECRET_KEY: `masterd:${new Uint8Array(32).toBase64()}`,
       HOME: directory,
     },
   });

@@ -131,7 +131,8 @@ fact("parts left by a dead writer are found and deleted", async () => {
   const writing = dead.write(`${directory}/long`, hanging(), { signal: stop.signal });
   await isGiven.promise;
   assert.deepEqual(await listed(storage, directory), []);
-  const found = server.listsUploads ? [`${directory}/long`] : [];
+  assert.deepEqual(await storage.removeUnfinished(newDirectory(), { signal }), []);
+  const found = [`${directory}/long`];
   assert.deepEqual(await storage.removeUnfinished(directory, { signal }), found);
   assert.deepEqual(await storage.removeUnfinished(directory, { signal }), []);
   stop.abort(new Error("enough"));
@@ -150,6 +151,20 @@ fact("a listing of more than one page is complete", async () => {
     );
   }
   assert.deepEqual(await listed(storage, directory), names.map((name) => `${name} 1`).sort());
+});
+
+fact("short and long blobs are written with server-side encryption", async () => {
+  for (const algorithm of ["AES256", "aws:kms"] as const) {
+    await using storage = open({ encryption: { algorithm } });
+    for (const count of [1, 9]) {
+      const name = `${newDirectory()}/job`;
+      await storage.write(name, manyPieces(count, MIB), { signal });
+      assert.equal(
+        await digestOf(storage.read(name, { signal })),
+        await digestOf(manyPieces(count, MIB)),
+      );
+    }
+  }
 });
 
 fact("a missing bucket is reported", async () => {

@@ -22,8 +22,9 @@ const PROTECTIONS: readonly Protection[] = [
   },
   {
     keys: /^(?:fs\.)?s3a?\.(?:sse\.|server-side-encryption|encryption\.)/,
-    gap: "masterd does not ask the S3 server to encrypt the state that it stores",
-    advice: "enable default encryption for the bucket",
+    gap: "it does not ask the S3 server to encrypt the state in this way",
+    advice:
+      "set s3.encryption.algorithm for an s3:// storageDir, or enable default encryption for the bucket",
   },
 ];
 

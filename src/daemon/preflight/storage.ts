@@ -1,4 +1,5 @@
 import { KEYS } from "../../config/keys.ts";
+import { readSecretFile, SecretFileError } from "../../security/secret_file.ts";
 import { isStorageError } from "../../storage/errors.ts";
 import { openStorage } from "../../storage/open.ts";
 import type { StorageLocation, StorageOptions } from "../../storage/options.ts";
@@ -29,8 +30,37 @@ export async function checkStorage(
       warnings: warning === undefined ? [] : [{ ...place, message: warning }],
     };
   }
-  const problem = await openingProblem(storageDir, storage);
-  return { problems: problem === undefined ? [] : [{ ...place, message: problem }], warnings: [] };
+  const problem = await openingProblem(storageDir, withAssumedKeys(storage, installation));
+  return {
+    problems: problem === undefined ? [] : [{ ...place, message: problem }],
+    warnings: await keytabWarnings(storage, installation),
+  };
+}
+
+/** Unless a file is configured, the daemons may get S3 keys from an environment that this process does not have. */
+function withAssumedKeys(storage: StorageOptions, { loaded }: Installation): StorageOptions {
+  const place = loaded.places.get(KEYS.s3CredentialsFile.name);
+  if (place !== undefined && !place.origin?.startsWith("environment")) return storage;
+  return { ...storage, s3: { ...storage.s3, accessKey: "assumed", secretKey: "assumed" } };
+}
+
+/** Not an error, because only the name nodes know whether they require Kerberos. */
+async function keytabWarnings(
+  { hdfs }: StorageOptions,
+  { loaded }: Installation,
+): Promise<Findings["warnings"]> {
+  try {
+    if (hdfs.kerberos?.keytab !== undefined) await readSecretFile(hdfs.kerberos.keytab);
+    return [];
+  } catch (error) {
+    if (!(error instanceof SecretFileError)) throw error;
+    const key = KEYS.kerberosKeytab.name;
+    return [{
+      ...loaded.places.get(key),
+      key,
+      message: `cannot be used for HDFS: ${error.reason}`,
+    }];
+  }
 }
 
 async function localDirectory(
@@ -52,8 +82,6 @@ async function openingProblem(
   storageDir: StorageLocation,
   storage: StorageOptions,
 ): Promise<string | undefined> {
-  // The daemons may get the keys from environment variables that this process does not have.
-  if (storageDir.scheme === "s3" && storage.s3.accessKey === undefined) return undefined;
   try {
     const logger = createLogger("storage", { write: () => {} });
     await using _ = await openStorage(storageDir, { ...storage, logger });

@@ -1,6 +1,7 @@
 import type { StorageErrorKind } from "../errors.ts";
 import type { HttpAnswer } from "../http/client.ts";
 import type { BlobInfo } from "../storage.ts";
+import type { Refusal } from "./identity.ts";
 import { shownUrl } from "./webhdfs_url.ts";
 
 const MAX_JSON_BYTES = 64 * 1024;
@@ -59,6 +60,21 @@ export function parseLength(json: unknown): number {
   const length = field(field(json, "FileStatus"), "length");
   if (isLength(length)) return length;
   throw unexpected("no file length", json);
+}
+
+/** Finds the token in the answer to GETDELEGATIONTOKEN. Errors do not quote that answer. */
+export function parseToken(text: string): string {
+  const token = /"urlString"\s*:\s*"([\w=-]+)"/.exec(text)?.[1];
+  if (token !== undefined) return token;
+  throw new UnexpectedAnswer("no token; check that its hadoop.security.authentication is kerberos");
+}
+
+/** Returns the milliseconds until the expiry in the answer to RENEWDELEGATIONTOKEN, by the server's clock. */
+export function parseLifetime(json: unknown, headers: Headers): number | undefined {
+  // Hadoop sends the date several times. It is rounded down to seconds.
+  const now = Date.parse(/^.*?GMT/.exec(headers.get("date") ?? "")?.[0] ?? "") + 1000;
+  const lifetimeMs = Number(field(json, "long")) - now;
+  return Number.isFinite(lifetimeMs) && lifetimeMs > 0 ? lifetimeMs : undefined;
 }
 
 /** Parses the answer to LISTSTATUS. */
@@ -151,8 +167,8 @@ const KINDS: Readonly<Record<string, StorageErrorKind>> = {
 };
 
 const KERBEROS =
-  "the server requires Kerberos, which masterd does not support: use a delegation token " +
-  "(masterd.storage.hdfs.delegation-token-file) or another storage";
+  "the server requires a valid Kerberos ticket (security.kerberos.login.keytab) or " +
+  "delegation token (masterd.storage.hdfs.delegation-token-file)";
 
 /** Parses the JSON of an error; undefined for any other text. */
 export function parseRemoteException(text: string): RemoteException | undefined {
@@ -173,12 +189,26 @@ export function classifyError(status: number, headers: Headers, text: string): E
   if (remote === undefined) return classifyStatus(status, headers, text);
   const { exception, message } = remote;
   const detail = message === "" ? exception : `${exception}: ${message}`;
-  if (NOT_SERVING.has(exception)) return { kind: "not-serving", detail, isCertain: true };
+  // A standby cannot verify tokens, and some versions report that as a SecurityException.
+  const isStandby = /InvalidToken: StandbyException/.test(message);
+  if (NOT_SERVING.has(exception) || isStandby) {
+    return { kind: "not-serving", detail, isCertain: true };
+  }
   const error = Object.hasOwn(KINDS, exception) ? KINDS[exception]! : kindOf(status, message);
   if (requiresKerberos(status, headers)) {
     return { kind: "failed", error: "denied", detail: `${KERBEROS} (${detail})` };
   }
   return { kind: "failed", error, detail, exception };
+}
+
+/** Whether an error concerns the authentication, as opposed to the permissions of a file. */
+export function refusalOf(
+  { status, headers }: HttpAnswer,
+  failure: ErrorAnswer,
+): Refusal | undefined {
+  if (requiresKerberos(status, headers)) return "kerberos-required";
+  if (failure.kind !== "failed" || failure.error !== "denied") return undefined;
+  return failure.exception === "AccessControlException" ? undefined : "invalid-credentials";
 }
 
 function classifyStatus(status: number, headers: Headers, text: string): ErrorAnswer {
@@ -209,7 +239,7 @@ function kindOf(status: number, message: string): StorageErrorKind {
 }
 
 function requiresKerberos(status: number, headers: Headers): boolean {
-  return status === 401 && /^\s*negotiate\b/i.test(headers.get("www-authenticate") ?? "");
+  return status === 401 && /(?:^|,)\s*negotiate\b/i.test(headers.get("www-authenticate") ?? "");
 }
 
 function simpleClassName(value: unknown): string {

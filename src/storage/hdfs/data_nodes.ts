@@ -1,4 +1,10 @@
-import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
+import type { TlsFiles } from "../../security/tls/files.ts";
+import {
+  describeExchange,
+  isStorageError,
+  StorageError,
+  type StorageErrorKind,
+} from "../errors.ts";
 import { exchange, type HttpAnswer, type HttpRequest } from "../http/client.ts";
 import { Attempts } from "../retry.ts";
 import { classifyError, redirectOf, UnexpectedAnswer } from "./answers.ts";
@@ -39,10 +45,12 @@ interface DataNodeCall extends Act {
 export class DataNodes {
   readonly #identity: Identity;
   readonly #timeoutMs: number;
+  readonly #tls: TlsFiles | undefined;
 
-  constructor(options: { identity: Identity; timeoutMs: number }) {
+  constructor(options: { identity: Identity; timeoutMs: number; tls?: TlsFiles }) {
     this.#identity = options.identity;
     this.#timeoutMs = options.timeoutMs;
+    this.#tls = options.tls;
   }
 
   /**
@@ -78,12 +86,13 @@ export class DataNodes {
         url,
         timeoutMs: this.#timeoutMs,
         signal,
-        ...(headers ? { headers } : {}),
+        tls: this.#tls,
+        headers: { ...headers, ...await this.#identity.headers(url, call) },
         ...(body ? { body } : {}),
       });
     } catch (error) {
       if (!isStorageError(error, "unavailable", "timeout")) throw error;
-      const fact = this.#identity.redact(error.message);
+      const fact = this.#identity.redact(describeExchange(error));
       throw this.#error(
         error.kind,
         call,

@@ -13,7 +13,8 @@ import type { StorageLocation, StorageOptions } from "../options.ts";
 import { DataNodes } from "./data_nodes.ts";
 import { readFile } from "./file_read.ts";
 import { writeFile } from "./file_write.ts";
-import { Identity } from "./identity.ts";
+import { Identity, PasswordIdentity } from "./identity.ts";
+import { KerberosIdentity } from "./kerberos.ts";
 import { findNameNodes } from "./name_node_addresses.ts";
 import { type Act, NameNodes, RefusedError } from "./name_nodes.ts";
 import { WebHdfs } from "./webhdfs.ts";
@@ -26,14 +27,26 @@ export async function openHdfsStorage(
   location: StorageLocation,
   options: StorageOptions & { logger: Logger },
 ): Promise<HdfsStorage> {
-  const { timeoutMs, hdfs, logger } = options;
-  const bases = await findNameNodes(location, hdfs);
-  const identity = new Identity(hdfs);
-  const webHdfs = new WebHdfs(
-    new NameNodes(bases, { identity, timeoutMs, logger }),
-    new DataNodes({ identity, timeoutMs }),
+  const { hdfs } = options;
+  const bases = (await findNameNodes(location, hdfs)).map((base) =>
+    new URL(base.origin + (hdfs.gatewayPath ?? ""))
   );
-  return new HdfsStorage(webHdfs, { location, cleanups: new Cleanups({ timeoutMs, logger }) });
+  const identity = await openIdentity(bases, options);
+  const webHdfs = new WebHdfs(
+    new NameNodes(bases, { ...options, identity }),
+    new DataNodes({ ...options, identity }),
+  );
+  return new HdfsStorage(webHdfs, { location, identity, cleanups: new Cleanups(options) });
+}
+
+async function openIdentity(
+  bases: readonly URL[],
+  options: StorageOptions & { logger: Logger },
+): Promise<Identity> {
+  const { user, passwordFile, kerberos: login } = options.hdfs;
+  if (passwordFile !== undefined) return await PasswordIdentity.open(bases, { user, passwordFile });
+  if (login !== undefined) return new KerberosIdentity(bases, { ...options, login, user });
+  return new Identity(options.hdfs);
 }
 
 /**
@@ -47,17 +60,23 @@ export class HdfsStorage implements Storage {
   readonly url: string;
   readonly #root: string;
   readonly #webHdfs: WebHdfs;
+  readonly #identity: Identity;
   readonly #cleanups: Cleanups;
   /** Names of the temporary files of running writes. */
   readonly #unfinished = new Set<string>();
 
   constructor(
     webHdfs: WebHdfs,
-    { location, cleanups }: { location: StorageLocation; cleanups: Cleanups },
+    { location, identity, cleanups }: {
+      location: StorageLocation;
+      identity: Identity;
+      cleanups: Cleanups;
+    },
   ) {
     this.url = location.url;
     this.#root = location.path === "/" ? "" : location.path;
     this.#webHdfs = webHdfs;
+    this.#identity = identity;
     this.#cleanups = cleanups;
   }
 
@@ -111,6 +130,7 @@ export class HdfsStorage implements Storage {
   /** Waits until the leftovers of failed writes are deleted, at most ten seconds. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#cleanups.idle();
+    await this.#identity[Symbol.asyncDispose]();
   }
 
   /** Lists all files of a directory, including temporary ones. A missing directory is empty. */

@@ -1,8 +1,15 @@
+import { readSecretFile } from "../../security/secret_file.ts";
 import { StorageError } from "../errors.ts";
 import type { HdfsOptions } from "../options.ts";
 
+/** Query parameters or headers. */
+export type Fields = Readonly<Record<string, string>>;
+
+/** Why a server did not authenticate a request. */
+export type Refusal = "kerberos-required" | "invalid-credentials";
+
 /** Authenticates WebHDFS requests with a delegation token or a user name, if configured. */
-export class Identity {
+export class Identity implements AsyncDisposable {
   readonly #user: string | undefined;
   readonly #tokenFile: string | undefined;
   #lastToken: string | undefined;
@@ -23,7 +30,7 @@ export class Identity {
    * be replaced.
    * @throws {StorageError} `denied` if the token cannot be read
    */
-  async parameters(): Promise<Readonly<Record<string, string>>> {
+  async parameters(_options?: { signal: AbortSignal }): Promise<Fields> {
     if (this.#tokenFile === undefined) {
       return this.#user === undefined ? {} : { "user.name": this.#user };
     }
@@ -31,11 +38,72 @@ export class Identity {
     return { delegation: this.#lastToken };
   }
 
+  /** Returns the headers for one request. */
+  headers(_url: URL, _options: { signal: AbortSignal }): Promise<Fields> {
+    return Promise.resolve({});
+  }
+
+  /** Reacts to the refusal of a request with these parameters. Returns true if it should be repeated. */
+  recover(_refusal: Refusal, _parameters: Fields): boolean {
+    return false;
+  }
+
   /** Removes the token from a text, because servers may quote it in errors. */
   redact(text: string): string {
-    const withoutToken = this.#lastToken ? text.replaceAll(this.#lastToken, "TOKEN") : text;
-    return withoutToken.replace(/((?:delegation|token)=)[^&\s"']+/gi, "$1TOKEN");
+    return withoutToken(text, this.#lastToken);
   }
+
+  async [Symbol.asyncDispose](): Promise<void> {}
+}
+
+/** Authenticates with a password at a gateway such as Apache Knox. */
+export class PasswordIdentity extends Identity {
+  readonly #gateways: readonly URL[];
+  readonly #login: { user: string; passwordFile: string };
+
+  /** @throws {StorageError} `misconfigured` */
+  static async open(
+    gateways: readonly URL[],
+    { user, passwordFile }: { user?: string; passwordFile: string },
+  ): Promise<PasswordIdentity> {
+    if (!user || gateways.some(({ protocol }) => protocol !== "https:")) {
+      throw new StorageError(
+        "misconfigured",
+        "masterd.storage.hdfs.password-file requires masterd.storage.hdfs.user and a swebhdfs:// storageDir",
+      );
+    }
+    await readPassword(passwordFile);
+    return new PasswordIdentity(gateways, { user, passwordFile });
+  }
+
+  private constructor(gateways: readonly URL[], login: { user: string; passwordFile: string }) {
+    super({});
+    this.#gateways = gateways;
+    this.#login = login;
+  }
+
+  override get description(): string {
+    return `as user ${this.#login.user} with the password of ${this.#login.passwordFile}`;
+  }
+
+  /** A gateway redirects transfers to itself. No other server gets the password. */
+  override async headers(url: URL): Promise<Fields> {
+    if (!this.#gateways.some(({ origin }) => origin === url.origin)) return {};
+    const pair = `${this.#login.user}:${await readPassword(this.#login.passwordFile)}`;
+    return { authorization: `Basic ${new TextEncoder().encode(pair).toBase64()}` };
+  }
+}
+
+/** Removes a token from a text, and any value in the place of one. */
+export function withoutToken(text: string, token: string | undefined): string {
+  const rest = token ? text.replaceAll(token, "TOKEN") : text;
+  return rest.replace(/((?:delegation|token)=)[^&\s"']+/gi, "$1TOKEN");
+}
+
+function readPassword(file: string): Promise<string> {
+  return readSecretFile(file).catch((error: Error) => {
+    throw new StorageError("misconfigured", error.message);
+  });
 }
 
 async function readToken(file: string): Promise<string> {

@@ -5,9 +5,21 @@ import { HadoopConfiguration } from "./hadoop_configuration.ts";
 // Hadoop 3's own defaults (hdfs-default.xml).
 const DEFAULT_PORTS: Readonly<Record<Protocol, number>> = { "http:": 9870, "https:": 9871 };
 
+// The defaults of a router of a federation (hdfs-rbf-default.xml).
+const ROUTER_PORTS: Readonly<Record<Protocol, number>> = { "http:": 50071, "https:": 50072 };
+const ROUTER_RPC_PORT = "8888";
+
+const ROUTER = "dfs.federation.router";
 const RPC_ADDRESS = "dfs.namenode.rpc-address";
 
 type Protocol = "http:" | "https:";
+
+/** The protocol of an address, and for errors the storage URL and the origin of the address. */
+interface AddressContext {
+  protocol: Protocol;
+  url: string;
+  name: string;
+}
 
 /** The file system of a storage URL. */
 interface FileSystem {
@@ -72,24 +84,28 @@ class NameNodeSearch {
     const { scheme, authority } = fileSystem;
     const ids = this.#configuration?.list(`dfs.ha.namenodes.${authority}`) ?? [];
     if (ids.length > 0) {
-      return ids.map((id) => this.#serviceAddress(fileSystem, protocol, `.${authority}.${id}`));
+      return ids.flatMap((id) =>
+        this.#serviceAddresses(fileSystem, protocol, `.${authority}.${id}`)
+      );
     }
     if (this.#configuration?.list("dfs.nameservices").includes(authority)) {
-      return [this.#serviceAddress(fileSystem, protocol, `.${authority}`)];
+      return this.#serviceAddresses(fileSystem, protocol, `.${authority}`);
     }
-    const configured = scheme === "hdfs"
-      ? this.#configuredAddress(fileSystem, protocol)
-      : undefined;
-    return [configured ?? this.#plainAddress(fileSystem, protocol)];
+    const context = { protocol, url: fileSystem.url, name: "its host" };
+    if (scheme !== "hdfs") return [this.#address(authority, context)];
+    const configured = this.#configuredAddress(fileSystem, protocol);
+    return configured ? [configured] : this.#defaultAddresses(authority, context);
   }
 
-  /** Returns the HTTP address of a name node of a nameservice. Its properties end with `suffix`. */
-  #serviceAddress({ url }: FileSystem, protocol: Protocol, suffix: string): URL {
-    const key = addressKey(protocol) + suffix;
+  /** Returns the HTTP addresses of a name node of a nameservice. Its properties end with `suffix`. */
+  #serviceAddresses({ url }: FileSystem, protocol: Protocol, suffix: string): URL[] {
+    const name = addressKey(protocol) + suffix;
     const rpcAddress = this.#configuration?.get(RPC_ADDRESS + suffix);
-    const host = rpcAddress && hostOf(rpcAddress);
-    const value = this.#configuration?.get(key) ?? host ?? this.#require([key], url);
-    return this.#address(withHost(value, host), { protocol, url, name: key });
+    if (rpcAddress && !this.#configuration?.get(name)) {
+      return this.#defaultAddresses(rpcAddress, { protocol, url, name });
+    }
+    const value = withHost(this.#require([name], url), rpcAddress && hostOf(rpcAddress));
+    return [this.#address(value, { protocol, url, name })];
   }
 
   /** Returns the HTTP address of the configured name node with this RPC address. */
@@ -114,15 +130,21 @@ class NameNodeSearch {
     return configuration.get("fs.defaultFS") === `hdfs://${authority}` ? "" : undefined;
   }
 
-  #plainAddress({ scheme, authority, url }: FileSystem, protocol: Protocol): URL {
-    const value = scheme === "hdfs" ? hostOf(authority) : authority;
-    return this.#address(value, { protocol, url, name: "its host" });
+  /** Derives HTTP addresses from an RPC address. Clients name routers like name nodes; only the port differs. */
+  #defaultAddresses(rpcAddress: string, context: AddressContext): URL[] {
+    const { protocol } = context;
+    const host = hostOf(rpcAddress);
+    const nameNode = this.#address(host, context);
+    const routerPort = (kind: string) =>
+      portOf(this.#configuration?.get(`${ROUTER}.${kind}-address`));
+    if (portOf(rpcAddress) !== (routerPort("rpc") ?? ROUTER_RPC_PORT)) return [nameNode];
+    const port = routerPort(protocol.slice(0, -1)) ?? ROUTER_PORTS[protocol];
+    const router = this.#address(`${host}:${port}`, context);
+    // Unless the configuration names a router, this can also be a name node with an unusual port.
+    return routerPort("rpc") === undefined ? [router, nameNode] : [router];
   }
 
-  #address(
-    value: string,
-    { protocol, url, name }: { protocol: Protocol; url: string; name: string },
-  ): URL {
+  #address(value: string, { protocol, url, name }: AddressContext): URL {
     const text = `${protocol}//${hasPort(value) ? value : `${value}:${DEFAULT_PORTS[protocol]}`}`;
     const address = URL.canParse(text) ? new URL(text) : undefined;
     if (address && address.pathname === "/" && address.username === "") return address;
@@ -167,6 +189,10 @@ function withHost(address: string, host: string | undefined): string {
 /** Adds Hadoop's default RPC port if the address has no port. */
 function withRpcPort(address: string): string {
   return hasPort(address) ? address : `${address}:8020`;
+}
+
+function portOf(address = ""): string | undefined {
+  return /:(\d+)$/.exec(address)?.[1];
 }
 
 function hasPort(address: string): boolean {

@@ -1,14 +1,22 @@
 import { backoff } from "../../async/backoff.ts";
 import { delay } from "../../async/delay.ts";
 import type { Logger } from "../../log/logger.ts";
-import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
+import type { TlsFiles } from "../../security/tls/files.ts";
+import {
+  describeExchange,
+  isStorageError,
+  StorageError,
+  type StorageErrorKind,
+} from "../errors.ts";
 import { exchange, ExchangeError, type HttpAnswer } from "../http/client.ts";
-import { classifyError, UnexpectedAnswer } from "./answers.ts";
-import type { Identity } from "./identity.ts";
+import { classifyError, refusalOf, UnexpectedAnswer } from "./answers.ts";
+import type { Fields, Identity, Refusal } from "./identity.ts";
 import { operationUrl } from "./webhdfs_url.ts";
 
 const DELAYS = { initialMs: 200, maxMs: 2000 };
 const ROUNDS_WITHOUT_ANSWER = 3;
+// One for the switch to Kerberos, one for a refused token.
+const MAX_RECOVERIES = 2;
 const MAX_ERROR_BYTES = 256 * 1024;
 
 /** A storage operation. */
@@ -23,7 +31,7 @@ export interface NameNodeCall<T> extends Act {
   method: "GET" | "PUT" | "DELETE";
   operation: string;
   path: string;
-  parameters?: Readonly<Record<string, string>>;
+  parameters?: Fields;
   /** True for idempotent requests. Others fail with OutcomeUnknown instead of being repeated. */
   isRepeatable: boolean;
   /**
@@ -36,16 +44,29 @@ export interface NameNodeCall<T> extends Act {
 /** A name node rejected the request with this Java exception. */
 export class RefusedError extends StorageError {
   readonly exception: string | undefined;
+  readonly refusal: Refusal | undefined;
 
-  constructor(kind: StorageErrorKind, message: string, exception: string | undefined) {
+  constructor(
+    kind: StorageErrorKind,
+    message: string,
+    { exception, refusal }: { exception?: string; refusal?: Refusal },
+  ) {
     super(kind, message);
     this.exception = exception;
+    this.refusal = refusal;
   }
 }
 
 /** The request may have taken effect, or may still take effect. */
 export class OutcomeUnknown extends Error {
   override readonly name = "OutcomeUnknown";
+}
+
+export interface NameNodesOptions {
+  identity: Identity;
+  timeoutMs: number;
+  tls?: TlsFiles;
+  logger: Logger;
 }
 
 type Attempt<T> =
@@ -63,16 +84,15 @@ export class NameNodes {
   readonly #bases: readonly URL[];
   readonly #identity: Identity;
   readonly #timeoutMs: number;
+  readonly #tls: TlsFiles | undefined;
   readonly #logger: Logger;
   #first = 0;
 
-  constructor(
-    bases: readonly URL[],
-    options: { identity: Identity; timeoutMs: number; logger: Logger },
-  ) {
+  constructor(bases: readonly URL[], options: NameNodesOptions) {
     this.#bases = bases;
     this.#identity = options.identity;
     this.#timeoutMs = options.timeoutMs;
+    this.#tls = options.tls;
     this.#logger = options.logger;
   }
 
@@ -82,6 +102,20 @@ export class NameNodes {
    * @throws {StorageError} of any kind
    */
   async ask<T>(call: NameNodeCall<T>): Promise<T> {
+    for (let recoveries = 0;; recoveries++) {
+      const parameters = { ...call.parameters, ...await this.#identity.parameters(call) };
+      try {
+        return await this.#askActive({ ...call, parameters });
+      } catch (error) {
+        // A request that was not authenticated had no effect, so any request can be repeated.
+        const refusal = error instanceof RefusedError ? error.refusal : undefined;
+        if (refusal === undefined || recoveries === MAX_RECOVERIES) throw error;
+        if (!this.#identity.recover(refusal, parameters)) throw error;
+      }
+    }
+  }
+
+  async #askActive<T>(call: NameNodeCall<T>): Promise<T> {
     const startedAt = performance.now();
     const delays = backoff(DELAYS);
     for (let round = 1;; round++) {
@@ -126,11 +160,12 @@ export class NameNodes {
 
   async #askOne<T>(index: number, call: NameNodeCall<T>): Promise<Attempt<T>> {
     const base = this.#bases[index]!;
-    const parameters = { ...call.parameters, ...await this.#identity.parameters() };
     try {
       const answer = await exchange({
         method: call.method,
-        url: operationUrl(base, { ...call, parameters }),
+        url: operationUrl(base, call),
+        headers: await this.#identity.headers(base, call),
+        tls: this.#tls,
         timeoutMs: this.#attemptTimeoutMs,
         signal: call.signal,
       });
@@ -141,7 +176,7 @@ export class NameNodes {
     } catch (error) {
       if (error instanceof UnexpectedAnswer) throw this.#invalidAnswer(base, call, error);
       if (!isStorageError(error, "unavailable", "timeout")) throw error;
-      const detail = this.#identity.redact(error.message);
+      const detail = this.#identity.redact(describeExchange(error));
       const isTimeout = error.kind === "timeout";
       this.#logger.debug("name node does not answer", { nameNode: base.host, reason: detail });
       const mayHaveActed = !(error instanceof ExchangeError) || error.wasSent;
@@ -173,7 +208,10 @@ export class NameNodes {
     this.#noteActive(index);
     const who = failure.error === "denied" ? ` (called ${this.#identity.description})` : "";
     const message = `Cannot ${call.act}: ${detail}${who}`;
-    throw new RefusedError(failure.error, message, failure.exception);
+    throw new RefusedError(failure.error, message, {
+      ...failure,
+      refusal: refusalOf(answer, failure),
+    });
   }
 
   // Omits the cause, because it also quotes the answer, which may contain a token.

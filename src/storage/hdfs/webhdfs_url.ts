@@ -3,11 +3,12 @@ const PREFIX = "/webhdfs/v1";
 /** Returns the URL of an operation. `path` is not percent-encoded. */
 export function operationUrl(
   base: URL,
-  options: { path: string; operation: string; parameters: Readonly<Record<string, string>> },
+  options: { path: string; operation: string; parameters?: Readonly<Record<string, string>> },
 ): URL {
   const { path, operation, parameters } = options;
   const url = new URL(base.origin);
-  url.pathname = PREFIX + path.split("/").map(encodeURIComponent).join("/");
+  url.pathname = base.pathname.replace(/\/$/, "") + PREFIX +
+    path.split("/").map(encodeURIComponent).join("/");
   const pairs = Object.entries({ op: operation, ...parameters });
   // URLSearchParams would encode a space as "+", which some servers do not decode.
   url.search = pairs.map(([name, value]) => `${name}=${encodeURIComponent(value)}`).join("&");

@@ -2,13 +2,18 @@ import { isIP } from "node:net";
 import { StorageError } from "../errors.ts";
 import type { S3Options, StorageLocation } from "../options.ts";
 
-export const DEFAULT_REGION = "us-east-1";
+const DEFAULT_REGION = "us-east-1";
+const CENTRAL_ENDPOINT = "https://s3.amazonaws.com/";
+
+/** The region in regional, dual-stack, FIPS and PrivateLink endpoints of Amazon. */
+const ENDPOINT_REGION =
+  /(?:^|\.)s3(?:-fips)?[.-](?:dualstack\.)?([a-z]+(?:-[a-z]+)+-\d+)\.(?:vpce\.)?amazonaws\.(?:com|com\.cn|eu)$/;
 
 /** Builds the URLs of a bucket. */
 export interface Addressing {
   readonly bucket: string;
-  /** True: the server is Amazon's, and its host name depends on the region. */
-  readonly isAmazon: boolean;
+  /** The region to try first. */
+  readonly region: string;
   /** Returns the URL of the bucket, or of the object with this key. */
   url(region: string, options: { key?: string; query?: Readonly<Record<string, string>> }): URL;
 }
@@ -24,14 +29,18 @@ export function addressingOf(location: StorageLocation, options: S3Options): Add
   if (bucket === undefined) {
     throw new StorageError("misconfigured", `${location.url} contains no bucket`);
   }
-  const { endpoint } = options;
-  const isAmazon = endpoint === undefined;
-  const given = isAmazon ? undefined : parseEndpoint(endpoint);
+  const given = options.endpoint === undefined ? undefined : parseEndpoint(options.endpoint);
+  const endpointOf = (region: string) => {
+    // As in Hadoop, the central endpoint stands for that of the bucket's region.
+    const isReplaced = given?.href === CENTRAL_ENDPOINT &&
+      (region !== DEFAULT_REGION || options.isFips);
+    return given === undefined || isReplaced ? amazonEndpoint(region, options) : given;
+  };
   return {
     bucket,
-    isAmazon,
+    region: ENDPOINT_REGION.exec(given?.hostname ?? "")?.[1] ?? (options.region || DEFAULT_REGION),
     url(region, { key, query = {} }) {
-      const url = new URL(given ?? amazonEndpoint(region));
+      const url = new URL(endpointOf(region));
       const base = url.pathname.replace(/\/$/, "");
       const isPathStyle = options.pathStyle || !isHostLabel(bucket) ||
         hasNoSubdomains(url.hostname);
@@ -55,8 +64,9 @@ function parseEndpoint(endpoint: string): URL {
   return url;
 }
 
-function amazonEndpoint(region: string): string {
-  return `https://s3.${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`;
+function amazonEndpoint(region: string, { isFips }: S3Options): string {
+  const domain = region.startsWith("cn-") ? "com.cn" : region.startsWith("eusc-") ? "eu" : "com";
+  return `https://${isFips ? "s3-fips" : "s3"}.${region}.amazonaws.${domain}`;
 }
 
 function isHostLabel(bucket: string): boolean {

@@ -47,12 +47,19 @@ export async function* listUploads(
   client: S3Client,
   { act, prefix, signal }: Listing,
 ): AsyncGenerator<ListedUpload, void, void> {
-  const kind = { uploads: "" };
-  for await (const page of pages(client, { kind, next: nextUploads, act, prefix, signal })) {
-    for (const upload of page.all("Upload")) {
-      const uploadId = upload.textOf("UploadId");
-      if (!uploadId) throw invalidAnswer(act);
-      yield { name: nameIn(page, upload, { act, prefix }), uploadId };
+  const paging = { kind: { uploads: "" }, next: nextUploads, act, signal };
+  const seen = new Set<string>();
+  // MinIO takes a prefix as a whole key. Without a prefix, it lists the uploads of the bucket.
+  for (const scope of [prefix, ""]) {
+    if (scope === "" && !client.isMinio) return;
+    for await (const page of pages(client, { ...paging, prefix: scope })) {
+      for (const upload of page.all("Upload")) {
+        const [key, uploadId] = [textOf(page, upload, "Key"), upload.textOf("UploadId")];
+        if (!key || !uploadId) throw invalidAnswer(act);
+        if (!key.startsWith(prefix) || seen.has(uploadId)) continue;
+        seen.add(uploadId);
+        yield { name: key.slice(prefix.length), uploadId };
+      }
     }
   }
 }
@@ -70,9 +77,10 @@ async function* pages(
   client: S3Client,
   { kind, next, act, prefix, signal }: Paging,
 ): AsyncGenerator<XmlElement, void, void> {
+  const scope: Query = prefix === "" ? {} : { prefix, delimiter: "/" };
   let position: Query | undefined = {};
   while (position !== undefined) {
-    const query: Query = { ...kind, prefix, delimiter: "/", "encoding-type": "url", ...position };
+    const query: Query = { ...kind, ...scope, "encoding-type": "url", ...position };
     const page = await readPage(client, { act, query, signal });
     yield page;
     const following: Query | undefined = page.textOf("IsTruncated") === "true"

@@ -1,9 +1,15 @@
+import { abortable } from "../../async/abortable.ts";
 import type { Logger } from "../../log/logger.ts";
+import type { TlsFiles } from "../../security/tls/files.ts";
+import { describeExchange } from "../errors.ts";
 import { exchange, ExchangeError, type HttpAnswer } from "../http/client.ts";
+import type { S3Encryption } from "../options.ts";
 import { type RetryOptions, withRetries } from "../retry.ts";
 import type { Bytes } from "../storage.ts";
 import type { Addressing } from "./addressing.ts";
-import { type Credentials, sign } from "./signing.ts";
+import type { Credentials, CredentialSource } from "./credentials.ts";
+import { encryptionHeaders } from "./encryption.ts";
+import { sign } from "./signing.ts";
 import { isRetriable, readError, S3Error } from "./s3_error.ts";
 
 /** A request body that can be sent several times, with its checksums. */
@@ -30,8 +36,9 @@ export interface S3Request {
 
 export interface S3ClientOptions {
   addressing: Addressing;
-  credentials: Credentials;
-  region: string;
+  credentials: CredentialSource;
+  encryption?: S3Encryption;
+  tls?: TlsFiles;
   timeoutMs: number;
   logger: Logger;
   /** Wall clock in milliseconds since 1970, used in signatures. */
@@ -41,8 +48,9 @@ export interface S3ClientOptions {
 const ATTEMPTS = { attempts: 4, initialMs: 200, maxMs: 2000 };
 // For larger bodies, waiting for `100 Continue` is cheaper than sending a body that is rejected.
 const EXPECT_FROM_BYTES = 1024 * 1024;
-// One for the region, one for the time.
-const MAX_CORRECTIONS = 2;
+// One each for the region, the time and the credentials.
+const MAX_CORRECTIONS = 3;
+const MAX_SIGNING_KEYS = 16;
 const MIN_CORRECTION_MS = 1000;
 // The server sends the region, and it becomes part of a host name.
 const REGION = /^[a-z0-9-]{1,40}$/;
@@ -54,14 +62,24 @@ export class S3Client {
   #region: string;
   #clockOffsetMs = 0;
   #supportsConditions = true;
+  #isMinio = false;
 
   constructor(options: S3ClientOptions) {
     this.#options = options;
-    this.#region = options.region;
+    this.#region = options.addressing.region;
   }
 
   get logger(): Logger {
     return this.#options.logger;
+  }
+
+  /** True once an answer has named MinIO as the server. */
+  get isMinio(): boolean {
+    return this.#isMinio;
+  }
+
+  credentials(): Promise<Credentials> {
+    return this.#options.credentials();
   }
 
   /** False once the server has rejected a conditional write as not implemented. */
@@ -92,18 +110,38 @@ export class S3Client {
   }
 
   /**
-   * Sends a request. Repeats it only if the server rejected its region or time. Read the body of
-   * the answer to the end, or discard it.
+   * Sends a request. Repeats it only if the server rejected its region, time or keys. Read the
+   * body of the answer to the end, or discard it.
    * @throws {StorageError} also for error answers
    */
   async sendOnce(request: S3Request, options: { signal: AbortSignal }): Promise<HttpAnswer> {
+    const { encryption } = this.#options;
+    const headers = { ...request.headers, ...encryptionHeaders(request, encryption) };
+    try {
+      return await this.#sendCorrected({ ...request, headers }, options);
+    } catch (error) {
+      // An object that was written before the key was configured can only be read without it.
+      const mayBePlain = encryption?.algorithm === "customer" && request.key !== undefined &&
+        ["GET", "HEAD"].includes(request.method) && error instanceof S3Error &&
+        error.status === 400;
+      if (!mayBePlain) throw error;
+      return await this.#sendCorrected(request, options).catch((second) => {
+        throw second instanceof S3Error && second.status === 400 ? error : second;
+      });
+    }
+  }
+
+  async #sendCorrected(request: S3Request, options: { signal: AbortSignal }): Promise<HttpAnswer> {
+    const readCredentials = () => abortable(this.credentials(), options.signal);
     for (let corrections = 0;; corrections++) {
-      const context = { region: this.#region, clockOffsetMs: this.#clockOffsetMs };
+      const credentials = await readCredentials();
+      const context = { region: this.#region, clockOffsetMs: this.#clockOffsetMs, credentials };
       try {
         return await this.#attempt(request, context, options);
       } catch (error) {
         const isCorrected = error instanceof S3Error && corrections < MAX_CORRECTIONS &&
-          (this.#adoptRegion(error, context) || this.#adoptTime(error, context));
+          (this.#adoptRegion(error, context) || this.#adoptTime(error, context) ||
+            error.kind === "denied" && !isSame(credentials, await readCredentials()));
         if (!isCorrected) throw error;
       }
     }
@@ -111,10 +149,12 @@ export class S3Client {
 
   async #attempt(
     { act, method, key, query, headers = {}, payload }: S3Request,
-    { region, clockOffsetMs }: SigningContext,
+    { region, clockOffsetMs, credentials }: SigningContext,
     { signal }: { signal: AbortSignal },
   ): Promise<HttpAnswer> {
-    const { addressing, credentials, timeoutMs } = this.#options;
+    const { addressing, tls, timeoutMs } = this.#options;
+    // Each day and each secret key adds one.
+    if (this.#keys.size > MAX_SIGNING_KEYS) this.#keys.clear();
     const nowMs = this.#now();
     const url = addressing.url(region, { key, query });
     const signed = await sign(
@@ -122,21 +162,24 @@ export class S3Client {
       credentials,
       { region, at: new Date(nowMs + clockOffsetMs), keys: this.#keys },
     );
-    const answer = await exchange({ method, url, timeoutMs, signal, ...message(signed, payload) })
+    const answer = await exchange({
+      method,
+      url,
+      tls,
+      timeoutMs,
+      signal,
+      ...message(signed, payload),
+    })
       .catch((error) => {
         throw error instanceof ExchangeError ? withAct(act, error) : error;
       });
+    this.#isMinio ||= /^minio/i.test(answer.headers.get("server") ?? "");
     if (answer.status >= 200 && answer.status < 300) return answer;
-    throw await readError(act, answer, { nowMs, hide: (text) => this.#withoutToken(text) });
+    throw await readError(act, answer, { nowMs, hide: (text) => withoutToken(text, credentials) });
   }
 
   #now(): number {
     return (this.#options.now ?? Date.now)();
-  }
-
-  #withoutToken(text: string): string {
-    const { sessionToken } = this.#options.credentials;
-    return sessionToken === undefined ? text : text.replaceAll(sessionToken, "******");
   }
 
   /** Returns true if the request should be repeated with another region. */
@@ -164,10 +207,19 @@ export class S3Client {
   }
 }
 
-/** The region and the clock offset that a request was signed with. */
+/** What a request was signed with. */
 interface SigningContext {
   region: string;
   clockOffsetMs: number;
+  credentials: Credentials;
+}
+
+function isSame(one: Credentials, other: Credentials): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+function withoutToken(text: string, { sessionToken }: Credentials): string {
+  return sessionToken === undefined ? text : text.replaceAll(sessionToken, "******");
 }
 
 function withChecksum(
@@ -184,6 +236,6 @@ function message(signed: Record<string, string>, payload: Payload | undefined) {
   return { headers, body: payload.bytes() };
 }
 
-function withAct(act: string, { kind, message, wasSent, cause }: ExchangeError): ExchangeError {
-  return new ExchangeError(kind, `Cannot ${act}: ${message}`, { cause, wasSent });
+function withAct(act: string, error: ExchangeError): ExchangeError {
+  return new ExchangeError(error.kind, `Cannot ${act}: ${describeExchange(error)}`, error);
 }

@@ -119,6 +119,9 @@ function hintOf({ status, code, region, location, date, nowMs }: {
   date: Date | undefined;
   nowMs: number;
 }): string {
+  if (code === "ExpiredToken") {
+    return " (keep temporary credentials up to date in masterd.storage.s3.credentials-file)";
+  }
   if (code === "RequestTimeTooSkewed" && date !== undefined) {
     const seconds = Math.round((nowMs - date.getTime()) / 1000);
     return ` (the clock of this host is ${Math.abs(seconds)} s ${

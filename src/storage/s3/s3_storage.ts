@@ -10,8 +10,8 @@ import {
   type Storage,
 } from "../storage.ts";
 import type { StorageLocation, StorageOptions } from "../options.ts";
-import { addressingOf, DEFAULT_REGION } from "./addressing.ts";
-import { credentialsOf } from "./signing.ts";
+import { addressingOf } from "./addressing.ts";
+import { credentialSource } from "./credentials.ts";
 import { listObjects, listUploads } from "./listing.ts";
 import { readObject } from "./object_reader.ts";
 import { writeObject } from "./object_writer.ts";
@@ -25,11 +25,12 @@ export function openS3Storage(
   location: StorageLocation,
   options: StorageOptions & { logger: Logger },
 ): S3Storage {
-  const { s3, timeoutMs, logger } = options;
+  const { s3, tls, timeoutMs, logger } = options;
   const client = new S3Client({
     addressing: addressingOf(location, s3),
-    credentials: credentialsOf(s3),
-    region: s3.region || DEFAULT_REGION,
+    credentials: credentialSource(s3, logger),
+    encryption: s3.encryption,
+    tls,
     timeoutMs,
     logger,
   });
@@ -59,6 +60,11 @@ export class S3Storage implements Storage {
     this.#prefix = location.path === "/" ? "" : `${location.path.slice(1)}/`;
     this.#client = client;
     this.#cleanups = cleanups;
+  }
+
+  /** @throws {StorageError} `misconfigured` if the file with the credentials cannot be used */
+  async checkCredentials(): Promise<void> {
+    await this.#client.credentials();
   }
 
   async write(name: string, content: Bytes, { signal }: { signal: AbortSignal }): Promise<void> {

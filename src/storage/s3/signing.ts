@@ -1,26 +1,5 @@
 import { AwsV4Signer } from "aws4fetch";
-import { StorageError } from "../errors.ts";
-import type { S3Options } from "../options.ts";
-
-export interface Credentials {
-  accessKey: string;
-  secretKey: string;
-  sessionToken: string | undefined;
-}
-
-/** @throws {StorageError} `misconfigured` if a key is missing */
-export function credentialsOf({ accessKey, secretKey, sessionToken }: S3Options): Credentials {
-  if (!accessKey) throw missing("s3.access-key", "AWS_ACCESS_KEY_ID");
-  if (!secretKey) throw missing("s3.secret-key", "AWS_SECRET_ACCESS_KEY");
-  return { accessKey, secretKey, sessionToken: sessionToken || undefined };
-}
-
-function missing(key: string, variable: string): StorageError {
-  return new StorageError(
-    "misconfigured",
-    `No credentials for S3: ${key} is not set, nor is ${variable} in the environment`,
-  );
-}
+import type { Credentials } from "./credentials.ts";
 
 /** SHA-256 of an empty body. */
 const EMPTY_SHA256 = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";

@@ -93,7 +93,7 @@ Deno.test("a server that requires Kerberos is reported with the alternative", as
     body: "<html><title>Error 401 Authentication required</title></html>",
   });
   const { message } = await failureOf(storage.delete(NAME, { signal }), "denied");
-  assert.match(message, /Kerberos, which masterd does not support: use a delegation token/);
+  assert.match(message, /Kerberos ticket \(security.kerberos.login.keytab\) or delegation token/);
   assert.match(message, /\(called as user flink\)$/);
 });
 

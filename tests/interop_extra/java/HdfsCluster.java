@@ -15,7 +15,8 @@ import org.apache.hadoop.hdfs.server.blockmanagement.BlockManagerTestUtil;
 
 /**
  * A Hadoop cluster of two name nodes and two data nodes in one process, told what to do line by line.
- * Argument: its directory. Writes core-site.xml and hdfs-site.xml into it, says {@code ready}, then answers
+ * Arguments: its directory, and properties as NAME=VALUE.
+ * Writes core-site.xml and hdfs-site.xml into it, says {@code ready}, then answers
  * each line with {@code ok LINE} or {@code failed LINE: REASON}.
  */
 public final class HdfsCluster {
@@ -33,8 +34,12 @@ public final class HdfsCluster {
         Configuration configuration = new Configuration();
         configuration.set("dfs.replication", "1");
         configuration.set("dfs.ha.tail-edits.period", "1");
+        for (int index = 1; index < arguments.length; index++) {
+            String[] property = arguments[index].split("=", 2);
+            configuration.set(property[0], property[1]);
+        }
         MiniDFSCluster cluster = new MiniDFSCluster.Builder(configuration, new File(directory, "data"))
-            .nnTopology(MiniDFSNNTopology.simpleHATopology()).numDataNodes(2).build();
+            .nnTopology(MiniDFSNNTopology.simpleHATopology()).numDataNodes(2).checkDataNodeHostConfig(true).build();
         try {
             cluster.waitActive();
             cluster.transitionToActive(0);
@@ -53,7 +58,8 @@ public final class HdfsCluster {
         Configuration hdfs = new Configuration(false);
         for (var property : all) {
             String name = property.getKey();
-            boolean isOfService = name.contains("." + SERVICE) || name.equals("dfs.nameservices");
+            boolean isOfService = name.contains("." + SERVICE) || name.equals("dfs.nameservices")
+                || name.equals("dfs.http.policy");
             if (isOfService && name.startsWith("dfs.")) hdfs.set(name, property.getValue());
         }
         write(core, new File(directory, "core-site.xml"));

@@ -108,6 +108,10 @@ ${prefix}path.style.access: TRUE
       secretKey: "S",
       sessionToken: "T",
       pathStyle: true,
+      credentialsFile: undefined,
+      profile: undefined,
+      isFips: undefined,
+      encryption: undefined,
     };
     const loaded = await load(text);
     assert.deepEqual(warningsOf(loaded), []);

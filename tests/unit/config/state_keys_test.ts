@@ -9,6 +9,7 @@ import { parseEntryNames } from "../../../src/config/entry_list.ts";
 import type { Environment } from "../../../src/config/environment.ts";
 import { lookUpKey } from "../../../src/config/key_lookup.ts";
 import { isEntryName } from "../../../src/state/entry.ts";
+import { TestDirectory } from "../daemon/test_directory.ts";
 import { withConfDir } from "./conf_dir.ts";
 
 const CLUSTER = `high-availability: zookeeper
@@ -103,6 +104,10 @@ Deno.test("loadConfiguration() accepts both names of the S3 keys", async () => {
       secretKey: "S",
       sessionToken: undefined,
       pathStyle: true,
+      credentialsFile: undefined,
+      profile: undefined,
+      isFips: undefined,
+      encryption: undefined,
     });
   }
 });
@@ -227,4 +232,61 @@ Deno.test("parseEntryNames() follows the same rule as src/state", () => {
 Deno.test("lookUpKey() suggests the right name for a misspelled S3 key", () => {
   assert.deepEqual(lookUpKey("s3.secretkey"), { kind: "unknown", nearest: "s3.secret-key" });
   assert.equal(lookUpKey("s3.upload.min.part.size").kind, "without effect");
+});
+
+const s3Of = async (text: string, environment?: Environment) =>
+  (await load(ON_S3 + text, environment)).configuration.storage.s3;
+
+Deno.test("a configured profile precedes keys in the environment, and these the default file", async () => {
+  await using home = await TestDirectory.create();
+  await Deno.mkdir(home.path(".aws"));
+  const file = home.path(".aws/credentials");
+  await Deno.writeTextFile(file, "", { mode: 0o600 });
+  const sourceOf = async (text: string, environment: Environment) => {
+    const { accessKey, credentialsFile, profile } = await s3Of(text, {
+      HOME: home.path(),
+      ...environment,
+    });
+    return [accessKey, credentialsFile, profile].filter(Boolean);
+  };
+  const keys = { AWS_ACCESS_KEY_ID: "me", AWS_SECRET_ACCESS_KEY: "s", AWS_PROFILE: "a" };
+  assert.deepEqual(await sourceOf("masterd.storage.s3.profile: b", keys), [file, "b"]);
+  assert.deepEqual(await sourceOf("", keys), ["me"]);
+  assert.deepEqual(await sourceOf("", { AWS_PROFILE: "a" }), [file, "a"]);
+  assert.deepEqual(await sourceOf("", { AWS_SHARED_CREDENTIALS_FILE: home.path("x") }), [
+    home.path("x"),
+  ]);
+});
+
+Deno.test("Hadoop's settings for the bucket override the general ones", async () => {
+  const s3 = await s3Of(`s3.endpoint: general.example
+s3.session-token: general
+fs.s3a.connection.ssl.enabled: false
+fs.s3a.bucket.bucket.endpoint: own.example:9000
+fs.s3a.bucket.bucket.access.key: me
+fs.s3a.bucket.bucket.secret.key: s
+fs.s3a.bucket.other.endpoint: other.example`);
+  assert.deepEqual([s3.endpoint, s3.accessKey, s3.sessionToken], [
+    "http://own.example:9000",
+    "me",
+    undefined,
+  ]);
+});
+
+Deno.test("encryption has Hadoop's names, and an unsupported one is a warning", async () => {
+  const kms = await s3Of("fs.s3a.server-side-encryption-algorithm: SSE-KMS\ns3.encryption.key: k");
+  assert.deepEqual(kms.encryption, { algorithm: "aws:kms", keyId: "k" });
+  for (const algorithm of ["CSE-KMS", "SSE-C"]) {
+    const loaded = await load(`${ON_S3}s3.encryption.algorithm: ${algorithm}`);
+    assert.match(warningsOf(loaded).join(), /does not ask the S3 server to encrypt/);
+  }
+});
+
+Deno.test("HDFS uses the Kerberos login unless it has a token file", async () => {
+  const text =
+    `${CLUSTER}high-availability.storageDir: hdfs://nn/state\nsecurity.kerberos.login.keytab: /k\n`;
+  assert.equal((await load(text)).configuration.storage.hdfs.kerberos?.keytab, "/k");
+  const loaded = await load(`${text}masterd.storage.hdfs.delegation-token-file: /t`);
+  assert.equal(loaded.configuration.storage.hdfs.kerberos, undefined);
+  assert.match(warningsOf(loaded).join(), /is used instead of the keytab/);
 });

@@ -156,3 +156,21 @@ Deno.test("findNameNodes() reads no configuration if the URL is complete", async
   });
   assert.deepEqual(found.map(String), ["http://h:1/"]);
 });
+
+Deno.test("findNameNodes() recognizes routers by their RPC port", async () => {
+  assert.deepEqual(await find("hdfs://r1:8888/flink"), ["http://r1:50071/", "http://r1:9870/"]);
+  const files = {
+    "hdfs-site.xml": {
+      "dfs.ha.namenodes.fed": "a,b",
+      "dfs.namenode.rpc-address.fed.a": "r1:7000",
+      "dfs.namenode.rpc-address.fed.b": "r2:7000",
+      "dfs.federation.router.rpc-address": "0.0.0.0:7000",
+      "dfs.federation.router.http-address": "0.0.0.0:7001",
+    },
+  };
+  assert.deepEqual(await find("hdfs://fed/flink", files), ["http://r1:7001/", "http://r2:7001/"]);
+  assert.deepEqual(await find("swebhdfs://fed/flink", files), [
+    "https://r1:50072/",
+    "https://r2:50072/",
+  ]);
+});

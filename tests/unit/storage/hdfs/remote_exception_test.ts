@@ -60,13 +60,13 @@ Deno.test("classifyError() detects that no data node has space", () => {
   assert.equal((judge(403, answer("IOException", message)) as { error: string }).error, "full");
 });
 
-Deno.test("classifyError() reports that Kerberos is not supported, and the alternative", () => {
+Deno.test("classifyError() reports that Kerberos is required, and the alternative", () => {
   for (const text of ["<html>Authentication required</html>", answer("AuthenticationException")]) {
     const failure = judge(401, text, { "WWW-Authenticate": "Negotiate" });
     assert.equal(failure.kind === "failed" && failure.error, "denied");
     assert.match(
       failure.detail,
-      /Kerberos, which masterd does not support: use a delegation token/,
+      /Kerberos ticket \(security.kerberos.login.keytab\) or delegation token/,
     );
   }
 });

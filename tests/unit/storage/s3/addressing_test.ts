@@ -71,3 +71,27 @@ Deno.test("addressingOf() refuses invalid endpoints, and shows no password", () 
     }, endpoint);
   }
 });
+
+Deno.test("addressingOf() knows Amazon's European, FIPS and central endpoints", () => {
+  assert.equal(
+    urlOf({}, { region: "eusc-de-east-1" }),
+    "https://bucket.s3.eusc-de-east-1.amazonaws.eu/a/b",
+  );
+  assert.equal(urlOf({ isFips: true }), "https://bucket.s3-fips.eu-west-1.amazonaws.com/a/b");
+  assert.equal(urlOf({ endpoint: "s3.amazonaws.com" }), urlOf({}));
+});
+
+Deno.test("addressingOf() takes the region from an endpoint of Amazon", () => {
+  const location = { scheme: "s3" as const, url: "s3://bucket/", path: "/" };
+  const regions = {
+    "s3.eusc-de-east-1.amazonaws.eu": "eusc-de-east-1",
+    "s3-us-gov-west-1.amazonaws.com": "us-gov-west-1",
+    "s3-fips.dualstack.us-east-2.amazonaws.com": "us-east-2",
+    "bucket.vpce-1a2b.s3.us-west-2.vpce.amazonaws.com": "us-west-2",
+    "s3-external-1.amazonaws.com": "us-east-1",
+    "s3.eu-west-1.example": "us-east-1",
+  };
+  for (const [endpoint, region] of Object.entries(regions)) {
+    assert.equal(addressingOf(location, { endpoint, pathStyle: false }).region, region);
+  }
+});
