@@ -19,6 +19,7 @@ import { tokenOf } from "../http/token_header.ts";
 import { type WorkerCalls, workerRoutes } from "../http/worker_calls.ts";
 import type { Logger } from "../log/logger.ts";
 import { TlsError } from "../security/tls/errors.ts";
+import { FILES_PER_TLS_CONNECTION } from "../security/tls/listen.ts";
 import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
@@ -115,9 +116,13 @@ const RESERVED_FILES = 64;
 
 /** The configured limits of each port, reduced so that clients cannot use up the file descriptors. */
 export async function connectionLimits(
-  { maxConnections, maxConnectionsPerAddress }: ConnectionLimits,
+  { maxConnections, maxConnectionsPerAddress, restTls, internalTls }: Configuration["http"],
 ): Promise<ConnectionLimits> {
-  const share = Math.max(8, Math.floor((await openFilesLimit() - RESERVED_FILES) * 0.4));
+  const filesEach = restTls ?? internalTls ? FILES_PER_TLS_CONNECTION : 1;
+  const share = Math.max(
+    8,
+    Math.floor((await openFilesLimit() - RESERVED_FILES) * 0.4 / filesEach),
+  );
   return { maxConnections: Math.min(maxConnections, share), maxConnectionsPerAddress };
 }
 

@@ -77,8 +77,9 @@ export class HttpConnection {
         this.#closeAfter(timeouts.headMs);
       }
       // Closing with unread data would reset the connection, and the client could lose the response.
-      this.#closeAfter(timeouts.lingerMs);
+      this.#closeAfter(timeouts.idleMs);
       await socket.closeWrite();
+      this.#closeAfter(timeouts.lingerMs);
       for (let rest; !closing.aborted && (rest = await reader.peek());) reader.take(rest.length);
     } finally {
       this.close();

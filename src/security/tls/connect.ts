@@ -1,10 +1,10 @@
 import { isIP } from "node:net";
 import process from "node:process";
 import { abortable } from "../../async/abortable.ts";
-import { closedInHandshake, explainTlsError } from "./errors.ts";
+import { CHECKS_CLIENT_CERTIFICATES, closedInHandshake, explainTlsError } from "./errors.ts";
 import { readCredentials, type TlsFiles } from "./files.ts";
 import { type PeerRules, verifyPeer } from "./peer.ts";
-import { type ByteSocket, NodeSocket } from "./socket.ts";
+import { type ByteSocket, NodeSocket, plainSocket, TlsTransport, connectTcp } from "./socket.ts";
 
 export interface TlsServerAddress {
   /** The IP address to connect to. */
@@ -47,8 +47,7 @@ async function connectWithDeno(
   { signal }: ConnectOptions,
 ): Promise<ByteSocket> {
   const caCerts = readCredentials({}).ca;
-  const tcp = await Deno.connect({ hostname: address, port, signal });
-  tcp.setNoDelay(true);
+  const tcp = await connectTcp({ hostname: address, port, signal });
   const socket = await Deno.startTls(tcp, { hostname: serverName, caCerts });
   try {
     await abortable(socket.handshake(), signal);
@@ -67,7 +66,12 @@ async function connectWithNode(
 ): Promise<ByteSocket> {
   const { fingerprint, verifiesHostName = true, signal } = options;
   const credentials = readCredentials(options);
+  // Deno 2.6 supports only its own sockets.
+  const transport = CHECKS_CLIENT_CERTIFICATES
+    ? new TlsTransport(plainSocket(await connectTcp({ hostname: address, port, signal })))
+    : undefined;
   const tls = process.getBuiltinModule("node:tls").connect({
+    socket: transport?.stream,
     host: address,
     port,
     servername: isIP(serverName) ? undefined : serverName,
@@ -76,21 +80,24 @@ async function connectWithNode(
     // verifyPeer checks the name.
     checkServerIdentity: () => undefined,
   });
-  tls.setNoDelay(true);
-  const socket = new NodeSocket(tls);
+  if (transport === undefined) tls.setNoDelay(true);
+  const socket = new NodeSocket(tls, transport);
+  const handshake = new Promise<void>((resolve, reject) => {
+    // Deno 2.6 also announces a failed handshake, without a certificate. The error follows.
+    tls.once("secureConnect", () => tls.getPeerCertificate()?.raw !== undefined && resolve());
+    tls.once("error", reject);
+    for (const event of ["end", "close"]) tls.once(event, () => reject(closedInHandshake()));
+  });
   try {
-    const handshake = new Promise<void>((resolve, reject) => {
-      // Deno 2.6 also announces a failed handshake, without a certificate. The error follows.
-      tls.once("secureConnect", () => tls.getPeerCertificate()?.raw !== undefined && resolve());
-      tls.once("error", reject);
-      for (const event of ["end", "close"]) tls.once(event, () => reject(closedInHandshake()));
-    });
-    await abortable(handshake, signal);
+    await abortable(transport?.during(handshake) ?? handshake, signal);
     const hostName = verifiesHostName ? serverName : undefined;
     verifyPeer(tls.getPeerCertificate(true), credentials, { hostName, fingerprint });
     return socket;
   } catch (error) {
-    socket.close();
-    throw error;
+    // Deno 2.6 never closes a socket that is destroyed during its handshake.
+    if (transport === undefined) handshake.finally(() => socket.close()).catch(() => {});
+    else socket.close();
+    const isRefused = (error as { code?: string } | undefined)?.code === "ECONNREFUSED";
+    throw isRefused ? new Deno.errors.ConnectionRefused("Connection refused") : error;
   }
 }

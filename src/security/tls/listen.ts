@@ -1,5 +1,4 @@
 import process from "node:process";
-import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "../../log/logger.ts";
 import {
@@ -10,11 +9,12 @@ import {
   TlsError,
 } from "./errors.ts";
 import { type Credentials, readCredentials, type TlsFiles } from "./files.ts";
+import { StuckWrites, TlsRelay } from "./old_runtime.ts";
 import { type PeerRules, verifyPeer } from "./peer.ts";
-import { type ByteSocket, NodeSocket } from "./socket.ts";
+import { type ByteSocket, NodeSocket, plainSocket, TlsTransport } from "./socket.ts";
 
-const RELOAD_INTERVAL_MS = 1000;
-const READ_BYTES = 16 * 1024;
+/** The file descriptors that a server needs for one connection with TLS. */
+export const FILES_PER_TLS_CONNECTION: number = CHECKS_CLIENT_CERTIFICATES ? 1 : 3;
 
 export interface TlsServerSettings extends TlsFiles, Pick<PeerRules, "fingerprint"> {
   readonly requiresClientCertificate: boolean;
@@ -52,9 +52,28 @@ export function listen(
   const credentials = () =>
     readCredentials(tls, (error) => logger.warn("keeping the previous certificate", { error }));
   credentials();
-  return CHECKS_CLIENT_CERTIFICATES
-    ? listenTcp(address, (socket) => handshake(socket, credentials(), tls))
-    : listenOnOldRuntime(address, credentials);
+  const relay = CHECKS_CLIENT_CERTIFICATES ? undefined : new TlsRelay();
+  const listener = listenTcp(address, async (client) => {
+    // A connection that sends nothing gets no TLS state.
+    const first = new Uint8Array(1);
+    if (await client.read(first) === null) throw closedInHandshake();
+    // Every TLS handshake starts with this record type.
+    if (first[0] !== 0x16) throw new TlsError("not-tls", "the client does not use TLS");
+    if (relay !== undefined) return { socket: await relay.open(client, first, credentials()) };
+    const transport = new TlsTransport(client);
+    transport.stream.push(first);
+    return await handshake(transport, credentials(), tls).catch((error) => {
+      transport.close();
+      throw error;
+    });
+  });
+  return {
+    ...listener,
+    close() {
+      listener.close();
+      relay?.close();
+    },
+  };
 }
 
 /** @throws {TlsError} if no server can run with these settings */
@@ -72,63 +91,61 @@ export function checkServerSettings(tls: TlsServerSettings): void {
 
 type Opened = ReturnType<Accepted["open"]>;
 
-function listenTcp(address: Deno.ListenOptions, open: (socket: Deno.TcpConn) => Opened): Listener {
+function listenTcp(address: Deno.ListenOptions, open: (client: ByteSocket) => Opened): Listener {
   const listener = Deno.listen(address);
+  const stuck = CHECKS_CLIENT_CERTIFICATES ? undefined : new StuckWrites();
   return {
     addr: listener.addr,
     close: () => listener.close(),
     async accept() {
-      const socket = await listener.accept();
-      return accepted(socket, async () => {
-        socket.setNoDelay(true);
-        return await open(socket);
-      });
+      while (true) {
+        const tcp = await listener.accept();
+        const { remoteAddr, remoteAddr: { hostname } } = tcp;
+        const plain = plainSocket(tcp);
+        if (stuck?.isExceededBy(hostname)) plain.close();
+        else return { remoteAddr, ...accepted(stuck?.track(plain, hostname) ?? plain, open) };
+      }
     },
   };
 }
 
-function accepted(connection: Deno.Conn<Deno.NetAddr>, open: () => Opened): Accepted {
+function accepted(
+  client: ByteSocket,
+  open: (client: ByteSocket) => Opened,
+): Omit<Accepted, "remoteAddr"> {
   let socket: ByteSocket | undefined;
   return {
-    remoteAddr: connection.remoteAddr,
     async open() {
       try {
-        const opened = await open();
+        const opened = await open(client);
         socket = opened.socket;
         return opened;
       } catch (error) {
         throw explainTlsError(error, { isHandshake: true });
       }
     },
-    close() {
-      if (socket instanceof NodeSocket) socket.close();
-      connection[Symbol.dispose]();
-    },
+    close: () => (socket ?? client).close(),
   };
 }
 
 async function handshake(
-  tcp: Deno.TcpConn,
+  transport: TlsTransport,
   credentials: Credentials,
   { requiresClientCertificate, fingerprint }: TlsServerSettings,
 ): Opened {
-  // A connection that sends nothing gets no TLS state.
-  const first = new Uint8Array(1);
-  if (await tcp.read(first) === null) throw closedInHandshake();
-  // Every TLS handshake starts with this record type.
-  if (first[0] !== 0x16) throw new TlsError("not-tls", "the client does not use TLS");
-  const stream = asDuplex(tcp, first);
-  const tls = await new Promise<TLSSocket>((resolve, reject) => {
-    stream.on("error", reject).on("close", () => setTimeout(reject, 0, closedInHandshake()));
+  const secured = new Promise<TLSSocket>((resolve, reject) => {
     process.getBuiltinModule("node:tls").createServer({
       ...credentials,
       ca: requiresClientCertificate ? credentials.ca : undefined,
       requestCert: requiresClientCertificate,
       // Rejected below, where the reason is known.
       rejectUnauthorized: false,
-    }, resolve).on("tlsClientError", reject).emit("connection", stream);
+      // Its timer keeps an abandoned handshake in memory.
+      handshakeTimeout: 10_000,
+    }, resolve).on("tlsClientError", reject).emit("connection", transport.stream);
   });
-  const socket = new NodeSocket(tls);
+  const tls = await transport.during(secured);
+  const socket = new NodeSocket(tls, transport);
   if (!requiresClientCertificate) return { socket };
   try {
     const peer = tls.getPeerCertificate(true);
@@ -141,64 +158,4 @@ async function handshake(
     socket.close();
     throw error;
   }
-}
-
-function asDuplex(tcp: Deno.TcpConn, first: Uint8Array): Duplex {
-  const buffer = new Uint8Array(READ_BYTES);
-  const writeAll = async (bytes: Uint8Array) => {
-    for (let at = 0; at < bytes.length;) at += await tcp.write(bytes.subarray(at));
-  };
-  const stream: Duplex = new (process.getBuiltinModule("node:stream").Duplex)({
-    read() {
-      tcp.read(buffer).then((count) => stream.push(count === null ? null : buffer.slice(0, count)))
-        .catch((error) => stream.destroy(error));
-    },
-    write: (bytes, _encoding, done) => void writeAll(bytes).then(() => done(), done),
-    final: (done) => void tcp.closeWrite().then(() => done(), done),
-    destroy(error, done) {
-      tcp[Symbol.dispose]();
-      done(error);
-    },
-  });
-  stream.push(first);
-  return stream;
-}
-
-/** Deno 2.6 cannot start TLS on an accepted connection, so the port is bound again for a new certificate. */
-function listenOnOldRuntime(address: Deno.ListenOptions, credentials: () => Credentials): Listener {
-  let used = credentials();
-  const bind = (port: number) =>
-    Deno.listenTls({ ...address, port, cert: used.cert!, key: used.key! });
-  let listener: Deno.TlsListener | undefined = bind(address.port ?? 0);
-  const { addr } = listener;
-  let isClosed = false;
-  const unbind = () => {
-    listener?.close();
-    listener = undefined;
-  };
-  const timer = setInterval(() => {
-    if (credentials() === used) return;
-    used = credentials();
-    unbind();
-  }, RELOAD_INTERVAL_MS);
-  return {
-    addr,
-    close() {
-      isClosed = true;
-      clearInterval(timer);
-      unbind();
-    },
-    async accept() {
-      while (!isClosed) {
-        listener ??= bind(addr.port);
-        try {
-          const socket = await listener.accept();
-          return accepted(socket, () => socket.handshake().then(() => ({ socket })));
-        } catch (error) {
-          if (listener !== undefined) throw error;
-        }
-      }
-      throw new Deno.errors.BadResource("Listener has been closed");
-    },
-  };
 }

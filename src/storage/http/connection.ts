@@ -2,7 +2,7 @@ import { lookup } from "node:dns";
 import { abortable, withLimit } from "../../async/abortable.ts";
 import { connectTls, type TlsClientSettings } from "../../security/tls/connect.ts";
 import { TlsError } from "../../security/tls/errors.ts";
-import type { ByteSocket } from "../../security/tls/socket.ts";
+import { type ByteSocket, connectTcp } from "../../security/tls/socket.ts";
 import type { ProgressWatch } from "./progress_watch.ts";
 
 const READ_BYTES = 65_536;
@@ -98,13 +98,6 @@ function addressesOf(hostname: string): Promise<string[]> {
       else resolve(addresses.map(({ address }) => address));
     });
   });
-}
-
-async function connectTcp(options: Deno.ConnectOptions): Promise<ByteSocket> {
-  const socket = await Deno.connect(options);
-  // Head and body are written separately; Nagle's algorithm would delay the body.
-  socket.setNoDelay(true);
-  return socket;
 }
 
 async function connectWithin(
