@@ -1,6 +1,7 @@
 import { lookup } from "node:dns";
 import { abortable } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
+import { connectTcp } from "../security/tls/socket.ts";
 
 /**
  * Connects to the first address of a host name that accepts. `Deno.connect` tries only one address, for
@@ -15,7 +16,7 @@ export async function connect(
   const done = new AbortController();
   using either = new AnySignal([signal, done.signal]);
   const attempts = addresses.map((hostname) =>
-    Deno.connect({ hostname, port, signal: either.signal })
+    connectTcp({ hostname, port, signal: either.signal })
   );
   const first = await Promise.any(attempts).catch((error: AggregateError) => error);
   done.abort();

@@ -32,33 +32,31 @@ export type ResolveHost = (hostname: string) => Promise<readonly string[]>;
  * Opens a plain TCP connection with TCP_NODELAY, because requests are small and each waits for its
  * reply.
  */
-export const openTcpSocket: OpenSocket = async ({ hostname, port }, { signal }) => {
+export async function openTcpSocket(
+  { hostname, port }: Server,
+  { signal }: Parameters<OpenSocket>[1],
+): Promise<Socket> {
   signal.throwIfAborted();
   const giveUp = new AbortController();
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  // Deno 2.9 leaks a socket that opens while its signal aborts. One turn of the event loop lets
-  // such a connection complete first, so that it can be closed here.
-  const onAbort = () => {
-    timer = setTimeout(() => giveUp.abort(signal.reason));
-  };
-  signal.addEventListener("abort", onAbort, { once: true });
+  const connecting = Deno.connect({ hostname, port, signal: giveUp.signal });
   try {
-    const socket = await Deno.connect({ hostname, port, signal: giveUp.signal });
-    if (signal.aborted) socket.close();
-    signal.throwIfAborted();
+    const socket = await abortable(connecting, signal);
     socket.setNoDelay(true);
     return socket;
-  } finally {
+  } catch (error) {
+    // Deno 2.9 leaks a socket that opens while its signal aborts, so a server gets time to answer.
+    const timer = setTimeout(() => giveUp.abort(), 50);
+    await connecting.then((socket) => socket.close(), () => {});
     clearTimeout(timer);
-    signal.removeEventListener("abort", onAbort);
+    throw error;
   }
-};
+}
 
 /**
  * All addresses of a host, in the order of the system's resolver. `Deno.connect` alone would try
  * only the first, and fail if a server that is reachable by IPv4 has a broken IPv6 route.
  */
-export const resolveHost: ResolveHost = (hostname) => {
+export function resolveHost(hostname: string): Promise<readonly string[]> {
   if (isIP(hostname) !== 0) return Promise.resolve([hostname]);
   return new Promise((resolve, reject) => {
     lookup(hostname, { all: true }, (error, addresses) => {
@@ -66,7 +64,7 @@ export const resolveHost: ResolveHost = (hostname) => {
       else resolve(addresses.map(({ address }) => address));
     });
   });
-};
+}
 
 /**
  * Opens a plain TCP connection to the first address of a server that accepts one. The addresses

@@ -78,16 +78,20 @@ export class ConnectionStatistics {
 /** What ZooKeeper reports if the system does not provide a number. */
 const UNKNOWN = -1;
 
+/** Deno does not let the server read /proc, and a shell blocks it for some milliseconds. */
+const COUNT_INTERVAL_MS = 1000;
+
 let knownLimit = UNKNOWN;
+let counted = { count: UNKNOWN, atMs: -Infinity };
 
 /** Number of open file descriptors of this process, including connections. */
 export function countOpenFileDescriptors(): number {
-  try {
-    // Reading the directory takes one itself.
-    return [...Deno.readDirSync("/proc/self/fd")].length - 1;
-  } catch {
-    return UNKNOWN;
+  if (performance.now() - counted.atMs >= COUNT_INTERVAL_MS) {
+    // One is the pipe from the shell.
+    const count = askShell('set -- "/proc/$PPID/fd"/*; echo $(($# - 1))');
+    counted = { count, atMs: performance.now() };
   }
+  return counted.count;
 }
 
 /**
@@ -95,13 +99,13 @@ export function countOpenFileDescriptors(): number {
  * limit.
  */
 export function fileDescriptorLimit(): number {
-  if (knownLimit === UNKNOWN) knownLimit = readLimit();
+  if (knownLimit === UNKNOWN) knownLimit = askShell("ulimit -n");
   return knownLimit;
 }
 
-function readLimit(): number {
+function askShell(script: string): number {
   try {
-    const shell = new Deno.Command("sh", { args: ["-c", "ulimit -n"], stderr: "null" });
+    const shell = new Deno.Command("sh", { args: ["-c", script], stderr: "null" });
     const count = Number(new TextDecoder().decode(shell.outputSync().stdout));
     return count > 0 ? count : UNKNOWN;
   } catch {

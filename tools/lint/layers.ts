@@ -36,7 +36,7 @@ const LAYERS: Readonly<Record<string, readonly string[]>> = {
   "storage": ["async", "log", "security"],
   "state": ["zookeeper", "storage", "async", "log"],
   "relay": ["zookeeper", "zookeeper/wire", "async", "log"],
-  "process": ["async", "log", "zookeeper", "relay"],
+  "process": ["async", "log", "security", "zookeeper", "relay"],
   "config": DOMAIN,
   "http": DOMAIN,
   "daemon": BELOW_DAEMON,

@@ -2,8 +2,7 @@ import process from "node:process";
 import { Counter, Gauge, type Registry } from "prom-client";
 import { OptionalGauge } from "./gauges.ts";
 
-/** The descriptors of this process; unlike most of /proc, Deno can read it with `--allow-read`. */
-const DESCRIPTORS = "/proc/self/fd";
+const COUNT_LIMIT_MS = 5000;
 
 /**
  * The standard metrics of a process. prom-client's own implementation is not used, because it reads files
@@ -49,8 +48,13 @@ export class ProcessGauges {
 /** Undefined if it cannot be read, for example without a free descriptor. */
 async function countDescriptors(): Promise<number | undefined> {
   try {
-    const entries = await Array.fromAsync(Deno.readDir(DESCRIPTORS));
-    return entries.length;
+    const { success, stdout } = await new Deno.Command("ls", {
+      args: ["-U", `/proc/${Deno.pid}/fd`],
+      stderr: "null",
+      signal: AbortSignal.timeout(COUNT_LIMIT_MS),
+    }).output();
+    // One is the pipe from ls.
+    return success ? new TextDecoder().decode(stdout).trim().split("\n").length - 1 : undefined;
   } catch {
     return undefined;
   }

@@ -8,6 +8,7 @@ import { explainTlsError } from "./errors.ts";
 /** The part of Deno.Conn that plain and encrypted connections share. */
 export type ByteSocket = Pick<Deno.Conn, "read" | "write" | "closeWrite" | "close">;
 
+const GIVE_UP_MS = 50;
 const READ_BYTES = 64 * 1024;
 
 /** Connects without Nagle's delay. Deno 2.9 leaks a socket that opens while its signal aborts. */
@@ -22,7 +23,8 @@ export async function connectTcp(
     tcp.setNoDelay(true);
     return tcp;
   } catch (error) {
-    const timer = setTimeout(() => giveUp.abort());
+    // A server that answers at all almost always does so before that.
+    const timer = setTimeout(() => giveUp.abort(), GIVE_UP_MS);
     await connecting.then((tcp) => tcp.close(), () => {});
     clearTimeout(timer);
     throw error;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { withLimit } from "../../../src/async/abortable.ts";
 import { connectTls, type TlsClientSettings } from "../../../src/security/tls/connect.ts";
 import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/security/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../../src/security/tls/files.ts";
@@ -37,6 +38,7 @@ function startEcho(tls?: Partial<TlsServerSettings>) {
   })().catch(() => {});
   return {
     events,
+    port: listener.addr.port,
     async visit(settings: TlsClientSettings, { serverName = "localhost", length = 10 } = {}) {
       const server = { address: "127.0.0.1", port: listener.addr.port, serverName };
       const socket = await connectTls(server, { ...settings, signal: AbortSignal.timeout(30_000) });
@@ -201,4 +203,17 @@ test("PEM files work as editors save them, and other formats are named", async (
   assert.throws(() => readCredentials({ caFile: path("none") }), /none: No such file/);
   assert.throws(() => readCredentials({ ...files, keyFile: path("p") }), /has a password/);
   assert.throws(() => readCredentials({ ...files, keyFile: path("ca.key") }), /is not the key/);
+});
+
+test("TLS stops a writer whose peer does not read, in both directions", async ({ caFile, issue }) => {
+  await using server = startEcho(await issue("server"));
+  const address = { address: "127.0.0.1", port: server.port, serverName: "localhost" };
+  const socket = await connectTls(address, { caFile, signal: AbortSignal.timeout(30_000) });
+  const megabyte = new Uint8Array(1_000_000);
+  const writing = async () => {
+    for (let count = 0; count < 100; count++) {
+      await withLimit(() => socket.write(megabyte), { act: "Writing", timeoutMs: 500 });
+    }
+  };
+  await assert.rejects(writing().finally(() => socket.close()), { name: "TimeoutError" });
 });

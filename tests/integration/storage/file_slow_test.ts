@@ -59,7 +59,9 @@ Deno.test("a blob that cannot be opened blocks other operations only until its t
   await using storage = await FaultyStorage.start(directory.path("root"), { timeoutMs: 300 });
   const { failure } = await storage.obey({ act: "read", name: "state/pipe" });
   assert.equal(failure?.kind, "timeout");
-  assert.equal((await storage.obey(READ_OLD)).failure?.kind, "timeout");
+  // Only Deno 2.6 opens files on the thread of the worker.
+  const other = await storage.obey(READ_OLD);
+  assert.ok(other.value === 1000 || other.failure?.kind === "timeout", Deno.inspect(other));
   // Finally the other end is opened.
   (await Deno.open(pipe, { write: true })).close();
   await Deno.remove(pipe);

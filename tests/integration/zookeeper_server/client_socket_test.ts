@@ -177,15 +177,10 @@ Deno.test("ClientSocket.close() does not wait for a client that does not read", 
   const { serving } = echo(socket, () => 0n);
   socket.push(new Uint8Array(64 * 1024 * 1024), 0n, 0);
   commitBarrier.flush();
-  let isReleased = false;
   socket.close("the test is over");
-  const released = socket.released.then(() => {
-    isReleased = true;
-  });
   await serving;
-  assert.ok(!isReleased, "if this fails, Deno ends a write with its socket: released can go");
   client.close();
-  await released;
+  await socket.released;
 });
 
 Deno.test("ClientSocket yields to other clients between the requests of one", async () => {

@@ -69,7 +69,7 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
   [
     "src/process/child.ts",
     "../config/argv.ts",
-    "Layer process may not import config; it may import async, log, zookeeper, relay",
+    "Layer process may not import config; it may import async, log, security, zookeeper, relay",
   ],
   [
     "main.ts",
