@@ -25,6 +25,7 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; 
 	@tools/interop_extra_hdfs.sh
 	@tools/interop_extra_s3.sh
 	@tools/interop_extra_zookeeper.sh
+	@tools/interop_extra_secure.sh
 	@tools/interop_extra_programs.sh
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes more than an hour

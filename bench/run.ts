@@ -1,6 +1,6 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `relay` or `quorum`. The ZooKeeper clients are measured on the same server in alternating rounds, so that
+ * `failover`, `relay`, `tls` or `quorum`. The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
 import { connect } from "zookeeper";
@@ -18,6 +18,7 @@ import { printRelay } from "./relay/run.ts";
 import { printQuorum } from "./zookeeper_server/run.ts";
 import { printState } from "./state/run.ts";
 import { printStorage } from "./state/storage.ts";
+import { printTls } from "./tls.ts";
 import { median } from "./statistics.ts";
 import { printStatusLoad } from "./status/run.ts";
 import { formatTable } from "./table.ts";
@@ -80,6 +81,7 @@ async function main(): Promise<void> {
   if (Deno.args.includes("status")) return await printOnlyStatus();
   if (Deno.args.includes("failover")) return await printPhases(BINARY);
   if (Deno.args.includes("relay")) return await printOnlyRelay();
+  if (Deno.args.includes("tls")) return await printTls();
   if (Deno.args.includes("quorum")) return await printQuorumIfBuilt();
   await using server = await ZooKeeperServer.start({ tickTimeMs: 2000, jvmOptions: ["-Xmx512m"] });
   const { clients, skipped } = await openClients(server.address);
@@ -98,6 +100,7 @@ async function main(): Promise<void> {
   await printStatusIfBuilt(server.address);
   await printRelayIfBuilt(server.address);
   await printFailoversIfBuilt();
+  await printTls();
   if (await isBuilt()) await printClusterStarts(BINARY);
   await printQuorumIfBuilt();
 }

@@ -127,6 +127,22 @@ rest.bind-address: localhost
 # security.ssl.rest.cert.fingerprint: 00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33
 # security.ssl.internal.cert.fingerprint: 00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33
 
+# --- Secured ZooKeeper ---------------------------------------------------------------------------
+
+# TLS, with PEM files. The quorum must name the secureClientPort of each server.
+# masterd.zookeeper.tls.enabled: true
+# masterd.zookeeper.tls.ca-file: /etc/masterd/ca.pem
+# masterd.zookeeper.tls.cert-file: /etc/masterd/host.pem
+# masterd.zookeeper.tls.key-file: /etc/masterd/host.key
+# masterd.zookeeper.tls.verify-hostname: true
+
+# SASL, with the password or keytab of a JAAS file, or with the Kerberos login below.
+# masterd.zookeeper.sasl.jaas-file: /etc/masterd/jaas.conf
+# masterd.zookeeper.sasl.required: true
+# zookeeper.sasl.disable: false
+# zookeeper.sasl.service-name: zookeeper
+# zookeeper.sasl.login-context-name: Client
+
 # --- Kerberos ------------------------------------------------------------------------------------
 
 # Login for ZooKeeper and HDFS. Without a keytab, the tickets from kinit are used. ZooKeeper uses the login only if the

@@ -43,7 +43,7 @@ export const SURVEY_COMMANDS: Readonly<Record<string, Command>> = {
       "  not serving  running, but currently without a quorum",
       "  unreachable  the connection was refused or timed out",
       "  unknown      not a ZooKeeper server, or its srvr command is disabled",
-      "  not asked    accepts only TLS connections, or only connections from its own host",
+      "  not asked    accepts only its own host, or only TLS while masterd.zookeeper.tls.enabled is false",
       "",
       "Exit codes:",
       "   0  there is a quorum with one leader",

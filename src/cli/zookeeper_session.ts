@@ -29,6 +29,7 @@ export async function openZooKeeper(
     });
     return zk;
   } catch (cause) {
+    if (zk.state.kind === "auth-failed") lastError = `: ${describeError(zk.state.cause)}`;
     await zk.close({ limitMs: 0 });
     signal.throwIfAborted();
     const message = `Cannot reach ZooKeeper at ${quorum}${lastError}`;

@@ -1,3 +1,4 @@
+import type { RefusalKind } from "zookeeper";
 import { formatHostPort } from "../config/host_port.ts";
 import type { HighAvailabilityMode } from "../config/high_availability.ts";
 import type { PastLeadership } from "../election/history.ts";
@@ -41,7 +42,7 @@ export type Election =
     /** Without high availability there is no election. */
     | { kind: "none" }
     /** Other facts are from earlier reads; `isRefused`: ZooKeeper refused the credentials. */
-    | { kind: "unreachable"; cause: string; isRefused?: boolean }
+    | { kind: "unreachable"; cause: string; isRefused?: boolean; mismatch?: RefusalKind }
     | { kind: "seen" }
   );
 

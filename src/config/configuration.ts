@@ -3,6 +3,7 @@ import type { JobmanagerCommand, TaskmanagerCommand } from "./command_configurat
 import type { HighAvailabilityMode } from "./high_availability.ts";
 import type { Threshold } from "../log/logger.ts";
 import type { StorageLocation, StorageOptions } from "../storage/options.ts";
+import type { AccessSettings } from "../zookeeper_access/settings.ts";
 import type { HostPort } from "./host_port.ts";
 import type { HttpConfiguration } from "./http_keys.ts";
 import type { KerberosConfiguration } from "./kerberos_keys.ts";
@@ -83,7 +84,7 @@ export interface HighAvailabilityConfiguration {
   readonly jobmanagerPort: PortRange;
 }
 
-export interface ZooKeeperConfiguration {
+export interface ZooKeeperConfiguration extends AccessSettings {
   /** The full connect string, `host:port,host:port/chroot`; empty only if ZooKeeper is not used. */
   readonly quorum: string;
   readonly servers: readonly HostPort[];

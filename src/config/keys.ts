@@ -17,6 +17,7 @@ import { SERVICE_KEYS } from "./service_keys.ts";
 import { STATE_KEYS } from "./state_keys.ts";
 import { parseStorageUrl } from "./storage_url.ts";
 import { parseZnodePath } from "./znode_path.ts";
+import { ZOOKEEPER_SECURITY_KEYS } from "./zookeeper_security_keys.ts";
 
 const listenHost = (text: string) => parseHost(text.trim());
 
@@ -255,6 +256,7 @@ export const KEYS = {
     parseItems: checkSshOptions,
   }),
   ...ACCESS_KEYS,
+  ...ZOOKEEPER_SECURITY_KEYS,
   ...COMMAND_KEYS,
   ...KERBEROS_KEYS,
   ...HTTP_KEYS,

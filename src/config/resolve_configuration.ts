@@ -1,4 +1,3 @@
-import { type Authorization, checkAuthorization } from "./authorization.ts";
 import type {
   Configuration,
   EnvConfiguration,
@@ -10,6 +9,7 @@ import { resolveKerberos } from "./kerberos_keys.ts";
 import { KEYS } from "./keys.ts";
 import { resolveCommands } from "./resolve_commands.ts";
 import { resolveFiles, resolveState } from "./resolve_state.ts";
+import { resolveAccess } from "./resolve_zookeeper_access.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
 import { joinZnodePath } from "./znode_path.ts";
 
@@ -19,7 +19,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   const { clusterId } = highAvailability;
   const isZooKeeper = highAvailability.mode.kind === "zookeeper";
   const kerberos = resolveKerberos(resolver);
-  const zookeeper = resolveZooKeeper(resolver, { clusterId, isZooKeeper });
+  const zookeeper = resolveZooKeeper(resolver, { clusterId, isZooKeeper, kerberos });
   const shutdownTimeoutMs = resolver.get(KEYS.shutdownTimeout);
   const commands = resolveCommands(resolver, { ...zookeeper, shutdownTimeoutMs });
   const configuration: Configuration = {
@@ -108,7 +108,7 @@ function resolveHighAvailability(
 
 function resolveZooKeeper(
   resolver: SettingResolver,
-  context: { clusterId: string; isZooKeeper: boolean },
+  context: { clusterId: string; isZooKeeper: boolean; kerberos: Configuration["kerberos"] },
 ): ZooKeeperConfiguration {
   const quorum = resolver.get(KEYS.quorum);
   if (context.isZooKeeper && !resolver.isSet(KEYS.quorum)) {
@@ -131,28 +131,6 @@ function resolveZooKeeper(
     ...resolveAccess(resolver, context),
     tolerateSuspendedConnections: resolver.get(KEYS.tolerateSuspendedConnections),
   };
-}
-
-function resolveAccess(
-  resolver: SettingResolver,
-  { isZooKeeper }: { isZooKeeper: boolean },
-): { acl: "open" | "creator"; authorization: Authorization[] } {
-  const acl = resolver.get(KEYS.acl);
-  const authorization = [
-    ...resolver.get(KEYS.authorization) ?? [],
-    ...resolver.entries(
-      KEYS.authorization,
-      (scheme, credential) => checkAuthorization({ scheme, credential }),
-    ),
-  ];
-  // With this ACL, ZooKeeper rejects the first create request of a session that is not authenticated.
-  if (isZooKeeper && acl === "creator" && !resolver.isSet(KEYS.authorization)) {
-    resolver.addProblem(
-      KEYS.acl,
-      `"creator" requires an identity; set ${KEYS.authorization.name}, for example digest:user:password`,
-    );
-  }
-  return { acl, authorization };
 }
 
 function resolveHeartbeat(resolver: SettingResolver): Configuration["heartbeat"] {

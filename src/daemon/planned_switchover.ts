@@ -81,6 +81,7 @@ async function openSession(
     });
     return zk;
   } catch (cause) {
+    if (zk.state.kind === "auth-failed") lastError = `: ${describeError(zk.state.cause)}`;
     await zk.close({ limitMs: 0 });
     if (signal.aborted) throw signal.reason;
     const message = `Cannot reach ZooKeeper at ${zookeeper.quorum}${lastError}`;

@@ -1,13 +1,22 @@
 import { type CloseOptions, closeSession, parseConnectString } from "zookeeper";
 import { AnySignal } from "../async/any_signal.ts";
+import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
 import { formatSessionId } from "../relay/session_text.ts";
 import { killWorkload, type Workload } from "../process/workload.ts";
+import {
+  accessOptions,
+  PREFETCH_INTERVAL_MS,
+  prefetchTickets,
+} from "../zookeeper_access/options.ts";
+import { preloadTls } from "../zookeeper_access/sockets.ts";
 import { removeAddresses } from "./host_addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "./private_file.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "./start_error.ts";
 import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_record.ts";
+
+const RECORD_WAIT_MS = 1000;
 
 export interface ReleaseOptions {
   logger: Logger;
@@ -87,6 +96,35 @@ export async function takeOverSessionFile(
   return await SessionFile.open(path);
 }
 
+/**
+ * Loads the code and keeps the tickets that a release of this file needs, so that a failover waits neither for
+ * them nor for a KDC. Returns when the signal aborts, or when there is nothing more to do.
+ */
+export async function prepareRelease(path: string, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const record = peekRecord(path);
+    if (record !== undefined) {
+      const { tls, sasl } = record.access ?? {};
+      if (tls !== undefined) await preloadTls(tls);
+      if (sasl === undefined) return;
+      await prefetchTickets(parseConnectString(record.quorum).servers, sasl, { signal });
+    }
+    await delay(record ? PREFETCH_INTERVAL_MS : RECORD_WAIT_MS, { signal }).catch(() => {});
+  }
+}
+
+/** Reads without the lock; undefined if the daemon has no session yet, or is just writing. */
+function peekRecord(path: string): SessionRecord | undefined {
+  try {
+    const found = openPrivateFile(path);
+    if (found.kind !== "opened") return undefined;
+    using file = found.file;
+    return decodeRecord(readAtMost(file, MAX_RECORD_BYTES + 1));
+  } catch {
+    return undefined;
+  }
+}
+
 async function release(path: string, options: ReleaseOptions): Promise<ReleaseOutcome> {
   const { signal, lockLimitMs = 1000 } = options;
   signal.throwIfAborted();
@@ -162,15 +200,16 @@ async function killAll(
 
 /** Closes all sessions in parallel. */
 async function closeSessions(
-  { quorum, sessions }: SessionRecord,
+  { quorum, access, sessions }: SessionRecord,
   { after, signal, closeLimitMs: timeoutMs = 5000 }:
     & ReleaseOptions
     & Pick<CloseOptions, "after">,
 ): Promise<ReleaseOutcome> {
   const { servers } = parseConnectString(quorum);
   try {
+    const options = { ...accessOptions(access), after, timeoutMs, signal };
     const outcomes = await Promise.all(
-      sessions.map((session) => closeSession(servers, session, { after, timeoutMs, signal })),
+      sessions.map((session) => closeSession(servers, session, options)),
     );
     return { kind: outcomes.includes("closed") ? "released" : "already-over" };
   } catch (error) {

@@ -2,11 +2,14 @@ import { parseConnectString, type SessionCredentials } from "zookeeper";
 import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../config/virtual_ip.ts";
 import { formatSession, parseSession } from "../relay/session_text.ts";
 import { isWorkloadId, type Workload } from "../process/workload.ts";
+import type { AccessSettings } from "../zookeeper_access/settings.ts";
 
 /** The data that is needed to close the sessions of a dead daemon and of its command. */
 export interface SessionRecord {
   /** Connect string of the servers that know the sessions. */
   quorum: string;
+  /** How to connect to them, if they are secured. */
+  access?: AccessSettings;
   /** The daemon's own session is the first. */
   sessions: readonly SessionCredentials[];
   /** The commands that may still be running. */
@@ -35,6 +38,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     moreSessions,
     workloads,
     virtualIps,
+    access: record.access,
   });
   return new TextEncoder().encode(`${line}\n`);
 }
@@ -55,6 +59,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     sessions: sessionsOf(value),
     workloads: workloadsOf(value.workloads),
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
+    ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
   };
 }
 
@@ -96,6 +101,12 @@ function workloadsOf(value: unknown): Workload[] {
     if (!isWorkload) throw new SyntaxError("it has an invalid workload");
     return { id, cgroup };
   });
+}
+
+// Wrong values inside the settings only make the connection fail.
+function parseAccess(value: unknown): AccessSettings {
+  if (typeof value === "object" && value !== null) return value;
+  throw new SyntaxError("it has invalid access settings");
 }
 
 function virtualIpsOf(value: unknown): VirtualIp[] {

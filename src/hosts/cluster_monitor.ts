@@ -60,6 +60,7 @@ export async function monitorCluster(
       const zooCfg = await loadZooCfg(installation.confDir, installation);
       const servers = await surveyQuorum(zooCfg, {
         isLocal: localHostTest(),
+        tls: configuration.zookeeper.tls,
         limitMs: REQUEST_TIMEOUT_MS,
         signal,
       });

@@ -18,12 +18,15 @@ import { withoutNetAdmin } from "../process/launch_script.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../process/restart_loop.ts";
 import { Supervisor } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
+import type { AccessSettings } from "../zookeeper_access/settings.ts";
+import { accessOptions } from "../zookeeper_access/options.ts";
 import type { LeadershipEnd } from "./role.ts";
 
 export interface LeaderCommandOptions {
   command: JobmanagerCommand;
   /** Connect string of the ensemble that the command can use through a relay. */
   quorum?: string;
+  access?: AccessSettings;
   confDir: string;
   /** tickTime of the servers, which limits the lease. */
   tickTimeMs: number;
@@ -78,7 +81,7 @@ export class LeaderCommand implements AsyncDisposable {
     const { quorum, guard, logFile, logKept, logger, system, onWorkload } = options;
     const relay = quorum === undefined || zookeeperPort === undefined
       ? undefined
-      : { quorum, port: zookeeperPort };
+      : { quorum, port: zookeeperPort, tls: options.access?.tls };
     this.#options = options;
     this.#coolDown = new CoolDown(coolDownMs);
     this.#supervisor = new Supervisor({
@@ -184,7 +187,11 @@ export class LeaderCommand implements AsyncDisposable {
     try {
       await Promise.all(
         sessions.map((session) =>
-          closeSession(servers, session, { timeoutMs: CLOSE_LIMIT_MS, signal })
+          closeSession(servers, session, {
+            ...accessOptions(this.#options.access),
+            timeoutMs: CLOSE_LIMIT_MS,
+            signal,
+          })
         ),
       );
       logger.info("closed the ZooKeeper sessions of the command", { sessions: sessions.length });
@@ -269,6 +276,7 @@ export async function openLeaderCommand(
     ...callbacks,
     command: { ...command, ready, restart: { ...command.restart, attempts } },
     quorum: mode.kind === "zookeeper" ? quorum : undefined,
+    access: configuration.zookeeper,
     confDir,
     tickTimeMs,
     guard: [

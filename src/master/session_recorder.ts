@@ -6,6 +6,7 @@ import { takeOverSessionFile } from "../daemon/release_session.ts";
 import type { SessionFile } from "../daemon/session_file.ts";
 import type { Logger } from "../log/logger.ts";
 import type { Workload } from "../process/workload.ts";
+import { accessOf, type AccessSettings } from "../zookeeper_access/settings.ts";
 
 /**
  * Opens the session file of the master with this web UI port, after it has released the session that a dead
@@ -23,7 +24,12 @@ export async function openSessionRecorder(
   const { zookeeper: { quorum }, env: { pidDir } } = configuration;
   const path = sessionFile ?? join(pidDir, `masterd-${Deno.hostname()}-${webuiPort}.session`);
   const file = await takeOverSessionFile(path, { logger, signal });
-  return new SessionRecorder(file, { path, quorum, logger });
+  return new SessionRecorder(file, {
+    path,
+    quorum,
+    access: accessOf(configuration.zookeeper),
+    logger,
+  });
 }
 
 /** Updates the session file, with which other processes release the session if this daemon dies. */
@@ -31,16 +37,21 @@ export class SessionRecorder implements AsyncDisposable {
   readonly path: string;
   readonly #file: SessionFile;
   readonly #quorum: string;
+  readonly #access: AccessSettings | undefined;
   readonly #logger: Logger;
   #credentials: SessionCredentials | undefined;
   #workload: Workload | undefined;
   #virtualIps: readonly VirtualIp[] = [];
   #commandSessions: readonly SessionCredentials[] = [];
 
-  constructor(file: SessionFile, options: { path: string; quorum: string; logger: Logger }) {
+  constructor(
+    file: SessionFile,
+    options: { path: string; quorum: string; access?: AccessSettings; logger: Logger },
+  ) {
     this.#file = file;
     this.path = options.path;
     this.#quorum = options.quorum;
+    this.#access = options.access;
     this.#logger = options.logger;
   }
 
@@ -106,6 +117,7 @@ export class SessionRecorder implements AsyncDisposable {
     if (this.#credentials === undefined) return;
     this.#file.write({
       quorum: this.#quorum,
+      access: this.#access,
       sessions: [this.#credentials, ...this.#commandSessions],
       workloads: this.#workload ? [this.#workload] : [],
       virtualIps: this.#virtualIps,

@@ -1,3 +1,5 @@
+import type { AccessSettings } from "../zookeeper_access/settings.ts";
+
 /** A program and its arguments. They are not interpreted by a shell. */
 export type Argv = readonly [string, ...string[]];
 
@@ -5,6 +7,7 @@ export type Argv = readonly [string, ...string[]];
 export interface RelayedEnsemble {
   /** Connect string. */
   quorum: string;
+  tls?: AccessSettings["tls"];
   /** The port on the loopback addresses; 0 for a free one. */
   port: number;
 }

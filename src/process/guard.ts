@@ -259,9 +259,10 @@ class Guard implements AsyncDisposable {
     });
   }
 
-  #openRelay({ quorum, port }: RelayedEnsemble): ZooKeeperRelay {
+  #openRelay({ quorum, port, tls }: RelayedEnsemble): ZooKeeperRelay {
     return new ZooKeeperRelay({
       ensemble: parseConnectString(quorum),
+      access: { tls },
       port,
       logger: this.#options.logger,
       onSessions: (sessions) => {

@@ -11,6 +11,8 @@ import {
 import { withLimit } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import type { AccessSettings } from "../zookeeper_access/settings.ts";
+import { accessOptions } from "../zookeeper_access/options.ts";
 import { type ConnectionEvents, ConnectionWatch } from "./connection_watch.ts";
 import { listenOnLoopback } from "./loopback.ts";
 import { formatSessionId } from "./session_text.ts";
@@ -18,6 +20,8 @@ import { formatSessionId } from "./session_text.ts";
 export interface RelayOptions {
   /** The servers that the program uses through the relay, and its chroot. */
   ensemble: ConnectString;
+  /** The relay adds TLS to the connections. The credentials only close sessions: the program logs in itself. */
+  access?: AccessSettings;
   /** The port on each loopback address; 0 for a free one. */
   port: number;
   logger: Logger;
@@ -44,6 +48,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
   /** The connect string for the program: the loopback addresses, and the chroot. */
   readonly connectString: string;
   readonly #options: RelayOptions;
+  readonly #access: ReturnType<typeof accessOptions>;
   readonly #sessions = new Map<bigint, SessionCredentials>();
   readonly #stop = new AbortController();
   readonly #serving: Promise<unknown>;
@@ -59,6 +64,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
     const addresses = listeners.map(([first]) => formatServer(first!.addr));
     this.connectString = addresses.join(",") + chroot;
     this.#options = options;
+    this.#access = accessOptions(options.access);
     this.#serving = Promise.all(
       listeners.flatMap((group, index) => group.map((listener) => this.#accept(listener, index))),
     );
@@ -79,7 +85,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
     const { ensemble: { servers }, logger } = this.#options;
     const outcomes = await Promise.all(this.sessions.map(async (session) => {
       try {
-        const outcome = await closeSession(servers, session, options);
+        const outcome = await closeSession(servers, session, { ...this.#access, ...options });
         this.#sessions.delete(session.id);
         return outcome;
       } catch (error) {
@@ -118,9 +124,12 @@ export class ZooKeeperRelay implements AsyncDisposable {
     while (!signal.aborted) {
       try {
         const client = await listener.accept();
-        const connection = this.#serve(client, servers[target % servers.length]!)
-          .then((hasResponded) => {
-            if (!hasResponded) target++;
+        const server = servers[target % servers.length]!;
+        const connection = this.#serve(client, server)
+          .then(async (hasResponded) => {
+            if (hasResponded) return;
+            target++;
+            await this.#explainClose(server);
           }).finally(() => this.#connections.delete(connection));
         this.#connections.add(connection);
       } catch (error) {
@@ -158,12 +167,27 @@ export class ZooKeeperRelay implements AsyncDisposable {
     return !watch.isConnecting;
   }
 
+  /** Reports a wrong port or a refused certificate, of which the program sees only closed connections. */
+  async #explainClose(server: Server): Promise<void> {
+    if (this.#sessions.size > 0 || this.#unreachable.has(server)) return;
+    const { signal } = this.#stop;
+    const error = await this.#access.explainClose?.(server, {
+      serverName: server.hostname,
+      signal,
+    });
+    if (error !== undefined) this.#warnOnce(error.message);
+  }
+
   async #connect(server: Server): Promise<Socket | undefined> {
     const { logger } = this.#options;
     const name = formatServer(server);
     try {
       const { signal } = this.#stop;
-      const socket = await openServer(server, { timeoutMs: CONNECT_LIMIT_MS, signal });
+      const socket = await openServer(server, {
+        timeoutMs: CONNECT_LIMIT_MS,
+        openSocket: this.#access.openSocket,
+        signal,
+      });
       if (this.#unreachable.delete(server)) logger.info("ZooKeeper server is reachable", { name });
       return socket;
     } catch (error) {

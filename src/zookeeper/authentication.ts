@@ -1,3 +1,5 @@
+import type { Server } from "./connect_string.ts";
+
 /** The requests that an authentication may send on a new connection, before any other. */
 export interface AuthenticationChannel {
   /** Sends an auth packet; resolves when the server accepts it. */
@@ -13,6 +15,20 @@ export interface AuthenticationChannel {
 export interface Authentication {
   /** Authenticates on a new connection. */
   authenticate(channel: AuthenticationChannel): Promise<void>;
+}
+
+/** The credentials for one connection. */
+export type PreparedLogin = Authentication & Disposable;
+
+/** A SASL login. It reports failures as a RefusedError, after which the other servers are tried. */
+export interface Login {
+  /** If the first login fails, the session does without one until a server requires it. */
+  isOptional?: boolean;
+  /**
+   * Gets the credentials, such as a Kerberos ticket. It runs before the connection is opened, because
+   * each connection prolongs the session, also one that cannot be used.
+   */
+  prepare(server: Server, options: { signal: AbortSignal }): Promise<PreparedLogin>;
 }
 
 /**

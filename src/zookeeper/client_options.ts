@@ -1,7 +1,7 @@
-import type { Authentication } from "./authentication.ts";
+import type { Authentication, Login } from "./authentication.ts";
 import type { SessionCredentials, SessionEvent } from "./session_options.ts";
 import type { CreateMode } from "./transaction.ts";
-import type { OpenSocket, ResolveHost } from "./transport.ts";
+import type { ExplainClose, OpenSocket, ResolveHost } from "./transport.ts";
 import type { Watcher } from "./watches.ts";
 import type { Acl, Stat } from "./wire/records.ts";
 
@@ -55,6 +55,13 @@ export interface ClientOptions {
   connectTimeoutMs?: number;
   /** Authentications, executed on each connection in this order. */
   authentications?: readonly Authentication[];
+  /** A SASL login, executed on each connection after the authentications. */
+  login?: Login;
+  /**
+   * Tests the first connection with a request. Otherwise a server that is too old or requires
+   * authentication is noticed later, and the first `multiRead()` ends a connection to ZooKeeper 3.5.
+   */
+  checksServer?: boolean;
   /** An existing session to resume instead of opening a new one. */
   credentials?: SessionCredentials;
   /** Maximum size of a request. A server closes the connection if it exceeds `jute.maxbuffer`. */
@@ -65,6 +72,8 @@ export interface ClientOptions {
   closeTimeoutMs?: number;
   /** Plain TCP by default. */
   openSocket?: OpenSocket;
+  /** Replaces the error of a connection that was closed without a response. */
+  explainClose?: ExplainClose;
   /** The system's resolver by default. */
   resolveHost?: ResolveHost;
   /** Receives events for logging; must not throw. */

@@ -1,10 +1,13 @@
+import type { Authentication, Login, PreparedLogin } from "./authentication.ts";
+import type { ClientOptions } from "./client_options.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { abortable, sleep, withTimeout } from "./deadline.ts";
-import { isZkError, ZkError } from "./errors.ts";
+import { isZkError, RefusedError, toErrorCode } from "./errors.ts";
+import { authenticationChannel } from "./open_connection.ts";
+import { type Call, callError } from "./pending_calls.ts";
 import { ServerList } from "./server_list.ts";
 import type { SessionCredentials } from "./session_options.ts";
 import { openServer, type Socket, writeAll } from "./transport.ts";
-import { ErrorCode, errorName } from "./wire/constants.ts";
 import { FrameSplitter } from "./wire/frame_splitter.ts";
 import { JuteReader, ProtocolError } from "./wire/jute_reader.ts";
 import { JuteWriter } from "./wire/jute_writer.ts";
@@ -21,9 +24,12 @@ const MAX_REPLY_BYTES = 64 * 1024;
 const NEXT_SERVER_MS = 50;
 const ATTEMPT_LIMIT_MS = 2000;
 const PAUSE_MS = 200;
+/** After this time without credentials, the request is sent without a login, which most servers accept. */
+const LOGIN_WAIT_MS = 100;
 
 /** Options of `closeSession()`. */
-export interface CloseOptions {
+export interface CloseOptions
+  extends Pick<ClientOptions, "authentications" | "login" | "openSocket"> {
   /** The requests are sent only after this; until then, connections are prepared. */
   after?: Promise<unknown>;
   /** The time for the requests. */
@@ -34,32 +40,53 @@ export interface CloseOptions {
 
 /**
  * Closes the session of a client that is dead, which deletes its ephemeral nodes immediately. Tries
- * all servers until one confirms it. The requests to resume and to close are sent together, so that
- * no attempt can prolong the session.
+ * all servers until one confirms it. Without credentials, the requests to resume and to close are sent
+ * together, so that no attempt can prolong the session.
  * @throws the last error, if no server confirms it in time
  */
 export async function closeSession(
   servers: readonly Server[],
   credentials: SessionCredentials,
-  { after = Promise.resolve(), timeoutMs, signal }: CloseOptions,
+  { after = Promise.resolve(), timeoutMs, signal, login, authentications = [], openSocket }:
+    CloseOptions,
 ): Promise<CloseOutcome> {
   const end = new AbortController();
   const { signal: ended } = end;
   const stop = () => end.abort();
   const order = new ServerList(servers);
-  const progress = { wasResumed: false };
+  const progress: Progress = { wasResumed: false };
   let lastError: unknown = new Error(`No server closed the session within ${timeoutMs} ms`);
   const closeAt = async (server: Server, delayMs: number) => {
     await sleep(delayMs, ended);
+    let loginUse: LoginUse = "if-ready";
     while (!ended.aborted) {
+      let hasLoggedIn: boolean = false;
       try {
-        const outcome = await attempt(server, credentials, { after, progress, signal: ended });
+        using prepared = login && await prepareLogin(login, server, { loginUse, signal: ended });
+        hasLoggedIn = prepared !== undefined;
+        const all = prepared === undefined ? authentications : [...authentications, prepared];
+        const outcome = await attempt(server, credentials, {
+          after,
+          progress,
+          openSocket,
+          authentications: all,
+          signal: ended,
+        });
         // An earlier attempt may have closed the session, and only the reply was lost.
         return progress.wasResumed ? "closed" : outcome;
       } catch (error) {
         if (!ended.aborted) lastError = error;
+        const isLoginRefused = hasLoggedIn && error instanceof RefusedError &&
+          error.kind === "login";
+        const isRejected = isZkError(error, "SessionClosedRequireSaslAuth");
         // The server resumes a session before it rejects the request, so each attempt would prolong it.
-        if (isZkError(error, "SessionClosedRequireSaslAuth")) stop();
+        if (isRejected && login === undefined) stop();
+        if (isLoginRefused && loginUse === "required" || isRejected && hasLoggedIn) throw error;
+        if (isLoginRefused) loginUse = "refused";
+        if (isRejected) {
+          loginUse = "required";
+          continue;
+        }
       }
       await sleep(PAUSE_MS, ended);
     }
@@ -85,30 +112,57 @@ export async function closeSession(
   }
 }
 
-/** Whether a server has confirmed that the session existed. */
+/** What the attempts at all servers have found out. */
 interface Progress {
+  /** A server has confirmed that the session existed. */
   wasResumed: boolean;
+}
+
+interface AttemptContext extends Pick<CloseOptions, "openSocket" | "signal"> {
+  after: Promise<unknown>;
+  progress: Progress;
+  authentications: readonly Authentication[];
+}
+
+type LoginUse = "if-ready" | "refused" | "required";
+
+/** Waits for slow credentials only if a server has asked for them. */
+async function prepareLogin(
+  login: Login,
+  server: Server,
+  { loginUse, signal }: { loginUse: LoginUse; signal: AbortSignal },
+): Promise<PreparedLogin | undefined> {
+  if (loginUse === "refused") return undefined;
+  const prepare = (signal: AbortSignal) => login.prepare(server, { signal });
+  if (loginUse === "required") return await prepare(signal);
+  const reason = new Error("The credentials are late");
+  return await withTimeout({ ms: LOGIN_WAIT_MS, reason, signal }, prepare).catch(() => undefined);
 }
 
 function attempt(
   server: Server,
   credentials: SessionCredentials,
-  { after, progress, signal }: {
-    after: Promise<unknown>;
-    progress: Progress;
-    signal: AbortSignal;
-  },
+  context: AttemptContext,
 ): Promise<CloseOutcome> {
+  const { after, progress, authentications, openSocket, signal } = context;
   const reason = new Error(
     `Server ${formatServer(server)} did not respond within ${ATTEMPT_LIMIT_MS} ms`,
   );
   return withTimeout({ ms: ATTEMPT_LIMIT_MS, reason, signal }, async (limited) => {
-    const socket = await openServer(server, { timeoutMs: ATTEMPT_LIMIT_MS, signal: limited });
+    const socket = await openServer(server, {
+      timeoutMs: ATTEMPT_LIMIT_MS,
+      openSocket,
+      signal: limited,
+    });
     const end = () => socket.close();
     limited.addEventListener("abort", end, { once: true });
     try {
       await abortable(after, limited);
-      return await requestClose(socket, credentials, progress);
+      await new DeadSession(socket, credentials, progress).close(authentications);
+      return "closed";
+    } catch (error) {
+      if (isZkError(error, "SessionExpired")) return "ended";
+      throw error;
     } finally {
       limited.removeEventListener("abort", end);
       if (!limited.aborted) end();
@@ -116,25 +170,64 @@ function attempt(
   });
 }
 
-async function requestClose(
-  socket: Socket,
-  { id, password }: SessionCredentials,
-  progress: Progress,
-): Promise<CloseOutcome> {
-  await writeAll(socket, closeRequests(id, password));
-  const splitter = new FrameSplitter(MAX_REPLY_BYTES);
-  const response = connectResponse.read(new JuteReader(await nextFrame(socket, splitter)));
-  // ClickHouse Keeper opens another session instead of an expired one; the second request closes it.
-  if (response.timeoutMs <= 0 || response.sessionId !== id) return "ended";
-  progress.wasResumed = true;
-  const { error } = replyHeader.read(new JuteReader(await nextFrame(socket, splitter)));
-  if (error === 0) return "closed";
-  if (error === ErrorCode.SessionExpired) return "ended";
-  const { name: operation } = operations.closeSession;
-  throw new ZkError(errorName(error) ?? `Unknown(${error})`, { operation });
+/** Resumes a session to close it, with one request at a time. */
+class DeadSession {
+  readonly #socket: Socket;
+  readonly #credentials: SessionCredentials;
+  readonly #progress: Progress;
+  readonly #splitter = new FrameSplitter(MAX_REPLY_BYTES);
+  #xid = 0;
+
+  constructor(socket: Socket, credentials: SessionCredentials, progress: Progress) {
+    this.#socket = socket;
+    this.#credentials = credentials;
+    this.#progress = progress;
+  }
+
+  /** @throws {ZkError} SessionExpired if the session has ended before */
+  async close(authentications: readonly Authentication[]): Promise<void> {
+    const close = { operation: operations.closeSession, body: undefined };
+    // Credentials are not sent in advance: a server replies to them outside the order of requests.
+    const early = authentications.length === 0 ? this.#encode(close) : [];
+    await writeAll(this.#socket, new Uint8Array([...resumeRequest(this.#credentials), ...early]));
+    const { timeoutMs, sessionId } = connectResponse.read(await this.#next());
+    // ClickHouse Keeper opens another session instead of an expired one.
+    if (timeoutMs <= 0 || sessionId !== this.#credentials.id) {
+      throw callError(close, "SessionExpired");
+    }
+    this.#progress.wasResumed = true;
+    const channel = authenticationChannel(this);
+    for (const authentication of authentications) await authentication.authenticate(channel);
+    await (early.length > 0 ? this.#reply(close) : this.call(close));
+  }
+
+  async call<Request, Response>(call: Call<Request, Response>): Promise<Response> {
+    await writeAll(this.#socket, this.#encode(call));
+    return await this.#reply(call);
+  }
+
+  #encode<Request, Response>({ operation, body, specialXid }: Call<Request, Response>): Uint8Array {
+    const request = new JuteWriter();
+    requestHeader.write(request, { xid: specialXid ?? ++this.#xid, operation: operation.code });
+    operation.request.write(request, body);
+    return request.finishFrame();
+  }
+
+  async #reply<Request, Response>(call: Call<Request, Response>): Promise<Response> {
+    const reply = await this.#next().catch((cause) => {
+      throw callError(call, "ConnectionLoss", cause);
+    });
+    const { error } = replyHeader.read(reply);
+    if (error !== 0) throw callError(call, toErrorCode(error));
+    return call.operation.response.read(reply);
+  }
+
+  async #next(): Promise<JuteReader> {
+    return new JuteReader(await nextFrame(this.#socket, this.#splitter));
+  }
 }
 
-function closeRequests(sessionId: bigint, password: Uint8Array): Uint8Array {
+function resumeRequest({ id: sessionId, password }: SessionCredentials): Uint8Array {
   const resume = new JuteWriter();
   connectRequest.write(resume, {
     protocolVersion: 0,
@@ -144,9 +237,7 @@ function closeRequests(sessionId: bigint, password: Uint8Array): Uint8Array {
     password,
     isReadOnlyAllowed: false,
   });
-  const close = new JuteWriter();
-  requestHeader.write(close, { xid: 1, operation: operations.closeSession.code });
-  return new Uint8Array([...resume.finishFrame(), ...close.finishFrame()]);
+  return resume.finishFrame();
 }
 
 async function nextFrame(socket: Socket, splitter: FrameSplitter): Promise<Uint8Array> {

@@ -1,5 +1,5 @@
 import { formatServer, type Server } from "./connect_string.ts";
-import { asError, ZkError } from "./errors.ts";
+import { asError, RefusedError, ZkError } from "./errors.ts";
 import { type Call, callError, PendingCalls } from "./pending_calls.ts";
 import { type ConnectionTimeouts, connectionTimeouts } from "./timing.ts";
 import { FrameWriter, type Socket, writeAll } from "./transport.ts";
@@ -208,6 +208,7 @@ export class Connection {
       return this.#onNotification(watcherEvent.read(reader));
     }
     if (header.error === ErrorCode.SessionMoved) this.#refuseMoved();
+    if (header.error === ErrorCode.SessionClosedRequireSaslAuth) this.#refuseAnonymous();
     this.#pending.settle(header, reader);
     if (header.xid > 0 && header.zxid > this.#lastZxid) this.#lastZxid = header.zxid;
   }
@@ -217,6 +218,16 @@ export class Connection {
   // would fail. Most servers close the connection in this case; an error reply was seen with 3.8.0.
   #refuseMoved(): never {
     throw new Error(`Server ${formatServer(this.#server)} reports that the session has moved`);
+  }
+
+  #refuseAnonymous(): never {
+    throw new RefusedError(
+      "anonymous",
+      `Server ${
+        formatServer(this.#server)
+      } requires authentication (SessionClosedRequireSaslAuth): ` +
+        "configure a SASL login, or credentials for one of its enforce.auth.schemes",
+    );
   }
 
   #send(frame: Uint8Array<ArrayBuffer>): void {

@@ -46,6 +46,26 @@ export function toErrorCode(code: number): ZkErrorCode {
   return errorName(code) ?? `Unknown(${code})`;
 }
 
+/**
+ * Why a server cannot be used: `transport` for TLS, `login` for SASL, `anonymous` if it requires an
+ * identity that the client did not send, `version` if it is too old.
+ */
+export type RefusalKind = "transport" | "login" | "anonymous" | "version";
+
+/** A connection fails for a reason that quick retries do not fix. The message says what to do. */
+export class RefusedError extends Error {
+  /** The name of this class. */
+  override readonly name = "RefusedError";
+  /** What failed. */
+  readonly kind: RefusalKind;
+
+  /** Sockets and logins throw it, too. */
+  constructor(kind: RefusalKind, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
+
 /** An invalid path or connect string. */
 export class InvalidArgumentError extends Error {
   /** The name of this class. */

@@ -17,6 +17,8 @@ export {
   type Authentication,
   type AuthenticationChannel,
   digestAuthentication,
+  type Login,
+  type PreparedLogin,
   schemeAuthentication,
 } from "./authentication.ts";
 export { ChangeListener, getDataIfExists } from "./change_listener.ts";
@@ -38,7 +40,14 @@ export {
   type Server,
 } from "./connect_string.ts";
 export { readWatched, untilAnswered, WakeUp } from "./deprecated.ts";
-export { InvalidArgumentError, isZkError, ZkError, type ZkErrorCode } from "./errors.ts";
+export {
+  InvalidArgumentError,
+  isZkError,
+  type RefusalKind,
+  RefusedError,
+  ZkError,
+  type ZkErrorCode,
+} from "./errors.ts";
 export { joinPath, parentPath, validatePath } from "./paths.ts";
 export { retryOnConnectionLoss } from "./retry.ts";
 export type { SessionCredentials, SessionEvent } from "./session_options.ts";
@@ -50,6 +59,7 @@ export {
   type TransactionStep,
 } from "./transaction.ts";
 export {
+  type ExplainClose,
   openServer,
   type OpenSocket,
   openTcpSocket,

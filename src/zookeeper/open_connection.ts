@@ -2,8 +2,9 @@ import type { AuthenticationChannel } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { Connection, type FrameLimits, type Notification } from "./connection.ts";
 import { abortable, withTimeout } from "./deadline.ts";
+import { RefusedError } from "./errors.ts";
 import { NEW_SESSION } from "./session_options.ts";
-import type { OpenSocket, ResolveHost } from "./transport.ts";
+import type { ExplainClose, OpenSocket, ResolveHost } from "./transport.ts";
 import type { WatchTable } from "./watches.ts";
 import { SpecialXid } from "./wire/constants.ts";
 import { operations } from "./wire/operations.ts";
@@ -17,6 +18,7 @@ export interface ConnectionOptions {
   timeoutMs: number;
   limits: FrameLimits;
   openSocket: OpenSocket;
+  explainClose?: ExplainClose;
   resolveHost: ResolveHost;
   onNotification: (notification: Notification) => void;
   signal: AbortSignal;
@@ -54,7 +56,8 @@ export function openConnection(options: ConnectionOptions): Promise<OpenedConnec
           (share) => openAddress({ hostname, port: server.port }, options, share),
         );
       } catch (error) {
-        if (!(failure instanceof NoResponseError)) failure = error;
+        const isKept = failure instanceof NoResponseError || failure instanceof RefusedError;
+        if (!isKept || error instanceof NoResponseError) failure = error;
         if (limited.aborted) break;
       }
     }
@@ -76,8 +79,9 @@ async function openAddress(
     onNotification,
   });
   const sentAt = performance.now();
-  const response = await connection.handshake(request, signal).catch((error) => {
-    throw signal.aborted ? new NoResponseError(error.message, { cause: error }) : error;
+  const response = await connection.handshake(request, signal).catch(async (error) => {
+    if (signal.aborted) throw new NoResponseError(error.message, { cause: error });
+    throw await options.explainClose?.(address, { serverName: server.hostname, signal }) ?? error;
   });
   return { connection, response, sentAt };
 }
@@ -110,7 +114,7 @@ export async function probeServer(options: ConnectionOptions): Promise<void> {
 }
 
 /** What an authentication may send on this connection. */
-export function authenticationChannel(connection: Connection): AuthenticationChannel {
+export function authenticationChannel(connection: Pick<Connection, "call">): AuthenticationChannel {
   return {
     auth: (scheme, credentials) =>
       connection.call({

@@ -1,8 +1,10 @@
+import { Admission, hasMultiRead, requireVersion } from "./admission.ts";
+import type { Authentication } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { ServerList } from "./server_list.ts";
 import type { Connection } from "./connection.ts";
 import { abortable, sleep, withTimeout } from "./deadline.ts";
-import { asError, isZkError, ZkError } from "./errors.ts";
+import { asError, isZkError, RefusedError, ZkError } from "./errors.ts";
 import {
   authenticationChannel,
   type ConnectionOptions,
@@ -35,6 +37,7 @@ const STABLE_AFTER_MS = 1000;
 export class Session {
   readonly #options: SessionOptions;
   readonly #servers: ServerList;
+  readonly #admission: Admission;
   readonly #stop = new AbortController();
   readonly #finished: Promise<void>;
   readonly #listeners = new Set<(state: SessionState) => void>();
@@ -45,11 +48,14 @@ export class Session {
   #closing: Promise<void> | undefined;
   /** The last connection attempt reached a server, but got no response. */
   #hadNoResponse = false;
+  /** A server has refused `multiRead`. It is not sent again, because each refusal ends the connection. */
+  #lacksMultiRead = false;
 
   constructor(options: SessionOptions) {
     this.#options = options;
     this.#credentials = options.credentials ?? NEW_SESSION;
     this.#servers = new ServerList(options.servers);
+    this.#admission = new Admission(options.login, options.servers.length);
     this.#finished = this.#run();
   }
 
@@ -95,7 +101,18 @@ export class Session {
     if (this.#connection === undefined) {
       throw new ZkError("ConnectionLoss", { ...what, detail: "not sent" });
     }
-    return await abortable(this.#connection.call(call), signal);
+    const isMultiRead = call.operation.code === operations.multiRead.code;
+    if (isMultiRead && this.#lacksMultiRead) throw new ZkError("Unimplemented", what);
+    try {
+      return await abortable(this.#connection.call(call), signal);
+    } catch (error) {
+      this.#lacksMultiRead ||= isMultiRead && isZkError(error, "Unimplemented");
+      // Reads are also denied in normal operation, for the nodes of other users.
+      const isDenied = isZkError(error, "NoAuth") && what.operation.startsWith("create");
+      if (!isDenied || !this.#admission.requireLogin()) throw error;
+      this.reconnect(error);
+      throw new ZkError("ConnectionLoss", { ...what, cause: error });
+    }
   }
 
   /** Ends the current connection, if there is one, and connects to another server. */
@@ -163,6 +180,10 @@ export class Session {
     this.#connection = undefined;
     this.#lastZxid = connection.lastZxid;
     this.#change({ kind: "disconnected" });
+    this.#admission.disconnected(this.#timeoutMs);
+    if (error instanceof RefusedError && !this.#admission.requireLogin()) {
+      this.#change({ kind: "auth-failed", cause: error });
+    }
     if (!isFinal(this.#state)) {
       this.#options.onEvent({ kind: "connection-lost", server: formatServer(server), error });
     }
@@ -171,6 +192,10 @@ export class Session {
 
   async #establish(server: Server, signal: AbortSignal): Promise<Connection | undefined> {
     const options = this.#connectionOptions(server, signal);
+    const timeoutMs = this.#admission.mayGiveUp
+      ? this.#options.connectTimeoutMs
+      : options.timeoutMs;
+    using login = await this.#admission.prepareLogin(server, { timeoutMs, signal });
     await this.#probeFirst(options);
     const { connection, response, sentAt } = await openConnection(options);
     this.#hadNoResponse = false;
@@ -183,13 +208,18 @@ export class Session {
       const { sessionId: id, password } = response;
       this.#credentials = { id, password: password ?? NEW_SESSION.password };
       connection.start(response.timeoutMs);
-      await this.#prepare(connection);
+      await this.#prepare(connection, login);
+      if (!await this.#checkServer(connection, server)) return undefined;
       signal.throwIfAborted();
     } catch (error) {
       connection.end(asError(error));
       throw error;
     }
     this.#connection = connection;
+    const error = this.#admission.skippedLogin;
+    if (error !== undefined && this.#state.kind === "connecting") {
+      this.#options.onEvent({ kind: "login-skipped", error });
+    }
     this.#change({
       kind: "connected",
       sessionId: response.sessionId,
@@ -230,6 +260,7 @@ export class Session {
       timeoutMs: Math.min(connectTimeoutMs, shareMs),
       limits,
       openSocket,
+      explainClose: this.#admission.mayGiveUp ? this.#options.explainClose : undefined,
       resolveHost,
       onNotification,
       signal,
@@ -251,7 +282,7 @@ export class Session {
   }
 
   // No other request may be pending during authentication (ZOOKEEPER-3937).
-  async #prepare(connection: Connection): Promise<void> {
+  async #prepare(connection: Connection, login: Authentication | undefined): Promise<void> {
     const channel = authenticationChannel(connection);
     const lost = connection.ended.then((error) => Promise.reject(error));
     lost.catch(() => {});
@@ -259,14 +290,27 @@ export class Session {
       // An authentication that ignores the end of its connection must not block the session.
       await Promise.race([authentication.authenticate(channel), lost]);
     }
+    await login?.authenticate(channel);
     const { limits: { maxRequestBytes }, watches } = this.#options;
     await restoreWatches(connection, watches, { maxRequestBytes, relativeZxid: this.#lastZxid });
   }
 
-  #attemptFailed(server: Server, error: Error): void {
-    if (isZkError(error, "AuthFailed", "SessionClosedRequireSaslAuth")) {
-      return this.#change({ kind: "auth-failed", cause: error });
+  /** Returns false if the check has cost the connection. */
+  async #checkServer(connection: Connection, server: Server): Promise<boolean> {
+    if (!this.#options.checksServer || this.#state.kind !== "connecting") return true;
+    if (this.#lacksMultiRead) {
+      await requireVersion(connection, formatServer(server));
+      return true;
     }
+    if (await hasMultiRead(connection)) return true;
+    this.#lacksMultiRead = true;
+    connection.end(new Error("The server has no multiRead"));
+    return false;
+  }
+
+  #attemptFailed(server: Server, error: Error): void {
+    const cause = isZkError(error, "AuthFailed") ? error : this.#admission.attemptFailed(error);
+    if (cause !== undefined) return this.#change({ kind: "auth-failed", cause });
     this.#hadNoResponse ||= error instanceof NoResponseError;
     this.#options.onEvent({ kind: "attempt-failed", server: formatServer(server), error });
   }

@@ -1,8 +1,8 @@
-import type { Authentication } from "./authentication.ts";
+import type { Authentication, Login } from "./authentication.ts";
 import type { FrameLimits, Notification } from "./connection.ts";
 import type { Server } from "./connect_string.ts";
 import type { SessionState } from "./session_state.ts";
-import type { OpenSocket, ResolveHost } from "./transport.ts";
+import type { ExplainClose, OpenSocket, ResolveHost } from "./transport.ts";
 import type { WatchTable } from "./watches.ts";
 
 /** The id and password of a session: anyone who has them can resume or close it. */
@@ -21,6 +21,7 @@ export type SessionEvent =
   | { kind: "state"; state: SessionState }
   | { kind: "attempt-failed"; server: string; error: Error }
   | { kind: "connection-lost"; server: string; error: Error }
+  | { kind: "login-skipped"; error: Error }
   | { kind: "close-failed"; error: Error };
 
 export interface SessionOptions {
@@ -29,6 +30,9 @@ export interface SessionOptions {
   connectTimeoutMs: number;
   limits: FrameLimits;
   authentications: readonly Authentication[];
+  login?: Login;
+  checksServer?: boolean;
+  explainClose?: ExplainClose;
   credentials: SessionCredentials | undefined;
   openSocket: OpenSocket;
   resolveHost: ResolveHost;

@@ -3,7 +3,7 @@ import { ZkError } from "./errors.ts";
 /**
  * The state of a session. In `suspended` the server keeps the session and its ephemeral nodes until
  * the session timeout; only the server can decide that it has expired. The last three states are
- * final.
+ * final; `auth-failed` also stands for the other reasons of a RefusedError.
  */
 export type SessionState =
   | { kind: "connecting" }

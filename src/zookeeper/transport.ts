@@ -2,6 +2,7 @@ import { lookup } from "node:dns";
 import { isIP } from "node:net";
 import type { Server } from "./connect_string.ts";
 import { abortable, withTimeout } from "./deadline.ts";
+import { RefusedError } from "./errors.ts";
 
 /** An open byte stream to a server. */
 export interface Socket {
@@ -24,6 +25,9 @@ export type OpenSocket = (
   server: Server,
   options: { serverName: string; signal: AbortSignal },
 ) => Promise<Socket>;
+
+/** Finds out why a server closed a new connection, for example because it expects TLS; never rejects. */
+export type ExplainClose = (...target: Parameters<OpenSocket>) => Promise<Error | undefined>;
 
 /** Resolves a host name; called for each attempt, because an ensemble may move (ZOOKEEPER-2184). */
 export type ResolveHost = (hostname: string) => Promise<readonly string[]>;
@@ -67,12 +71,16 @@ export function resolveHost(hostname: string): Promise<readonly string[]> {
 }
 
 /**
- * Opens a plain TCP connection to the first address of a server that accepts one. The addresses
+ * Opens a connection to the first address of a server that accepts one. The addresses
  * share the timeout, because one of them may not respond at all.
  */
 export async function openServer(
   { hostname, port }: Server,
-  { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
+  { timeoutMs, signal, openSocket = openTcpSocket }: {
+    timeoutMs: number;
+    signal: AbortSignal;
+    openSocket?: OpenSocket;
+  },
 ): Promise<Socket> {
   let failure: unknown = new Error(`Host ${hostname} has no address`);
   const addresses = await abortable(resolveHost(hostname), signal);
@@ -82,11 +90,11 @@ export async function openServer(
     try {
       return await withTimeout(
         { ms, reason, signal },
-        (signal) => openTcpSocket({ hostname: address, port }, { serverName: hostname, signal }),
+        (signal) => openSocket({ hostname: address, port }, { serverName: hostname, signal }),
       );
     } catch (error) {
       signal.throwIfAborted();
-      failure = error;
+      if (!(failure instanceof RefusedError)) failure = error;
     }
   }
   throw failure;

@@ -1,5 +1,8 @@
+import { withLimit } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
-import { ClientSocket, CLOSE_TIMEOUT_MS, peerOf } from "./client_socket.ts";
+import { TlsError } from "../security/tls/errors.ts";
+import type { Accepted, Listener } from "../security/tls/listen.ts";
+import { ClientSocket, CLOSE_TIMEOUT_MS, type Peer, peerOf } from "./client_socket.ts";
 import { Connection } from "./connection.ts";
 import type { ServerContext } from "./server_context.ts";
 
@@ -30,7 +33,7 @@ export class Acceptor {
   }
 
   /** Accepts connections until the signal aborts, then closes the listener. */
-  async accept(listener: Deno.TcpListener, signal: AbortSignal): Promise<void> {
+  async accept(listener: Listener, signal: AbortSignal): Promise<void> {
     const close = () => listener.close();
     signal.addEventListener("abort", close, { once: true });
     try {
@@ -38,7 +41,7 @@ export class Acceptor {
         const socket = await listener.accept().catch((error) => {
           if (!signal.aborted) this.#context.clientLog.warn("cannot accept a client", { error });
         });
-        if (socket !== undefined) this.#serve(socket);
+        if (socket !== undefined) this.#admit(socket, signal);
         else if (!signal.aborted) await delay(ACCEPT_RETRY_DELAY_MS, { signal });
       }
     } finally {
@@ -79,31 +82,48 @@ export class Acceptor {
     for (const { socket } of this.#connections) socket.close("the server is stopping");
   }
 
-  #serve(socket: Deno.TcpConn): void {
-    const peer = peerOf(socket.remoteAddr as Deno.NetAddr);
+  #admit(accepted: Accepted, signal: AbortSignal): void {
+    const peer = peerOf(accepted.remoteAddr);
     const countOfHost = this.#countByHost.get(peer.host) ?? 0;
     const limit = this.#limitReached(countOfHost);
     if (limit !== undefined) {
       this.#context.statistics.rejectedConnections++;
       this.#context.clientLog.warn("too many connections", { client: peer.host, ...limit });
-      return socket.close();
+      return accepted.close();
     }
-    socket.setNoDelay(true);
-    const { commitBarrier, settings: { maxFrameBytes } } = this.#context;
+    this.#countByHost.set(peer.host, countOfHost + 1);
+    this.#count++;
+    const serving: Promise<void> = this.#serve(accepted, peer, signal).catch(this.#onError)
+      .finally(() => this.#serving.delete(serving));
+    this.#serving.add(serving);
+  }
+
+  async #serve(accepted: Accepted, peer: Peer, signal: AbortSignal): Promise<void> {
+    const { commitBarrier, clientLog, settings: { maxFrameBytes } } = this.#context;
+    const limit = { act: "The TLS handshake", timeoutMs: HANDSHAKE_TIMEOUT_MS, signal };
+    const opened = await withLimit(() => accepted.open(), limit).catch((error) => {
+      // Port checks close their connections without a handshake.
+      if (!(error instanceof TlsError) || error.kind === "closed") return;
+      clientLog.warn("TLS handshake failed", { client: peer.host, error });
+    });
+    if (opened === undefined || signal.aborted) {
+      accepted.close();
+      return this.#release(peer.host);
+    }
+    const { socket, subject } = opened;
     const connection = new Connection(
       new ClientSocket({ socket, peer, maxFrameBytes, commitBarrier }),
       this.#context,
     );
-    this.#countByHost.set(peer.host, countOfHost + 1);
-    this.#count++;
+    if (subject) connection.addIdentities([{ scheme: "x509", id: subject }]);
     this.#connections.add(connection);
-    const serving: Promise<void> = connection.serve().catch(this.#onError).finally(() => {
-      this.#serving.delete(serving);
+    try {
+      await connection.serve();
+    } finally {
       this.#connections.delete(connection);
       // Not awaited: a client that does not read must not delay the shutdown of the server.
       connection.socket.released.finally(() => this.#release(peer.host));
-    });
-    this.#serving.add(serving);
+    }
   }
 
   /** The setting of zoo.cfg that forbids another connection, if there is one. */

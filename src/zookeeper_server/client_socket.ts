@@ -1,3 +1,4 @@
+import type { ByteSocket } from "../security/tls/socket.ts";
 import { ProtocolError } from "../zookeeper/wire/jute_reader.ts";
 import type { CommitBarrier, Waiter } from "./commit_barrier.ts";
 import { FrameReader } from "./frame_reader.ts";
@@ -34,6 +35,8 @@ export function formatPeer({ host, port }: Peer): string {
 
 /** Handles the frames that a client sends. */
 export interface FrameHandler {
+  /** Set while a frame is handled asynchronously; the next one waits for it. */
+  readonly pending?: Promise<void>;
   /** Something was received, perhaps only a part of a frame. */
   onReceived(): void;
   /**
@@ -48,7 +51,7 @@ export interface FrameHandler {
 }
 
 export interface ClientSocketOptions {
-  readonly socket: Deno.TcpConn;
+  readonly socket: ByteSocket;
   readonly peer: Peer;
   readonly maxFrameBytes: number;
   readonly commitBarrier: CommitBarrier;
@@ -67,7 +70,7 @@ type State =
 export class ClientSocket implements Waiter {
   readonly peer: Peer;
   readonly openedAtMs: number = performance.now();
-  readonly #socket: Deno.TcpConn;
+  readonly #socket: ByteSocket;
   readonly #commitBarrier: CommitBarrier;
   readonly #frames: FrameReader;
   readonly #sendQueue = new SendQueue();
@@ -198,6 +201,7 @@ export class ClientSocket implements Waiter {
     try {
       let sliceEndMs = performance.now() + TIME_SLICE_MS;
       while (this.#state.kind === "open" && handler.handleNext(this.#frames)) {
+        if (handler.pending !== undefined) await handler.pending;
         if (!this.#isFull && performance.now() < sliceEndMs) continue;
         this.#commitBarrier.flush();
         if (this.#isFull) await this.#waitForSpace();

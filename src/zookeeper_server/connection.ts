@@ -6,6 +6,7 @@ import { answerWord, findWord } from "./four_letter_words.ts";
 import type { FrameReader } from "./frame_reader.ts";
 import { connectResponseFrame, readConnectRequest } from "./handshake.ts";
 import { handleRequest } from "./request_handler.ts";
+import { SaslLogin } from "./sasl_login.ts";
 import type { ClientConnection, ServerContext } from "./server_context.ts";
 import { formatId, type Session, type SessionConnection } from "./sessions.ts";
 import { ConnectionStatistics } from "./statistics.ts";
@@ -18,6 +19,8 @@ const MAX_IDENTITIES_LENGTH = 8192;
 export class Connection implements ClientConnection, FrameHandler, SessionConnection {
   readonly socket: ClientSocket;
   readonly statistics = new ConnectionStatistics();
+  readonly login: SaslLogin | undefined;
+  pending: Promise<void> | undefined;
   readonly #context: ServerContext;
   #session: Session | undefined;
   #requester: Requester;
@@ -26,7 +29,14 @@ export class Connection implements ClientConnection, FrameHandler, SessionConnec
   constructor(socket: ClientSocket, context: ServerContext) {
     this.socket = socket;
     this.#context = context;
-    this.#requester = { sessionId: 0n, identities: [{ scheme: "ip", id: socket.peer.host }] };
+    const { acceptLogin, secureListen } = context.settings;
+    this.login = acceptLogin && new SaslLogin(acceptLogin);
+    const schemes = [...acceptLogin ? ["sasl"] : [], ...secureListen ? ["x509"] : []];
+    this.#requester = {
+      sessionId: 0n,
+      schemes,
+      identities: [{ scheme: "ip", id: socket.peer.host }],
+    };
   }
 
   get session(): Session | undefined {
@@ -53,6 +63,7 @@ export class Connection implements ClientConnection, FrameHandler, SessionConnec
       await this.socket.serve(this);
     } finally {
       this.#detach();
+      await this.login?.[Symbol.asyncDispose]();
     }
   }
 
@@ -66,7 +77,7 @@ export class Connection implements ClientConnection, FrameHandler, SessionConnec
     if (frame === undefined) return false;
     this.#countReceived();
     this.onReceived();
-    handleRequest(frame, this, this.#context);
+    this.pending = handleRequest(frame, this, this.#context) ?? undefined;
     return true;
   }
 

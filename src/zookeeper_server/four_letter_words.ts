@@ -132,10 +132,10 @@ function monitorLines(context: ServerContext): string {
 }
 
 function configurationLines({ settings, directory }: ServerContext): string {
-  const { listen } = settings;
+  const { listen, secureListen } = settings;
   const values: [string, string | number][] = [
-    ["clientPort", listen.port],
-    ["secureClientPort", -1],
+    ["clientPort", listen?.port ?? -1],
+    ["secureClientPort", secureListen?.port ?? -1],
     ["dataDir", directory],
     ["dataLogDir", directory],
     ["tickTime", settings.tickTimeMs],

@@ -1,11 +1,15 @@
+import type { Logger } from "../log/logger.ts";
+import { listen as bind, type Listener, type TlsServerSettings } from "../security/tls/listen.ts";
+
 /** The server cannot listen on its address. */
 export class ListenError extends Error {
   override readonly name = "ListenError";
 }
 
-interface Address {
+export interface ListenAddress {
   readonly host?: string;
   readonly port: number;
+  readonly tls?: TlsServerSettings;
 }
 
 /**
@@ -13,13 +17,17 @@ interface Address {
  * `localhost`, on both loopback addresses.
  * @throws {ListenError} if the port is in use or this host does not have the address.
  */
-export function listenAt({ host, port }: Address): Deno.TcpListener[] {
-  if (host === undefined || host === "::") return [listenEverywhere(port)];
-  if (host !== "localhost") return [listen(host, port)];
-  const first = listen("127.0.0.1", port);
+export function listenAt(
+  { host, port, tls }: ListenAddress,
+  logger: Pick<Logger, "warn">,
+): Listener[] {
+  const options = { tls, logger };
+  if (host === undefined || host === "::") return [listenEverywhere(port, options)];
+  if (host !== "localhost") return [listen(host, port, options)];
+  const first = listen("127.0.0.1", port, options);
   try {
     // If any free port is allowed, both addresses use the same one.
-    return [first, listen("::1", (first.addr as Deno.NetAddr).port)];
+    return [first, listen("::1", first.addr.port, options)];
   } catch (error) {
     if (isWithoutIpv6(error)) return [first];
     first.close();
@@ -27,18 +35,20 @@ export function listenAt({ host, port }: Address): Deno.TcpListener[] {
   }
 }
 
-function listenEverywhere(port: number): Deno.TcpListener {
+type BindOptions = Parameters<typeof bind>[1];
+
+function listenEverywhere(port: number, options: BindOptions): Listener {
   try {
-    return listen("::", port);
+    return listen("::", port, options);
   } catch (error) {
-    if (isWithoutIpv6(error)) return listen("0.0.0.0", port);
+    if (isWithoutIpv6(error)) return listen("0.0.0.0", port, options);
     throw error;
   }
 }
 
-function listen(hostname: string, port: number): Deno.TcpListener {
+function listen(hostname: string, port: number, options: BindOptions): Listener {
   try {
-    return Deno.listen({ hostname, port });
+    return bind({ hostname, port }, options);
   } catch (cause) {
     const where = `${hostname.includes(":") ? `[${hostname}]` : hostname}:${port}`;
     throw new ListenError(`Cannot listen on ${where}: ${reasonOf(cause)}`, { cause });

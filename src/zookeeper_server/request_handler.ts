@@ -1,3 +1,4 @@
+import { describeError } from "../log/logger.ts";
 import { type Codec, nothing, nullableString, record } from "../zookeeper/wire/codec.ts";
 import { ErrorCode, OpCode, SpecialXid } from "../zookeeper/wire/constants.ts";
 import { JuteReader, ProtocolError } from "../zookeeper/wire/jute_reader.ts";
@@ -81,19 +82,24 @@ interface Request {
 }
 
 /**
- * Executes one request of an established session, and sends the reply.
+ * Executes one request of an established session, and sends the reply. Only a SASL step returns a promise.
  * @throws {ProtocolError} if the header of the frame or an auth packet cannot be decoded.
  */
 export function handleRequest(
   frame: Uint8Array,
   client: ClientConnection,
   context: ServerContext,
-): void {
+): void | Promise<void> {
   const reader = new JuteReader(frame);
   const xid = reader.readInt();
   const operation = reader.readInt();
   const served = SERVED_OPERATIONS.get(operation);
   if (served === undefined) return rejectUnknown(xid, operation, client, context);
+  if (!isAdmitted(operation, client, context)) {
+    const header = { xid, zxid: 0n, error: ErrorCode.SessionClosedRequireSaslAuth };
+    client.send(context.frames.reply(header, nothing, undefined), NO_TRANSACTION);
+    return client.reject("authentication is required");
+  }
   const request = { xid, operation, reader, served };
   switch (served.kind) {
     case "write":
@@ -103,6 +109,15 @@ export function handleRequest(
     case "connection":
       return CONNECTION_OPERATIONS[operation]!(request, client, context);
   }
+}
+
+function isAdmitted(
+  operation: number,
+  client: ClientConnection,
+  { settings: { requiredSchemes } }: ServerContext,
+): boolean {
+  return requiredSchemes === undefined || operation === OpCode.auth || operation === OpCode.sasl ||
+    client.requester.identities.some(({ scheme }) => requiredSchemes.includes(scheme));
 }
 
 function write(request: Request, client: ClientConnection, context: ServerContext): void {
@@ -127,7 +142,7 @@ type ConnectionOperation = (
   request: Request,
   client: ClientConnection,
   context: ServerContext,
-) => void;
+) => void | Promise<void>;
 
 const CONNECTION_OPERATIONS: Readonly<Record<number, ConnectionOperation>> = {
   // Answered immediately, with the newest durable transaction: a slow disk must not expire sessions.
@@ -152,10 +167,11 @@ const CONNECTION_OPERATIONS: Readonly<Record<number, ConnectionOperation>> = {
     sendReply(request, success(context, { clients }), client, context, codec);
   },
   [OpCode.auth]: authenticate,
-  // A server without SASL replies that the client need not send more (ZooKeeperServer.processSasl).
-  [OpCode.sasl]: ({ xid }, client, { frames }) => {
-    const header = { xid, zxid: 0n, error: 0 };
-    client.send(frames.reply(header, saslToken, { token: null }), NO_TRANSACTION);
+  [OpCode.sasl]: (request, client, context) => {
+    if (client.login !== undefined) return logIn(request, client, context);
+    // A server without SASL replies that the client need not send more (ZooKeeperServer.processSasl).
+    const header = { xid: request.xid, zxid: 0n, error: 0 };
+    client.send(context.frames.reply(header, saslToken, { token: null }), NO_TRANSACTION);
   },
   [OpCode.closeSession]: (request, client, context) => {
     const pending = context.database.closeSession(client.requester.sessionId);
@@ -178,6 +194,29 @@ function authenticate(
   if (isAccepted) return;
   statistics.authenticationFailures++;
   client.reject("authentication failed");
+}
+
+async function logIn(
+  { xid, reader }: Request,
+  client: ClientConnection,
+  { frames, statistics }: ServerContext,
+): Promise<void> {
+  const send = (error: number, token: Uint8Array | null) =>
+    client.send(frames.reply({ xid, zxid: 0n, error }, saslToken, { token }), NO_TRANSACTION);
+  try {
+    // A copy, because the buffer of the frame is reused.
+    const { reply, user } = await client.login!.step(
+      Uint8Array.from(saslToken.read(reader).token ?? []),
+    );
+    if (user !== undefined && !client.addIdentities([{ scheme: "sasl", id: user }])) {
+      throw new Error("the connection has too many identities");
+    }
+    send(0, reply);
+  } catch (error) {
+    send(ErrorCode.AuthFailed, null);
+    statistics.authenticationFailures++;
+    client.reject(`SASL authentication failed: ${describeError(error)}`);
+  }
 }
 
 /** Like ZooKeeper, replies with an error and closes the connection. */

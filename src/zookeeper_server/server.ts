@@ -3,6 +3,7 @@ import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import { runTogether } from "../async/run_together.ts";
 import type { Logger } from "../log/logger.ts";
+import type { Listener } from "../security/tls/listen.ts";
 import { Acceptor } from "./acceptor.ts";
 import { CommitBarrier } from "./commit_barrier.ts";
 import type { Connection } from "./connection.ts";
@@ -40,7 +41,7 @@ export class ZooKeeperServer {
   readonly #context: ServerContext;
   readonly #recovered: RecoveredData;
   readonly #logger: Logger;
-  readonly #listeners: readonly Deno.TcpListener[];
+  readonly #listeners: readonly Listener[];
   readonly #connections: Set<Connection>;
 
   /**
@@ -48,8 +49,12 @@ export class ZooKeeperServer {
    * @throws {ListenError} if the port is in use.
    */
   static async open(options: ServerOptions, signal: AbortSignal): Promise<ZooKeeperServer> {
-    const listeners = listenAt(options.settings.listen);
+    const { settings: { listen, secureListen }, logger } = options;
+    const listeners: Listener[] = [];
     try {
+      for (const address of [listen, secureListen]) {
+        if (address !== undefined) listeners.push(...listenAt(address, logger));
+      }
       return new ZooKeeperServer(options, listeners, await recoverData(options, signal));
     } catch (error) {
       for (const listener of listeners) listener.close();
@@ -59,7 +64,7 @@ export class ZooKeeperServer {
 
   private constructor(
     { settings, directory, logger }: ServerOptions,
-    listeners: readonly Deno.TcpListener[],
+    listeners: readonly Listener[],
     recovered: RecoveredData,
   ) {
     const { store } = recovered;
@@ -89,7 +94,7 @@ export class ZooKeeperServer {
     this.#recovered = recovered;
     this.#logger = logger;
     this.#listeners = listeners;
-    this.port = (listeners[0]!.addr as Deno.NetAddr).port;
+    this.port = listeners[0]!.addr.port;
   }
 
   /** A summary of the server's state in one line. */

@@ -4,6 +4,7 @@ import type { CommitBarrier } from "./commit_barrier.ts";
 import type { DurableDatabase, EventReceiver } from "./durable_database.ts";
 import type { RateLimitedLog } from "../log/rate_limited_log.ts";
 import type { FrameWriter } from "./replies.ts";
+import type { SaslLogin } from "./sasl_login.ts";
 import type { Session, Sessions } from "./sessions.ts";
 import type { ServerSettings } from "./settings.ts";
 import type { ConnectionStatistics, ServerStatistics } from "./statistics.ts";
@@ -31,6 +32,8 @@ export interface ClientConnection extends EventReceiver {
   /** Undefined until the handshake is done. */
   readonly session: Session | undefined;
   readonly statistics: ConnectionStatistics;
+  /** Undefined if the server has no SASL. */
+  readonly login?: SaslLogin;
 
   /** Sends a frame as soon as transaction `requiredZxid` is durable. */
   send(frame: Uint8Array, requiredZxid: bigint): void;

@@ -1,9 +1,17 @@
+import type { AcceptLogin } from "../security/sasl/mechanism.ts";
+import type { ListenAddress } from "./listeners.ts";
+
 /** The settings of a server. */
 export interface ServerSettings {
   /** The version that `srvr` reports, in ZooKeeper's format: `3.8.0-…`. */
   readonly version: string;
-  /** The address to listen on; without a host, all addresses. */
-  readonly listen: { readonly host?: string; readonly port: number };
+  /** The addresses for plain connections and for TLS; at least one is needed. */
+  readonly listen?: ListenAddress;
+  readonly secureListen?: ListenAddress;
+  /** Enables SASL. */
+  readonly acceptLogin?: AcceptLogin;
+  /** If set, requests need an identity with one of these schemes. */
+  readonly requiredSchemes?: readonly string[];
   /** The basic time unit: sessions expire at its multiples. */
   readonly tickTimeMs: number;
   readonly minSessionTimeoutMs: number;

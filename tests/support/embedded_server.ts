@@ -32,7 +32,7 @@ export class EmbeddedServer implements AsyncDisposable {
     const lines: string[] = [];
     const settings = settingsWith(options.settings);
     // A port where this process listened before; 0 for any port.
-    if (settings.listen.port !== 0) await untilFree(settings.listen.port);
+    if (settings.listen?.port) await untilFree(settings.listen.port);
     const server = await ZooKeeperServer.open({
       settings,
       directory: join(options.directory ?? own!, "data"),

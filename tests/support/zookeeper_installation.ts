@@ -11,8 +11,8 @@ const DEBIAN_JARS = "/usr/share/java";
  * The release under `ZOOKEEPER_HOME`, or Debian's packages.
  * @throws {Error} naming the package or variable that is missing.
  */
-export function findZooKeeper(): ZooKeeperInstallation {
-  return { java: findJava(), classPath: findClassPath(Deno.env.get("ZOOKEEPER_HOME")) };
+export function findZooKeeper(home = Deno.env.get("ZOOKEEPER_HOME")): ZooKeeperInstallation {
+  return { java: findJava(), classPath: findClassPath(home) };
 }
 
 /**
@@ -52,8 +52,9 @@ function findClassPath(home: string | undefined): string[] {
         "or set ZOOKEEPER_HOME to an unpacked release",
     );
   }
-  // Debian's jar references all its dependencies except a logging backend.
-  return [jar, debianJar("slf4j-simple", "libslf4j-java")];
+  // Debian's jar references all its dependencies except a logging backend and those for TLS.
+  const tls = ["netty-codec", "netty-resolver"].map((name) => debianJar(name, "libnetty-java"));
+  return [jar, debianJar("slf4j-simple", "libslf4j-java"), ...tls];
 }
 
 function hasReleaseLayout(home: string): boolean {

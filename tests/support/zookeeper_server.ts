@@ -35,6 +35,8 @@ export interface ZooKeeperServerOptions {
   id?: number;
   /** A masterd binary whose `masterd zookeeper` is used instead of the test program. */
   binary?: string;
+  /** A release of Apache ZooKeeper; by default `ZOOKEEPER_HOME`. */
+  home?: string;
   /** Replaces the options for a fast start. */
   jvmOptions?: readonly string[];
 }
@@ -48,6 +50,7 @@ export class ZooKeeperServer implements AsyncDisposable {
   readonly #directory: string;
   readonly #kind: ZooKeeperKind;
   readonly #binary: string | undefined;
+  readonly #home: string | undefined;
   readonly #jvmOptions: readonly string[];
   #process: TestProcess | undefined;
 
@@ -71,6 +74,7 @@ export class ZooKeeperServer implements AsyncDisposable {
     this.#directory = directory;
     this.#kind = options.id === undefined ? options.kind ?? zooKeeperKind : "apache";
     this.#binary = options.binary;
+    this.#home = options.home;
     this.#jvmOptions = options.jvmOptions ?? QUICK_JVM;
   }
 
@@ -161,7 +165,7 @@ export class ZooKeeperServer implements AsyncDisposable {
   }
 
   #apache(): string[] {
-    const { java, classPath } = findZooKeeper();
+    const { java, classPath } = findZooKeeper(this.#home);
     return [
       java,
       ...this.#jvmOptions,

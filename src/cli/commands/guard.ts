@@ -1,5 +1,5 @@
 import { ownProgram } from "../../daemon/own_program.ts";
-import { releaseSession } from "../../daemon/release_session.ts";
+import { prepareRelease, releaseSession } from "../../daemon/release_session.ts";
 import { createLogger } from "../../log/logger.ts";
 import { runGuard } from "../../process/guard.ts";
 import { LineWriter } from "../../process/lines.ts";
@@ -17,6 +17,8 @@ export async function guard(options: Options): Promise<number> {
   const errors = new LineWriter(Deno.stderr);
   const logger = createLogger("guard", { write: (line) => errors.write(line) });
   const sessionFile = options.text("session-file");
+  const finished = new AbortController();
+  const preparing = sessionFile && prepareRelease(sessionFile, finished.signal);
   await runGuard({
     input: Deno.stdin.readable,
     output: new LineWriter(Deno.stdout),
@@ -38,6 +40,8 @@ export async function guard(options: Options): Promise<number> {
       ? []
       : [...ownProgram(), "release", "--session-file", sessionFile],
   });
+  finished.abort();
+  await preparing;
   await errors.flushed();
   return EXIT_OK;
 }

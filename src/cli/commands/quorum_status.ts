@@ -1,13 +1,18 @@
 import { delay } from "../../async/delay.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import { loadZooCfg } from "../../config/conf_file.ts";
+import { readConfiguration } from "../../config/read_configuration.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { localHostTest } from "../../daemon/local_host.ts";
 import { stateName } from "../../cluster/ensemble/server_state.ts";
-import { type SurveyedServer, surveyQuorum } from "../../cluster/ensemble/survey.ts";
+import {
+  type SurveyedServer,
+  type SurveyOptions,
+  surveyQuorum,
+} from "../../cluster/ensemble/survey.ts";
 import { evaluateQuorum, type QuorumVerdict } from "../../cluster/ensemble/verdict.ts";
 import type { CommandContext } from "../command_context.ts";
-import { findDirectories } from "../configuration_files.ts";
+import { findDirectories, sourceFor } from "../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
@@ -29,9 +34,11 @@ export async function quorumStatus(options: Options, context: CommandContext): P
   const directories = findDirectories(options, context);
   const zooCfg = await loadZooCfg(directories.confDir, directories);
   requireServers(zooCfg);
+  const tls = zooCfg.secureClient &&
+    (await readConfiguration(sourceFor(options, context))).configuration.zookeeper.tls;
   using interruption = new Interruption();
   try {
-    const status = await awaitQuorum(zooCfg, { waitMs, signal: interruption.signal });
+    const status = await awaitQuorum(zooCfg, { waitMs, tls, signal: interruption.signal });
     report(status, { isJson: options.flag("json"), context });
     if (status.verdict.hasQuorum) return EXIT_OK;
     return waitMs === undefined || !status.verdict.canChange ? EXIT_FAILED : EXIT_TRY_AGAIN;
@@ -47,7 +54,7 @@ interface QuorumStatus {
 
 async function awaitQuorum(
   zooCfg: ZooCfg,
-  { waitMs, signal }: { waitMs: number | undefined; signal: AbortSignal },
+  { waitMs, tls, signal }: { waitMs: number | undefined } & Pick<SurveyOptions, "tls" | "signal">,
 ): Promise<QuorumStatus> {
   const isLocal = localHostTest();
   const deadline = performance.now() + (waitMs ?? 0);
@@ -55,7 +62,7 @@ async function awaitQuorum(
   while (true) {
     const leftMs = waitMs === undefined ? Infinity : Math.round(deadline - performance.now());
     const limitMs = Math.max(MIN_REQUEST_TIMEOUT_MS, Math.min(REQUEST_TIMEOUT_MS, leftMs));
-    const servers = await surveyQuorum(zooCfg, { isLocal, limitMs, signal });
+    const servers = await surveyQuorum(zooCfg, { isLocal, limitMs, tls, signal });
     const verdict = evaluateQuorum(zooCfg, servers);
     const { hasQuorum, canChange, isGrowing } = verdict;
     joinDeadline = hasQuorum

@@ -4,9 +4,11 @@ import { ConfigError } from "../../config/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import { parseQuorum } from "../../config/quorum.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
+import { TLS_OR_SASL_KEY } from "../../config/resolve_zookeeper_access.ts";
 import { NotifyRelay } from "../../daemon/notify_relay.ts";
 import { ownProgram } from "../../daemon/own_program.ts";
-import { takeOverSessionFile } from "../../daemon/release_session.ts";
+import { prepareRelease, takeOverSessionFile } from "../../daemon/release_session.ts";
+import { checkZooKeeperAccess } from "../../daemon/preflight/zookeeper_access.ts";
 import { warnOfProcessOne } from "../../daemon/process_one.ts";
 import { newRunFile } from "../../daemon/run_files.ts";
 import { StartError } from "../../daemon/start_error.ts";
@@ -24,6 +26,7 @@ import {
 import type { CommandContext } from "../command_context.ts";
 import { sourceFor } from "../configuration_files.ts";
 import type { Options } from "../options.ts";
+import { accessOf, type AccessSettings } from "../../zookeeper_access/settings.ts";
 
 /** As `env` and shells do. */
 const EXIT_NO_PROGRAM = 127;
@@ -33,7 +36,7 @@ const CLOSE_LIMIT_MS = 10_000;
 /** Runs a program in the foreground, and closes its ZooKeeper sessions when it has died; returns its exit code. */
 export async function run(options: Options, context: CommandContext): Promise<number> {
   const argv = options.list("") as Argv;
-  const quorum = await quorumFrom(options, context);
+  const { quorum, access } = await ensembleFrom(options, context);
   const port = options.integer("zookeeper-port", 65535) ?? 0;
   const problem = await findProgramProblem(argv[0], { cwd: context.workingDirectory });
   if (problem !== undefined) {
@@ -53,9 +56,11 @@ export async function run(options: Options, context: CommandContext): Promise<nu
   const tools = await killer.prepare();
   const id = crypto.randomUUID();
   const workload = { id, cgroup: await killer.arm(id) };
-  const record = () => file.write({ quorum, sessions: relay.sessions, workloads: [workload] });
+  const record = () =>
+    file.write({ quorum, access, sessions: relay.sessions, workloads: [workload] });
   await using relay = openRelay({
     ensemble: parseConnectString(quorum),
+    access,
     port,
     logger,
     onSessions: () => attempt(record, logger),
@@ -73,7 +78,11 @@ export async function run(options: Options, context: CommandContext): Promise<nu
       ...(notifications === undefined ? {} : { NOTIFY_SOCKET: notifications.path }),
     },
   });
+  const exited = new AbortController();
+  const preparing = prepareRelease(path, exited.signal);
   const { code } = await command.status;
+  exited.abort();
+  await preparing;
   await killRest(workload, { killer, logger, signal });
   const closed = await relay.closeSessions({ timeoutMs: CLOSE_LIMIT_MS, signal });
   if (closed > 0) logger.info("closed the ZooKeeper sessions of the command", { closed });
@@ -81,14 +90,28 @@ export async function run(options: Options, context: CommandContext): Promise<nu
 }
 
 /**
- * The connect string of the option, or else of the configuration. That can be Flink's, with values that masterd does
- * not support, so only this key must be valid.
+ * The servers of the option, or else of the configuration. That can be Flink's, with values that masterd does
+ * not support, so only the keys for ZooKeeper must be valid.
  */
-async function quorumFrom(options: Options, context: CommandContext): Promise<string> {
-  const given = options.parsed("zookeeper", parseQuorum);
-  if (given !== undefined) return given.connectString;
-  const { configuration, problems } = await readConfiguration(sourceFor(options, context));
-  if (configuration.zookeeper.quorum !== "") return configuration.zookeeper.quorum;
+async function ensembleFrom(
+  options: Options,
+  context: CommandContext,
+): Promise<{ quorum: string; access?: AccessSettings }> {
+  const given = options.parsed("zookeeper", parseQuorum)?.connectString;
+  const hasDirectory = options.text("config-dir") !== undefined;
+  // A configuration that is found by default may have the credentials of another ensemble.
+  if (given !== undefined && !hasDirectory && options.list("property").length === 0) {
+    return { quorum: given };
+  }
+  const { problems, ...loaded } = await readConfiguration(sourceFor(options, context));
+  const { zookeeper } = loaded.configuration;
+  const ofAccess = [
+    ...problems.filter(({ key = "" }) => TLS_OR_SASL_KEY.test(key)),
+    ...checkZooKeeperAccess(loaded).problems,
+  ];
+  if (ofAccess.length > 0) throw new ConfigError(ofAccess);
+  const quorum = given ?? zookeeper.quorum;
+  if (quorum !== "") return { quorum, access: accessOf(zookeeper) };
   const { name: key } = KEYS.quorum;
   const message = "has no value; write the ZooKeeper servers, or use --zookeeper HOST:PORT";
   const reasons = problems.filter((problem) => problem.key === undefined || problem.key === key);

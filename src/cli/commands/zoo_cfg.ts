@@ -5,6 +5,7 @@ import { loadZooCfg } from "../../config/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
 import { parseServerChoice } from "../../config/zookeeper_server.ts";
 import { parseJavaProperties } from "../../config/zoo_cfg/java_properties.ts";
+import { JAAS_FILE_KEY } from "../../config/zoo_cfg/known_settings.ts";
 import { clientListener, findZooServer, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { isWildcard } from "../../config/locality.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
@@ -15,6 +16,7 @@ import {
   isOwnDirectory,
   replaceFile,
 } from "../../daemon/zookeeper_server/data_directory.ts";
+import { checkSecurityFiles } from "../../daemon/zookeeper_server/security.ts";
 import { chooseServer, type ServerKind } from "../../daemon/zookeeper_server/server_choice.ts";
 import { refuseEmbeddedData } from "../../daemon/zookeeper_server/embedded_directory.ts";
 import type { ApacheServer, Readiness } from "../../hosts/daemons/apache_zookeeper.ts";
@@ -108,7 +110,8 @@ async function checkEmbedded(
   zooCfg: ZooCfg,
   { peerId, homeDir, context }: { peerId: number; homeDir: string; context: CommandContext },
 ): Promise<void> {
-  const { warnings } = resolveEmbeddedZooCfg(zooCfg, peerId);
+  const { warnings, ...embedded } = resolveEmbeddedZooCfg(zooCfg, peerId);
+  checkSecurityFiles(embedded, zooCfg.file);
   warn([...reviewZooCfg(zooCfg), ...warnings], context);
   const { dataDir } = await embeddedDirectoriesOf(zooCfg, { peerId, homeDir }, context);
   if (!await isOwnDirectory(dataDir, peerId)) {
@@ -139,6 +142,8 @@ async function install(
   // In the file, this setting has no effect on the servers, because ZooKeeper parses them first.
   const isMultiAddress = zooCfg.settings.get(MULTI_ADDRESS)?.toLowerCase() === "true";
   const javaOptions = isMultiAddress ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
+  const jaasFile = zooCfg.settings.get(JAAS_FILE_KEY);
+  if (jaasFile !== undefined) javaOptions.push(`-D${JAAS_FILE_KEY}=${jaasFile}`);
   return { configFile, javaOptions, readiness: readiness(zooCfg, peerId) };
 }
 

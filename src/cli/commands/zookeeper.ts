@@ -6,6 +6,7 @@ import {
 } from "../../config/zoo_cfg/embedded_server.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
 import { claimDataDirectory } from "../../daemon/zookeeper_server/data_directory.ts";
+import { checkSecurityFiles } from "../../daemon/zookeeper_server/security.ts";
 import { runZooKeeperServer } from "../../daemon/zookeeper_server/zookeeper_server.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import type { Options } from "../options.ts";
@@ -19,6 +20,7 @@ const DEFAULT_PEER_ID = 0;
 export async function zookeeper(options: Options, context: CommandContext): Promise<number> {
   const { zooCfg, zooWarnings, directory } = await prepare(options, context);
   const { configuration, warnings } = await loadFor(options, context);
+  const krb5Conf = configuration.kerberos.login?.krb5Conf;
   const start = {
     configuration,
     warnings: [...warnings, ...zooWarnings],
@@ -28,7 +30,7 @@ export async function zookeeper(options: Options, context: CommandContext): Prom
     "zookeeper",
     start,
     context,
-    (daemon) => (signal) => runZooKeeperServer({ ...daemon, zooCfg, directory }, signal),
+    (daemon) => (signal) => runZooKeeperServer({ ...daemon, zooCfg, directory, krb5Conf }, signal),
   );
 }
 
@@ -41,6 +43,7 @@ async function prepare(
   const parsed = await loadZooCfg(confDir, { homeDir });
   const wantedId = options.integer("peer-id", 255);
   const zooCfg = resolveEmbeddedZooCfg(parsed, wantedId);
+  checkSecurityFiles(zooCfg, parsed.file);
   const peerId = wantedId ?? parsed.servers[0]?.id ?? DEFAULT_PEER_ID;
   const { dataDir, directory } = await embeddedDirectoriesOf(parsed, { peerId, homeDir }, context);
   const isNew = await claimDataDirectory(dataDir, peerId, context.printError);

@@ -3,6 +3,7 @@ import {
   isZkError,
   joinPath,
   parentPath,
+  RefusedError,
   TransactionError,
   untilAnswered,
   type ZooKeeper,
@@ -19,6 +20,8 @@ export interface ZooKeeperCheck {
   refusals: readonly Refusal[];
   /** Whether ZooKeeper refused the credentials. */
   isRefused: boolean;
+  /** Why TLS, SASL or the version of the servers prevent a session. */
+  mismatch?: RefusedError;
   clock?: Clock;
   storage?: StorageCheck;
 }
@@ -51,7 +54,8 @@ export async function checkZooKeeper(
     signal.throwIfAborted();
     const storage = await storageWith(undefined);
     const isRefused = isZkError(error, "AuthFailed");
-    return { refusals: [], isRefused, ...(storage === undefined ? {} : { storage }) };
+    const mismatch = isRefused && error.cause instanceof RefusedError && { mismatch: error.cause };
+    return { refusals: [], isRefused, ...mismatch, ...(storage === undefined ? {} : { storage }) };
   }
 }
 

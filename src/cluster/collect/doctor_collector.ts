@@ -9,6 +9,7 @@ import { diagnose } from "../diagnosis/diagnosis.ts";
 import { checkHost, type HostOptions } from "../checks/host.ts";
 import { stateOf } from "../ensemble/server_state.ts";
 import type { ClusterSnapshot, Election, Refusal, ServerSnapshot } from "../snapshot.ts";
+import { failureText } from "../text.ts";
 import type { OpenStorage } from "../checks/storage.ts";
 import { checkZooKeeper, type ZooKeeperCheck } from "../checks/zookeeper.ts";
 
@@ -76,7 +77,13 @@ async function collectCluster(
   return (await collectStatus(cluster, { signal })).snapshot;
 }
 
-function withCheck(election: Election, { refusals, isRefused }: ZooKeeperCheck): Election {
+function withCheck(
+  election: Election,
+  { refusals, isRefused, mismatch }: ZooKeeperCheck,
+): Election {
+  if (election.kind === "unreachable" && mismatch !== undefined) {
+    return { ...election, cause: failureText(mismatch), mismatch: mismatch.kind };
+  }
   if (election.kind === "unreachable") return isRefused ? { ...election, isRefused } : election;
   const all = new Map<string, Refusal>();
   for (const refusal of [...election.refusals ?? [], ...refusals]) {
@@ -86,12 +93,12 @@ function withCheck(election: Election, { refusals, isRefused }: ZooKeeperCheck):
 }
 
 async function askServers(
-  { highAvailability: { mode }, zookeeper: { servers } }: Configuration,
+  { highAvailability: { mode }, zookeeper: { servers, tls } }: Configuration,
   signal: AbortSignal,
 ): Promise<ServerSnapshot[] | undefined> {
   if (mode.kind !== "zookeeper") return undefined;
   return await Promise.all(servers.map(async (server) => {
-    const state = await stateOf(server, { limitMs: SERVER_LIMIT_MS, signal });
+    const state = await stateOf(server, { limitMs: SERVER_LIMIT_MS, tls, signal });
     return { name: formatHostPort(server), state };
   }));
 }

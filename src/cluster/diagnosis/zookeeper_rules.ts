@@ -1,3 +1,4 @@
+import type { RefusalKind } from "zookeeper";
 import { isAtLimit, modeOf } from "../ensemble/server_state.ts";
 import {
   type ClusterSnapshot,
@@ -18,6 +19,15 @@ const RAISE_LIMIT =
   "one by one (bin/zookeeper.sh stop N; bin/zookeeper.sh start N), or stop clients on this host. " +
   "If a proxy is in front of the servers, it may close the connections: check its log";
 
+const MISMATCH_ADVICE: Readonly<Record<RefusalKind, string>> = {
+  transport:
+    "Compare masterd.zookeeper.tls.* and the ports of the quorum with secureClientPort and ssl.* of the servers",
+  login: "Correct the JAAS file, keytab or ticket; running daemons use it within 30 s",
+  anonymous: "Set masterd.zookeeper.sasl.jaas-file, security.kerberos.login.contexts or " +
+    "high-availability.zookeeper.client.authorization, and restart the daemons",
+  version: "Upgrade the ZooKeeper servers",
+};
+
 /** Findings about the ZooKeeper servers, and permissions. */
 export const ZOOKEEPER_RULES: readonly Rule[] = [
   rule({
@@ -33,6 +43,17 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     advice: () =>
       "Write all servers into each conf/zoo.cfg (server.N=…) and start them again; stop the " +
       "masters first, because each ZooKeeper can elect another leader",
+  }),
+  rule({
+    name: "zookeeper-mismatch",
+    severity: "critical",
+    when: ({ election }) =>
+      election.kind === "unreachable" && election.mismatch !== undefined
+        ? { cause: election.cause, kind: election.mismatch }
+        : undefined,
+    sentence: ({ cause }) => `ZooKeeper cannot be used with this configuration: ${cause}`,
+    advice: ({ kind }) => MISMATCH_ADVICE[kind],
+    explains: [...WITHOUT_ZOOKEEPER, "no-quorum", "connection-limit"],
   }),
   rule({
     name: "no-quorum",
@@ -114,7 +135,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       listed(refusals.map(({ act, path }) => `${act} ${path}`)),
     advice: () =>
       "Another user created these nodes, or with other permissions: compare " +
-      "high-availability.zookeeper.client.acl and .authorization on all hosts, or correct the " +
+      "high-availability.zookeeper.client.acl, .authorization and the SASL user on all hosts, or correct the " +
       "permissions (zkCli.sh setAcl -R) as the user that created the nodes",
   }),
   rule({

@@ -1,7 +1,11 @@
+import { openServer, type OpenSocket, RefusedError } from "zookeeper";
 import { withLimit } from "../../async/abortable.ts";
 import type { HostPort } from "../../config/host_port.ts";
 import { describeError } from "../../log/logger.ts";
 import { connect } from "../../process/connect.ts";
+import { TlsError } from "../../security/tls/errors.ts";
+import type { AccessSettings } from "../../zookeeper_access/settings.ts";
+import { ask, transport } from "../../zookeeper_access/sockets.ts";
 
 /** The state of one ZooKeeper server. */
 export type ServerState =
@@ -11,7 +15,7 @@ export type ServerState =
   | { kind: "unreachable"; reason: string }
   /** It closes new connections from this host, but may serve other hosts. */
   | { kind: "at-limit"; reason: string }
-  /** Its answer is not that of a ZooKeeper server. */
+  /** Its answer is not that of a ZooKeeper server, or TLS failed. */
   | { kind: "unknown"; reason: string }
   /** It accepts no unencrypted requests from this host. */
   | { kind: "not-asked"; reason: string };
@@ -57,27 +61,40 @@ function unknownReason(text: string): string {
   return `its answer is not that of ZooKeeper: ${JSON.stringify(shown)}`;
 }
 
-/** Asks one server for its state; rejects only if the signal aborts. */
+/** Asks one server for its state; `serverName` is the name in its certificate. Rejects only if the signal aborts. */
 export async function stateOf(
   { host, port }: HostPort,
-  options: { limitMs: number; signal: AbortSignal },
+  options: {
+    limitMs: number;
+    tls?: AccessSettings["tls"];
+    serverName?: string;
+    signal: AbortSignal;
+  },
 ): Promise<ServerState> {
-  const { limitMs: timeoutMs, signal } = options;
+  const { limitMs: timeoutMs, tls, serverName = host, signal } = options;
   const server = { hostname: host, port };
+  const { openSocket: open, explainClose } = transport(tls);
+  const openSocket: OpenSocket = (address, { signal }) => open(address, { serverName, signal });
   let state: ServerState;
   let isClosed: boolean;
   try {
-    const ask = (signal: AbortSignal) => askServer(server, "srvr", { signal });
-    const answer = await withLimit(ask, { act: "Asking", timeoutMs, signal });
+    const askState = async (signal: AbortSignal) => {
+      if (tls === undefined) return await askServer(server, "srvr", { signal });
+      return await ask(await openServer(server, { openSocket, timeoutMs, signal }), "srvr", signal);
+    };
+    const answer = await withLimit(askState, { act: "Asking", timeoutMs, signal });
     state = parseServerAnswer(answer);
     isClosed = answer === "";
   } catch (error) {
     signal.throwIfAborted();
+    if (error instanceof RefusedError) return { kind: "unknown", reason: error.message };
     const isLate = error instanceof DOMException && error.name === "TimeoutError";
     const reason = isLate ? `no answer within ${timeoutMs / 1000} s` : describeError(error);
     state = { kind: "unreachable", reason };
-    isClosed = isClosedByPeer(error);
+    isClosed = isClosedByPeer(error) || error instanceof TlsError;
   }
+  const mismatch = isClosed && await explainClose(server, { serverName, signal });
+  if (mismatch) return { kind: "unknown", reason: mismatch.message };
   return isClosed && await closesNewConnections(server, { signal }) ? AT_LIMIT : state;
 }
 
@@ -87,7 +104,6 @@ const AT_LIMIT: ServerState = {
     "it closes new connections from this host, as ZooKeeper does when maxClientCnxns is reached",
 };
 
-const MAX_ANSWER_BYTES = 64 * 1024;
 /** Every server that accepts connections waits longer than this for the first request. */
 const CLOSE_LIMIT_MS = 1000;
 
@@ -100,20 +116,7 @@ export async function askServer(
   word: string,
   { signal }: { signal: AbortSignal },
 ): Promise<string> {
-  const connection = await connect(server, { signal });
-  const close = () => connection.close();
-  signal.addEventListener("abort", close, { once: true });
-  // The signal may have aborted before the listener was added.
-  if (signal.aborted) close();
-  try {
-    if (word !== "") await connection.write(new TextEncoder().encode(word));
-    return await readToEnd(connection);
-  } catch (error) {
-    throw signal.aborted ? signal.reason : error;
-  } finally {
-    signal.removeEventListener("abort", close);
-    if (!signal.aborted) close();
-  }
+  return await ask(await connect(server, { signal }), word, signal);
 }
 
 /**
@@ -140,19 +143,6 @@ export function isClosedByPeer(error: unknown): boolean {
   const { BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected } = Deno.errors;
   return [BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected]
     .some((kind) => error instanceof kind);
-}
-
-async function readToEnd(connection: Deno.Conn): Promise<string> {
-  const decoder = new TextDecoder();
-  const chunk = new Uint8Array(4096);
-  let text = "";
-  for (let length = 0; length <= MAX_ANSWER_BYTES;) {
-    const count = await connection.read(chunk);
-    if (count === null) return text + decoder.decode();
-    length += count;
-    text += decoder.decode(chunk.subarray(0, count), { stream: true });
-  }
-  throw new Error(`its answer is longer than ${MAX_ANSWER_BYTES} bytes`);
 }
 
 /** `leader`, `follower`, `not serving`, `unreachable` and so on. */

@@ -4,6 +4,7 @@ import { formatHostPort, type HostPort } from "../../config/host_port.ts";
 import { isLoopback, isWildcard } from "../../config/locality.ts";
 import { clientListener, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import type { ZooServer } from "../../config/zoo_cfg/server_address.ts";
+import type { AccessSettings } from "../../zookeeper_access/settings.ts";
 import { type ServerState, stateOf } from "./server_state.ts";
 
 /** A server of zoo.cfg and its state. */
@@ -18,6 +19,8 @@ export interface SurveyedServer {
 
 export interface SurveyOptions {
   isLocal: (host: string) => boolean;
+  /** For servers that have only a TLS port. */
+  tls?: AccessSettings["tls"];
   /** How long a server may take to accept and answer. */
   limitMs: number;
   signal: AbortSignal;
@@ -34,7 +37,8 @@ export async function surveyQuorum(
     if ("reason" in target) {
       return { id, host, isObserver, state: { kind: "not-asked", ...target } };
     }
-    const state = await stateOf(target, options);
+    const tls = clientListener(zooCfg, server) === undefined ? options.tls : undefined;
+    const state = await stateOf(target, { ...options, tls, serverName: host });
     return { id, host, isObserver, address: formatHostPort(target), state };
   });
   return await Promise.all(survey);
@@ -49,7 +53,7 @@ async function targetOf(
   zooCfg: ZooCfg,
   options: SurveyOptions,
 ): Promise<HostPort | { reason: string }> {
-  const listener = clientListener(zooCfg, server);
+  const listener = clientListener(zooCfg, server) ?? (options.tls && zooCfg.secureClient);
   if (listener === undefined) return { reason: "serves clients over TLS only (secureClientPort)" };
   const { host, port } = listener;
   if (host === undefined || isWildcard(host)) return { host: server.host, port };

@@ -10,10 +10,12 @@ import { clientListener, findZooServer, type ZooCfg } from "./zoo_cfg.ts";
 import { meaningOfZooSetting } from "./known_settings.ts";
 import { suggestedZooKey } from "./warnings.ts";
 import type { ClientListener } from "./server_address.ts";
+import { type EmbeddedSecurity, readSecurity } from "./embedded_security.ts";
 
 /** The settings of the embedded server. For undefined ones the server has defaults. */
-export interface EmbeddedZooCfg {
-  readonly listen: ClientListener;
+export interface EmbeddedZooCfg extends EmbeddedSecurity {
+  /** Undefined if there is only a TLS port. */
+  readonly listen?: ClientListener;
   readonly tickTimeMs: number;
   readonly minSessionTimeoutMs: number;
   readonly maxSessionTimeoutMs: number;
@@ -54,8 +56,11 @@ export function resolveEmbeddedZooCfg(zooCfg: ZooCfg, peerId: number | undefined
       `${limits.maxSessionTimeoutMs}; write at most that`;
     problems.add({ file, key: "minSessionTimeout", message });
   }
+  const reject = (key: string, message: string) =>
+    problems.add({ file, line: properties.findLast((it) => it.key === key)?.line, key, message });
+  const security = readSecurity(zooCfg, { read, reject });
   problems.throwIfAny();
-  return { listen: clientListener(zooCfg, server)!, tickTimeMs, ...limits, ...review };
+  return { listen: clientListener(zooCfg, server), tickTimeMs, ...limits, ...security, ...review };
 }
 
 function readTimeouts(read: ReadProperty, tickTimeMs: number) {

@@ -1,3 +1,6 @@
+/** In Java this is a system property; the scripts pass it on to Apache ZooKeeper. */
+export const JAAS_FILE_KEY = "java.security.auth.login.config";
+
 /** Settings of zoo.cfg that the embedded server uses. */
 const USED = [
   ...["tickTime", "dataDir", "clientPort", "clientPortAddress", "minSessionTimeout"],
@@ -5,7 +8,16 @@ const USED = [
   ...["jute.maxbuffer", "extendedTypesEnabled", "4lw.commands.whitelist"],
   ...["autopurge.snapRetainCount", "znode.container.checkIntervalMs"],
   ...["znode.container.maxPerMinute", "DigestAuthenticationProvider.superDigest"],
+  ...["secureClientPort", "secureClientPortAddress", "ssl.clientAuth", "ssl.keyStore.location"],
+  ...["ssl.keyStore.type", "ssl.trustStore.location", "ssl.trustStore.type", JAAS_FILE_KEY],
+  ...["sasl.serverconfig", "kerberos.removeHostFromPrincipal", "kerberos.removeRealmFromPrincipal"],
+  ...["sessionRequireClientSASLAuth", "enforce.auth.enabled", "enforce.auth.schemes"],
+  // Certificates and logins are always read again.
+  ...["client.certReload", "jaasLoginRenew"],
 ];
+
+const KNOWN_PROVIDER =
+  /^org\.apache\.zookeeper\.server\.auth\.(?:SASL|X509)AuthenticationProvider$/;
 
 /** Settings of Apache ZooKeeper 3.8 to 3.10 that have no effect on a single server, or on a server without Java. */
 const WITHOUT_EFFECT = [
@@ -17,7 +29,7 @@ const WITHOUT_EFFECT = [
   ...["jute.maxbuffer.extrasize", "emulate353TTLNodes", "znode.container.maxNeverUsedIntervalMs"],
   // Clients
   ...["clientPortListenBacklog", "clientTcpKeepAlive", "serverCnxnFactory", "clientCnxnSocket"],
-  ...["secureClientPortAddress", "maxResponseCacheSize", "maxGetChildrenResponseCacheSize"],
+  ...["maxResponseCacheSize", "maxGetChildrenResponseCacheSize"],
   ...["connection_throttle_fill_time", "connection_throttle_fill_count"],
   ...["connection_throttle_freeze_time", "connection_throttle_drop_increase"],
   ...["connection_throttle_drop_decrease", "connection_throttle_decrease_ratio"],
@@ -88,39 +100,32 @@ interface Protection {
 
 const PROTECTIONS: readonly Protection[] = [
   {
-    name: "TLS",
+    name: "a TLS option",
     keys: [
-      ...["secureClientPort", "portUnification", "client.portUnification", "client.secure"],
-      ...["client.certReload", "sslQuorum", "sslQuorumReloadCertFiles"],
+      ...["portUnification", "client.portUnification", "client.secure"],
+      ...["sslQuorum", "sslQuorumReloadCertFiles"],
       ...["ssl.authProvider", "ssl.sslProvider"],
       ...TLS_KEYS.flatMap((key) => [`ssl.${key}`, `ssl.quorum.${key}`]),
     ],
     prefixes: ["ssl."],
   },
   {
-    name: "SASL or an authentication scheme other than digest and ip",
+    name: "a SASL option or an authentication provider",
     keys: [
-      ...["requireClientAuthScheme", "allowSaslFailedClients", "superUser", "jaasLoginRenew"],
+      ...["requireClientAuthScheme", "allowSaslFailedClients", "superUser"],
       ...["SASLAuthenticationProvider.superPassword", "letAnySaslUserDoX", "requireKerberosConfig"],
       ...["security.auth_to_local", "kinit"],
       ...["X509AuthenticationProvider.superUser", "quorum.auth.enableSasl"],
       ...["quorum.auth.learnerRequireSasl", "quorum.auth.serverRequireSasl"],
       ...["quorum.auth.learner.saslLoginContext", "quorum.auth.server.saslLoginContext"],
-      ...["quorum.auth.kerberos.servicePrincipal", "kerberos.removeHostFromPrincipal"],
-      ...["kerberos.removeRealmFromPrincipal", "kerberos.canonicalizeHostNames"],
+      ...["quorum.auth.kerberos.servicePrincipal", "kerberos.canonicalizeHostNames"],
     ],
     prefixes: [
       ...["sasl.", "authProvider.", "quorum.auth.", "kerberos.", "jaas", "superUser."],
       ...["X509AuthenticationProvider.", "SASLAuthenticationProvider."],
     ],
   },
-  {
-    name: "client authentication",
-    keys: [
-      ...["sessionRequireClientSASLAuth", "enforce.auth.enabled", "enforce.auth.schemes"],
-      "ensembleAuthName",
-    ],
-  },
+  { name: "a check of the ensemble name", keys: ["ensembleAuthName"] },
   { name: "enforced quotas", keys: ["enforceQuota"] },
   { name: "an audit log", keys: ["audit.enable"] },
   {
@@ -221,6 +226,7 @@ export function meaningOfZooSetting(
   { key, value }: { readonly key: string; readonly value: string },
 ): ZooKeyMeaning {
   if (USED.includes(key) || key.startsWith("server.")) return { kind: "used" };
+  if (key.startsWith("authProvider.") && KNOWN_PROVIDER.test(value)) return { kind: "used" };
   const wanted = ZOO_KEY_OF_MANUAL_NAME.get(key) ?? key;
   const protection = PROTECTIONS.find(({ keys }) => keys.includes(wanted)) ??
     PROTECTIONS.find(({ prefixes = [] }) => prefixes.some((prefix) => wanted.startsWith(prefix)));

@@ -1,12 +1,14 @@
+import { RefusedError } from "zookeeper";
 import type { Logger } from "../../log/logger.ts";
 
 const REPORT_EVERY_MS = 5000;
 
-/** Logs that ZooKeeper is unreachable: immediately, and then every few seconds during the outage. */
+/** Logs that ZooKeeper is unreachable: immediately, and then every few seconds during the outage. Refusals are logged once. */
 export class OutageLog {
   readonly #logger: Logger;
   readonly #quorum: string;
   readonly #now: () => number;
+  readonly #refusals = new Set<string>();
   #outage: { startedAt: number; reportedAt: number; attempts: number } | undefined;
 
   constructor(logger: Logger, quorum: string, now: () => number = () => performance.now()) {
@@ -16,6 +18,7 @@ export class OutageLog {
   }
 
   attemptFailed({ server, error }: { server: string; error: Error }): void {
+    if (error instanceof RefusedError) return this.refused(error);
     const now = this.#now();
     const outage = this.#outage ??= { startedAt: now, reportedAt: -Infinity, attempts: 0 };
     outage.attempts++;
@@ -30,8 +33,20 @@ export class OutageLog {
     });
   }
 
+  refused(error: Error): void {
+    if (this.#refusals.has(error.message)) return;
+    this.#refusals.add(error.message);
+    this.#logger.error(
+      error instanceof RefusedError
+        ? "cannot use a ZooKeeper server"
+        : "server refused the credentials",
+      { error },
+    );
+  }
+
   /** The outage has ended, or the session has. */
   end(): void {
     this.#outage = undefined;
+    this.#refusals.clear();
   }
 }

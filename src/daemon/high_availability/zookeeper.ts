@@ -1,4 +1,11 @@
-import { isFinal, type SessionEvent, type SessionState, ZooKeeper } from "zookeeper";
+import {
+  isFinal,
+  parseConnectString,
+  type SessionEvent,
+  type SessionState,
+  ZooKeeper,
+} from "zookeeper";
+import { backoff } from "../../async/backoff.ts";
 import { delay } from "../../async/delay.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -7,9 +14,10 @@ import { Heartbeat } from "../../election/heartbeat.ts";
 import { electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation, Leadership } from "../../election/leadership.ts";
 import { followLeader } from "../../election/leader_retrieval.ts";
-import type { Logger } from "../../log/logger.ts";
+import { asError, type Logger } from "../../log/logger.ts";
 import { formatSessionId } from "../../relay/session_text.ts";
 import { VERSION } from "../version.ts";
+import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../../zookeeper_access/options.ts";
 import type {
   ConnectionState,
   HighAvailabilityServices,
@@ -19,8 +27,8 @@ import type {
 import { OutageLog } from "./outage_log.ts";
 import { clientOptions, nodeAcl } from "./zookeeper_access.ts";
 
-/** Delay before a new session if the server has refused the credentials. */
-const AUTH_FAILED_PAUSE_MS = 5000;
+/** Delays before a new session while the servers refuse this client. */
+const REFUSED_PAUSE = { initialMs: 1000, maxMs: 30_000 };
 
 /** Elects and finds leaders with ZooKeeper. Returns immediately and connects in the background. */
 export function openZooKeeperServices(
@@ -42,10 +50,12 @@ class ZooKeeperServices implements HighAvailabilityServices {
   readonly #closing = new AbortController();
   readonly #session: LatestValue<ZooKeeper>;
   readonly #renewal: Promise<void>;
+  readonly #prefetching: Promise<void>;
   readonly #onSession: OpenOptions["onSession"];
   readonly #observer: OpenOptions["observer"];
   readonly #process: { pid: number; startedAt: string };
   #heartbeat: { zk: ZooKeeper; heartbeat: Heartbeat } | undefined;
+  #pauses = backoff(REFUSED_PAUSE);
 
   constructor(
     configuration: Configuration,
@@ -60,6 +70,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString() };
     this.#session = new LatestValue(this.#open());
     this.#renewal = this.#renewSessions(this.#closing.signal);
+    this.#prefetching = this.#prefetchTickets(this.#closing.signal);
   }
 
   async campaign(options: { participant: string; signal: AbortSignal }): Promise<Leadership> {
@@ -106,6 +117,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort();
     await this.#renewal;
+    await this.#prefetching;
     await this.#heartbeat?.heartbeat[Symbol.asyncDispose]();
     await this.#session.value.close();
   }
@@ -138,13 +150,23 @@ class ZooKeeperServices implements HighAvailabilityServices {
     while (!signal.aborted) {
       const final = await finalState(this.#session.value, signal);
       if (final === undefined) return;
-      this.#logger.error("session ended, opening a new one", { state: final.kind });
       if (final.kind === "auth-failed") {
-        await delay(AUTH_FAILED_PAUSE_MS, { signal }).catch(() => {});
+        // The status keeps the reason until a session is connected.
+        await delay(this.#pauses.next().value, { signal }).catch(() => {});
+      } else {
+        this.#logger.error("session ended, opening a new one", { state: final.kind });
+        this.connection.set({ kind: "connecting" });
       }
       if (signal.aborted) return;
-      this.connection.set({ kind: "connecting" });
       this.#session.set(this.#open());
+    }
+  }
+
+  async #prefetchTickets(signal: AbortSignal): Promise<void> {
+    const { quorum, sasl } = this.#configuration;
+    while (sasl !== undefined && !signal.aborted) {
+      await prefetchTickets(parseConnectString(quorum).servers, sasl, { signal });
+      await delay(PREFETCH_INTERVAL_MS, { signal }).catch(() => {});
     }
   }
 
@@ -165,7 +187,9 @@ class ZooKeeperServices implements HighAvailabilityServices {
   #report(event: SessionEvent): void {
     switch (event.kind) {
       case "state":
-        this.#outage.end();
+        if (event.state.kind === "auth-failed") this.#outage.refused(asError(event.state.cause));
+        else this.#outage.end();
+        if (event.state.kind === "connected") this.#pauses = backoff(REFUSED_PAUSE);
         this.connection.set(toConnection(event.state));
         return this.#logState(event.state);
       case "connection-lost":
@@ -174,6 +198,8 @@ class ZooKeeperServices implements HighAvailabilityServices {
       case "attempt-failed":
         this.#outage.attemptFailed(event);
         return this.#setLastError(event.error.message);
+      case "login-skipped":
+        return this.#logger.warn("continuing without a SASL login", { error: event.error });
       case "close-failed":
         return this.#logger.warn("session could not be closed, it will expire", {
           error: event.error,
@@ -189,16 +215,14 @@ class ZooKeeperServices implements HighAvailabilityServices {
         session: formatSessionId(sessionId),
         sessionTimeoutMs: negotiatedTimeoutMs,
       });
-    } else if (state.kind === "auth-failed") {
-      this.#logger.error("server refused the credentials", { error: state.cause as Error });
-    } else {
+    } else if (state.kind !== "auth-failed") {
       this.#logger.info("session state changed", { state: state.kind });
     }
   }
 
   #setLastError(lastError: string): void {
     const { value } = this.connection;
-    if (value.kind === "connecting" || value.kind === "suspended") {
+    if (value.kind === "connecting" || value.kind === "suspended" || value.kind === "lost") {
       this.connection.set({ ...value, lastError });
     }
   }
@@ -233,6 +257,8 @@ function toConnection(state: SessionState): ConnectionState {
     }
     case "suspended":
       return { kind: "suspended", sessionId: formatSessionId(state.sessionId) };
+    case "auth-failed":
+      return { kind: "lost", lastError: asError(state.cause).message };
     default:
       return { kind: "lost", lastError: `the session is ${state.kind}` };
   }

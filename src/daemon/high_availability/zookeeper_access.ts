@@ -1,21 +1,15 @@
-import {
-  type Acl,
-  type ClientOptions,
-  CREATOR_ACL,
-  OPEN_ACL,
-  schemeAuthentication,
-} from "zookeeper";
+import { type Acl, type ClientOptions, CREATOR_ACL, OPEN_ACL } from "zookeeper";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
+import { accessOptions } from "../../zookeeper_access/options.ts";
 
 /** The options for a session with the configured quorum. */
 export function clientOptions(zookeeper: ZooKeeperConfiguration): ClientOptions {
-  const { authorization, sessionTimeoutMs, connectionTimeoutMs } = zookeeper;
+  const { sessionTimeoutMs, connectionTimeoutMs } = zookeeper;
   return {
     sessionTimeoutMs,
     connectTimeoutMs: connectionTimeoutMs,
-    authentications: authorization.map(({ scheme, credential }) =>
-      schemeAuthentication(scheme, credential)
-    ),
+    checksServer: true,
+    ...accessOptions(zookeeper),
   };
 }
 

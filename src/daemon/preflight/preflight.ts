@@ -16,12 +16,14 @@ import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
 import { checkLease, checkServerTicks } from "../lease_check.ts";
 import { localHostTest, localIdentity, readEtcHosts } from "../local_host.ts";
 import { chooseServer, type ServerKind } from "../zookeeper_server/server_choice.ts";
+import { checkSecurityFiles } from "../zookeeper_server/security.ts";
 import { checkFiles } from "./files.ts";
 import { checkHosts } from "./hosts.ts";
 import { checkHttps } from "./https.ts";
 import { type Findings, type Installation, joinFindings } from "./installation.ts";
 import { checkService } from "./service.ts";
 import { checkStorage } from "./storage.ts";
+import { checkZooKeeperAccess } from "./zookeeper_access.ts";
 
 interface PreflightOptions {
   /** The installation directory, the base of relative paths. */
@@ -52,6 +54,7 @@ export async function runPreflight(
   const findings = joinFindings([
     files,
     checkLease(loaded),
+    checkZooKeeperAccess(loaded),
     { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },
     await checkStorage(installation, { signal }),
     { problems: [], warnings: checkHosts(installation, isLocal) },
@@ -128,7 +131,11 @@ async function checkZooCfg(
 function checkServer(zooCfg: ZooCfg, server: ServerKind): Findings {
   try {
     if (server === "embedded") {
-      return { problems: [], warnings: resolveEmbeddedZooCfg(zooCfg, undefined).warnings };
+      const embedded = resolveEmbeddedZooCfg(zooCfg, undefined);
+      if (zooCfg.servers.every(({ host }) => localHostTest()(host))) {
+        checkSecurityFiles(embedded, zooCfg.file);
+      }
+      return { problems: [], warnings: embedded.warnings };
     }
     checkApacheZooCfg(zooCfg);
     return { problems: [], warnings: [] };

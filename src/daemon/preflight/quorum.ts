@@ -29,7 +29,11 @@ export async function checkQuorum(
   const chroot = quorum.slice(addresses.length);
   const { serverTickMs, isChrootMissing, foreign } = await withLimit(async (signal) => {
     const open = (sessionTimeoutMs: number) =>
-      connect(addresses, { ...clientOptions(zookeeper), sessionTimeoutMs, signal });
+      connect(addresses, { ...clientOptions(zookeeper), sessionTimeoutMs, signal }).catch(
+        (error) => {
+          throw isZkError(error, "AuthFailed") ? error.cause : error;
+        },
+      );
     const shortestMs = await grantedMs(open(SHORT_SESSION_MS));
     await using zk = await open(LONG_SESSION_MS);
     return {

@@ -8,6 +8,7 @@ import type { Findings } from "./installation.ts";
 import { runPreflight } from "./preflight.ts";
 
 const RETRY_MS = 10_000;
+const MAX_RETRY_MS = 300_000;
 
 interface ReviewOptions {
   readonly homeDir: string;
@@ -39,13 +40,13 @@ export function reviewConfiguration(loaded: LoadedConfiguration, options: Review
 /** Retries until a server answers, because ZooKeeper may start after the masters. */
 async function askQuorum(loaded: LoadedConfiguration, signal: AbortSignal): Promise<Findings> {
   const { checkQuorum } = await import("./quorum.ts");
-  while (true) {
+  for (let pauseMs = RETRY_MS;; pauseMs = Math.min(2 * pauseMs, MAX_RETRY_MS)) {
     try {
       return await checkQuorum(loaded, { signal });
     } catch {
       signal.throwIfAborted();
       // The daemon's own session logs why ZooKeeper is unreachable.
-      await delay(RETRY_MS, { signal });
+      await delay(pauseMs, { signal });
     }
   }
 }

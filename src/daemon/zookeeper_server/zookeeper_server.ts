@@ -13,6 +13,7 @@ import { announce } from "../lifetime.ts";
 import type { ServiceManager } from "../service_manager.ts";
 import { StartError } from "../start_error.ts";
 import { VERSION } from "../version.ts";
+import { loginAcceptor } from "./security.ts";
 
 /** The version for clients; starts with the version of ZooKeeper whose behavior the server has. */
 const ZOOKEEPER_VERSION = `3.8.0-masterd-${VERSION}`;
@@ -25,6 +26,7 @@ export interface ZooKeeperServerOptions {
   readonly zooCfg: EmbeddedZooCfg;
   /** The data directory, which the caller has assigned to this server. */
   readonly directory: string;
+  readonly krb5Conf?: string;
   readonly logger: Logger;
   readonly ready?: (line: string) => Promise<void>;
   readonly serviceManager?: ServiceManager;
@@ -40,9 +42,13 @@ export async function runZooKeeperServer(
     logger.info("settings without effect here", { keys: zooCfg.keysWithoutEffect.join(",") });
   }
   const server = await openZooKeeperServer(options, signal);
-  const { host = "*" } = zooCfg.listen;
+  const { host = "*" } = zooCfg.listen ?? zooCfg.secureListen!;
   const address = formatHostPort({ host, port: server.port });
-  logger.info("serving", { address, version: ZOOKEEPER_VERSION });
+  logger.info("serving", {
+    address,
+    ...zooCfg.secureListen && { tlsPort: zooCfg.secureListen.port },
+    version: ZOOKEEPER_VERSION,
+  });
   await runTogether([
     (signal) => server.run(signal),
     (signal) => announce(options.ready, address, signal),
@@ -68,13 +74,14 @@ async function report(
  * @throws {StartError} if the port is taken.
  */
 export async function openZooKeeperServer(
-  { zooCfg, directory, logger }: ZooKeeperServerOptions,
+  { zooCfg, directory, krb5Conf, logger }: ZooKeeperServerOptions,
   signal: AbortSignal,
 ): Promise<ZooKeeperServer> {
   try {
     const storage = { snapshotsKept: zooCfg.snapshotsKept };
+    const acceptLogin = zooCfg.sasl && loginAcceptor(zooCfg.sasl, { krb5Conf, signal });
     return await ZooKeeperServer.open(
-      { settings: settingsOf(zooCfg), directory: directory, storage, logger },
+      { settings: { ...settingsOf(zooCfg), acceptLogin }, directory, storage, logger },
       signal,
     );
   } catch (error) {

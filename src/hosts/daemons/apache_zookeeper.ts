@@ -25,6 +25,8 @@ export interface Readiness extends HostPort {
 }
 
 export const DEBIAN_HOME = "/usr/share/zookeeper";
+/** What Debian's jar does not refer to: a logging backend, and the classes for TLS. */
+const DEBIAN_JARS = ["/usr/share/java/slf4j-simple.jar", "/usr/share/java/netty-codec.jar"];
 const PROBE_TIMEOUT_MS = 2000;
 
 /** Debian's package logs with slf4j-simple; an Apache release ignores these options. */
@@ -69,7 +71,7 @@ async function findJava({ JAVA_HOME }: Environment): Promise<string> {
 function classPath({ ZOOKEEPER_HOME }: Environment): string {
   const home = resolve(ZOOKEEPER_HOME || DEBIAN_HOME);
   if (home === DEBIAN_HOME) {
-    if (existsSync(DEBIAN_ZOOKEEPER)) return `${DEBIAN_ZOOKEEPER}:/usr/share/java/slf4j-simple.jar`;
+    if (existsSync(DEBIAN_ZOOKEEPER)) return [DEBIAN_ZOOKEEPER, ...DEBIAN_JARS].join(":");
     throw new OperationError(
       "ZooKeeper not found: set ZOOKEEPER_HOME, or install Debian's package (apt-get install zookeeper).",
     );

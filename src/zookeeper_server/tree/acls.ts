@@ -30,13 +30,14 @@ export function allows(
 export function storedAcl(
   acl: readonly RequestedAcl[],
   identities: readonly Id[],
+  schemes: readonly string[] = [],
 ): readonly Acl[] | number {
   if (isIncomparable(acl)) return ErrorCode.MarshallingError;
   const unique = new Map(acl.map((entry) => [aclKey(entry), entry]));
   const stored: Acl[] = [];
   let provenLength = 0;
   for (const { permissions, id } of unique.values()) {
-    const ids = storedIds(id, identities);
+    const ids = storedIds(id, identities, schemes);
     if (typeof ids === "number") return ids;
     const entries = ids.map((id) => ({ permissions, id }));
     if (id.scheme === "auth") provenLength += aclLength(entries);
@@ -101,9 +102,13 @@ function isMeant(meant: Id, identity: Id): boolean {
 function storedIds(
   { scheme, id }: RequestedAcl["id"],
   identities: readonly Id[],
+  schemes: readonly string[],
 ): readonly Id[] | number {
   // An IP address is not an authenticated identity (IPAuthenticationProvider.isAuthenticated).
-  if (scheme === "auth") return identities.filter(({ scheme }) => scheme === "digest");
+  if (scheme === "auth") {
+    return identities.filter(({ scheme }) => scheme === "digest" || schemes.includes(scheme));
+  }
+  if (scheme !== null && schemes.includes(scheme)) return id ? [{ scheme, id }] : [];
   if (scheme !== "world" && scheme !== "digest" && scheme !== "ip") return [];
   if (id === null) return ErrorCode.MarshallingError;
   const isValid = { world: isAnyone, digest: isDigest, ip: isIpRange }[scheme](id);

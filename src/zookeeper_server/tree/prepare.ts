@@ -121,7 +121,7 @@ function prepareSetAcl(
 ): PreparedChange {
   const { tree, requester } = context;
   if (!isValidPath(path)) return refuse(ErrorCode.BadArguments);
-  const stored = storedAcl(acl, requester.identities);
+  const stored = storedAcl(acl, requester.identities, requester.schemes);
   if (typeof stored === "number") return refuse(stored);
   const node = tree.find(path);
   if (node === undefined) return refuse(ErrorCode.NoNode);
@@ -201,7 +201,7 @@ export function prepareCreate(
   if (flagError !== undefined) return refuse(flagError);
   if (!hasParent(path)) return refuse(ErrorCode.BadArguments);
   const { tree, requester } = context;
-  const acl = storedAcl(request.acl, requester.identities);
+  const acl = storedAcl(request.acl, requester.identities, requester.schemes);
   if (typeof acl === "number") return refuse(acl);
   const parent = tree.find(parentPath(path));
   if (parent === undefined) return refuse(ErrorCode.NoNode);

@@ -10,6 +10,8 @@ export interface Request {
 export interface Requester {
   readonly sessionId: bigint;
   readonly identities: readonly Id[];
+  /** The schemes that the server allows in ACLs besides world, digest and ip. */
+  readonly schemes?: readonly string[];
 }
 
 /** A ZooKeeper error code; if it is 0, `body` is the reply to encode with `wire/operations.ts`. */

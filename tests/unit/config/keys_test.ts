@@ -112,7 +112,6 @@ Deno.test("lookUpKey() recognizes Flink's keys without effect", () => {
     "taskmanager.numberOfTaskSlots",
     "parallelism.default",
     "state.checkpoints.dir",
-    "zookeeper.sasl.disable",
     "env.java.opts.jobmanager",
     "blob.server.port",
   ];

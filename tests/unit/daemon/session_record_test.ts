@@ -134,3 +134,14 @@ Deno.test("a record with virtual IP addresses keeps its format", () => {
   assert.deepEqual(encodeRecord(record), bytesOf(stored));
   assert.throws(() => decodeRecord(changed((fields) => fields.virtualIps = "all")), SyntaxError);
 });
+
+Deno.test("a stored record with access settings is read and written unchanged", () => {
+  const stored = new TextEncoder().encode(
+    '{"format":1,"quorum":"zk:2281","workloads":[],"access":{"tls":{"caFile":"/ca.pem"},' +
+      '"sasl":{"jaasFile":"/jaas.conf","context":"Client","serviceName":"zookeeper","isRequired":true}}}\n',
+  );
+  const record = decodeRecord(stored)!;
+  assert.equal(record.access?.tls?.caFile, "/ca.pem");
+  assert.equal(record.access?.sasl?.jaasFile, "/jaas.conf");
+  assert.deepEqual(encodeRecord(record), stored);
+});

@@ -38,7 +38,7 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
   [
     "src/config/masters.ts",
     "../http/server.ts",
-    "Layer config may not import http; it may import async, log, security, zookeeper, election, storage, state, relay, process",
+    "Layer config may not import http; it may import async, log, security, zookeeper, zookeeper_access, election, storage, state, relay, process",
   ],
   [
     "src/zookeeper/session.ts",
@@ -63,13 +63,13 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
   [
     "src/daemon/lifetime.ts",
     "../master/master.ts",
-    "Layer daemon may not import master; it may import async, log, security, zookeeper, election, storage, " +
+    "Layer daemon may not import master; it may import async, log, security, zookeeper, zookeeper_access, election, storage, " +
     "state, relay, process, zookeeper/wire, zookeeper_server, config, http, deno.json",
   ],
   [
     "src/process/child.ts",
     "../config/argv.ts",
-    "Layer process may not import config; it may import async, log, security, zookeeper, relay",
+    "Layer process may not import config; it may import async, log, security, zookeeper, zookeeper_access, relay",
   ],
   [
     "main.ts",

@@ -100,7 +100,7 @@ for (const command of ["jobmanager", "masters"]) {
 for (
   const { line, code, text } of [
     { line: "snapCount=0", code: 78, text: /^conf\/zoo\.cfg:1: snapCount: "0" is not a/ },
-    { line: "secureClientPort=2281", code: 78, text: /requires TLS, which the embedded server/ },
+    { line: "secureClientPort=2281", code: 78, text: /needs a certificate/ },
     { line: "server.1=a\nserver.2=b", code: 78, text: /names 2 servers, but the embedded/ },
   ]
 ) {

@@ -51,7 +51,7 @@ Deno.test("clusters waits for a silent server no longer than its timeout, exit c
 Deno.test("clusters stops at its timeout, exit code 75", async () => {
   await using server = FakeServer.start();
   const ended = clusters(at(server.address), "--timeout=0.5");
-  await server.establish();
+  await (await server.establish()).answer("multiRead", { error: -101 });
   const { code, out, errors } = await ended;
   assert.deepEqual({ code, out }, { code: 75, out: [] });
   assert.deepEqual(errors, ["masterd: Timeout after 0.5 s"]);

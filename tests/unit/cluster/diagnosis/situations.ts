@@ -95,6 +95,11 @@ export const SITUATIONS: readonly [
     /^server z1:2181 accepts no more connections from this host, .* cannot reconnect$/,
   ],
   [
+    "zookeeper-mismatch",
+    { election: { ...UNREACHABLE, mismatch: "transport" } as typeof UNREACHABLE },
+    /cannot be used with this configuration/,
+  ],
+  [
     "zookeeper-refuses",
     { election: { ...UNREACHABLE, isRefused: true } as typeof UNREACHABLE },
     /the credentials/,

@@ -74,19 +74,14 @@ Deno.test("resolveEmbeddedZooCfg() lists keys without effect, and unknown ones t
 
 for (
   const { line, disabled, name } of [
-    { line: "secureClientPort=2281", disabled: undefined, name: "TLS" },
-    { line: "ssl.keyStore.location=/k", disabled: undefined, name: "TLS" },
-    { line: "portUnification=true", disabled: "false", name: "TLS" },
-    { line: "sslQuorum=True", disabled: "False", name: "TLS" },
-    { line: "authProvider.1=SASL", disabled: undefined, name: "SASL" },
-    { line: "superUser.1=admin", disabled: undefined, name: "SASL" },
-    { line: "quorum.auth.enableSasl=true", disabled: "false", name: "SASL" },
-    {
-      line: "sessionRequireClientSASLAuth = true",
-      disabled: "false",
-      name: "client authentication",
-    },
-    { line: "ensembleAuthName=one", disabled: undefined, name: "client authentication" },
+    { line: "ssl.ciphersuites=A", disabled: undefined, name: "a TLS option" },
+    { line: "ssl.keyStore.password=k", disabled: undefined, name: "a TLS option" },
+    { line: "portUnification=true", disabled: "false", name: "a TLS option" },
+    { line: "sslQuorum=True", disabled: "False", name: "a TLS option" },
+    { line: "authProvider.1=SASL", disabled: undefined, name: "a SASL option" },
+    { line: "superUser.1=admin", disabled: undefined, name: "a SASL option" },
+    { line: "quorum.auth.enableSasl=true", disabled: "false", name: "a SASL option" },
+    { line: "ensembleAuthName=one", disabled: undefined, name: "a check of the ensemble name" },
     { line: "enforceQuota=true", disabled: "false", name: "enforced quotas" },
     { line: "audit.enable=true", disabled: "false", name: "an audit log" },
     {

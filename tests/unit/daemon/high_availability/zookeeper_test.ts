@@ -23,6 +23,11 @@ async function expireOnce(listener: Deno.Listener): Promise<void> {
     if (session.id === 0) listener.close();
     await connection.read(new Uint8Array(1024));
     await connection.write(connectAnswer(session));
+    // The first request tests the server; any reply will do.
+    if (await connection.read(new Uint8Array(100)) === null) continue;
+    await connection.write(
+      Uint8Array.fromHex("00000010" + "00000001" + "0".repeat(16) + "ffffff9b"),
+    );
   }
 }
 

@@ -1,0 +1,109 @@
+import type { TlsServerSettings } from "../../security/tls/listen.ts";
+import { invalidValue } from "../config_error.ts";
+import { parseBoolean, parseChoice, splitList } from "../plain_values.ts";
+import type { ReadProperty } from "./java_properties.ts";
+import { JAAS_FILE_KEY } from "./known_settings.ts";
+import type { ClientListener } from "./server_address.ts";
+import type { ZooCfg } from "./zoo_cfg.ts";
+
+/** TLS, SASL and required authentication in the embedded server. */
+export interface EmbeddedSecurity {
+  readonly secureListen?: ClientListener & { readonly tls: TlsServerSettings };
+  readonly sasl?: {
+    readonly jaasFile: string;
+    readonly context: string;
+    readonly removesHost: boolean;
+    readonly removesRealm: boolean;
+  };
+  readonly requiredSchemes?: readonly string[];
+}
+
+interface Reader {
+  read: ReadProperty;
+  reject: (key: string, message: string) => void;
+}
+
+/** Reads the same keys as Apache ZooKeeper. */
+export function readSecurity(zooCfg: ZooCfg, reader: Reader): EmbeddedSecurity {
+  const { secureClient, settings } = zooCfg;
+  if (secureClient === undefined && settings.has("ssl.keyStore.location")) {
+    reader.reject("ssl.keyStore.location", "needs a port for TLS; write secureClientPort=2281");
+  }
+  const secureListen = secureClient && { ...secureClient, tls: readTls(zooCfg, reader) };
+  const sasl = readSasl(zooCfg, reader);
+  const requiredSchemes = readRequiredSchemes(reader, [
+    "digest",
+    ...sasl ? ["sasl"] : [],
+    ...secureListen?.tls.requiresClientCertificate ? ["x509"] : [],
+  ]);
+  return {
+    ...secureListen && { secureListen },
+    ...sasl && { sasl },
+    ...requiredSchemes && { requiredSchemes },
+  };
+}
+
+function readTls({ settings }: ZooCfg, { read, reject }: Reader): TlsServerSettings {
+  const [keyFile, caFile] = ["ssl.keyStore", "ssl.trustStore"].map((store) => {
+    read(`${store}.type`, (value) => parseChoice(value, { pem: true }));
+    return read(`${store}.location`, parseAbsolutePath);
+  });
+  const requiresClientCertificate =
+    read("ssl.clientAuth", (value) => parseChoice(value, { need: true, none: false })) ?? true;
+  if (!settings.has("ssl.keyStore.location")) {
+    reject(
+      "secureClientPort",
+      "needs a certificate; set ssl.keyStore.location to a PEM file with the key and the certificate",
+    );
+  } else if (requiresClientCertificate && !settings.has("ssl.trustStore.location")) {
+    reject(
+      "secureClientPort",
+      "needs the CAs of the clients; set ssl.trustStore.location, or ssl.clientAuth=none",
+    );
+  }
+  return { certFile: keyFile, keyFile, caFile, requiresClientCertificate };
+}
+
+function readSasl({ settings }: ZooCfg, { read, reject }: Reader): EmbeddedSecurity["sasl"] {
+  for (const [key, value] of settings) {
+    if (!value.endsWith(".SASLAuthenticationProvider") || settings.has(JAAS_FILE_KEY)) continue;
+    reject(key, `needs a JAAS file; write ${JAAS_FILE_KEY}=/etc/masterd/jaas.conf`);
+  }
+  const jaasFile = read(JAAS_FILE_KEY, parseAbsolutePath);
+  if (jaasFile === undefined) return undefined;
+  return {
+    jaasFile,
+    context: settings.get("sasl.serverconfig") ?? "Server",
+    removesHost: read("kerberos.removeHostFromPrincipal", parseBoolean) ?? false,
+    removesRealm: read("kerberos.removeRealmFromPrincipal", parseBoolean) ?? false,
+  };
+}
+
+function readRequiredSchemes(
+  { read, reject }: Reader,
+  available: readonly string[],
+): string[] | undefined {
+  if (read("sessionRequireClientSASLAuth", parseBoolean)) {
+    if (!available.includes("sasl")) {
+      reject("sessionRequireClientSASLAuth", `needs a JAAS file; set ${JAAS_FILE_KEY}`);
+    }
+    return ["sasl"];
+  }
+  if (!read("enforce.auth.enabled", parseBoolean)) return undefined;
+  const schemes = read("enforce.auth.schemes", splitList) ?? [];
+  if (schemes.length === 0 || !schemes.every((scheme) => available.includes(scheme))) {
+    reject(
+      "enforce.auth.enabled",
+      `needs schemes that are configured; write for example enforce.auth.schemes=${available}`,
+    );
+  }
+  return schemes;
+}
+
+function parseAbsolutePath(value: string): string {
+  if (value.startsWith("/")) return value;
+  throw invalidValue(
+    value,
+    `${JSON.stringify(value)} is not an absolute path; write the whole path`,
+  );
+}
