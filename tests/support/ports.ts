@@ -55,7 +55,8 @@ export async function untilFree(port: number): Promise<void> {
 function takeBlock(): number[] {
   for (const index of shuffled(numbers(BLOCK_COUNT))) {
     const first = FIRST + index * BLOCK_LENGTH;
-    if (holds(first)) return numbers(BLOCK_LENGTH).map((offset) => first + offset);
+    // Without the first port, because a KDC needs its port for UDP, too.
+    if (holds(first)) return numbers(BLOCK_LENGTH).slice(1).map((offset) => first + offset);
   }
   throw new Error(`All ports from ${FIRST} up are spoken for`);
 }
