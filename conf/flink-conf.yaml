@@ -87,6 +87,12 @@ high-availability.zookeeper.client.session-timeout: 10 s
 # With false, status, events and metrics require a token, too.
 # masterd.anonymous-read: true
 
+# A directory with one file per secret, named like its key, such as s3.secret-key.
+# masterd.secrets-dir: secrets
+# The user of the leader's command, and the environment variables with secrets that commands inherit.
+# masterd.jobmanager.user: app
+# masterd.command.secrets: DB_PASSWORD
+
 # --- Addresses -----------------------------------------------------------------------------------
 
 # Accept connections from this machine only. For masters on several hosts, remove both lines: the masters then listen on

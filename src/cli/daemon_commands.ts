@@ -196,6 +196,12 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         kind: "flag",
         summary: "Runs the command without the capability to change addresses",
       },
+      "user": { kind: "text", placeholder: "JSON", summary: "Runs the command as this user" },
+      "unset": {
+        kind: "list",
+        placeholder: "NAME",
+        summary: "Runs the command without this variable",
+      },
       "help": COMMON["help"]!,
     },
     examples: [

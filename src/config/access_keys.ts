@@ -17,4 +17,9 @@ export const ACCESS_KEYS = {
       "Whether status, events and metrics can be read without a token. Health checks never need one.",
     parse: parseBoolean,
   }),
+  secretsDir: optional({
+    name: "masterd.secrets-dir",
+    description: "Directory with one file per secret, named like its key, such as s3.secret-key.",
+    parse: parsePath,
+  }),
 } as const;

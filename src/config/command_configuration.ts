@@ -6,10 +6,14 @@ import type { RestartOptions } from "../process/restart_policy.ts";
 /** A command that a node keeps running. */
 export interface CommandConfiguration extends Readonly<Omit<CommandOptions, "cwd" | "relay">> {
   readonly restart: Readonly<RestartOptions>;
+  /** The variables with secrets that it inherits; all by default. */
+  readonly secrets?: readonly string[];
 }
 
 /** The command that a master runs only while it is the leader. */
 export interface JobmanagerCommand extends CommandConfiguration {
+  /** That of the daemon by default. */
+  readonly user?: string;
   /** With `hot`, it is started in advance and activated by the leader. */
   readonly standby: "cold" | "hot";
   /** The health check. Without it the command is ready as soon as it is started. */

@@ -1,10 +1,11 @@
 import type { Argv } from "../process/command_options.ts";
 import { checkArgv, formatArgv, parseArgv } from "./argv.ts";
+import { invalidValue } from "./config_error.ts";
 import { parseDuration, parsePositiveDuration } from "./duration.ts";
 import { defaulted, optional } from "./key.ts";
 import { parsePort } from "./host_port.ts";
 import { parseMemorySize } from "./memory_size.ts";
-import { parseBoolean, parseChoice, parseInteger } from "./plain_values.ts";
+import { parseBoolean, parseChoice, parseInteger, splitList } from "./plain_values.ts";
 import { parseProbeTarget } from "./probe_target.ts";
 import { parseServerChoice } from "./zookeeper_server.ts";
 
@@ -32,6 +33,12 @@ export const COMMAND_KEYS = {
     parse: parseArgv,
     parseItems: checkArgv,
     show: formatArgv,
+  }),
+  jobmanagerUser: optional({
+    name: "masterd.jobmanager.user",
+    description:
+      "User of the leader's command and its health checks. Masters then need root or capabilities.",
+    parse: parseUserName,
   }),
   jobmanagerStandby: defaulted({
     name: "masterd.jobmanager.standby",
@@ -161,6 +168,12 @@ export const COMMAND_KEYS = {
       "Running time after which a worker's command is considered stable and its restart delay is reset.",
     parse: parsePositiveDuration,
   }),
+  commandSecrets: optional({
+    name: "masterd.command.secrets",
+    description:
+      "Environment variables with secrets that commands inherit, separated by commas, or none. Default: all, but none for masterd.jobmanager.user.",
+    parse: parseVariableNames,
+  }),
   commandLogSize: defaulted({
     name: "masterd.command.log-size",
     default: "64 mb",
@@ -181,3 +194,17 @@ export const COMMAND_KEYS = {
     parse: parseBoolean,
   }),
 } as const;
+
+function parseUserName(text: string): string {
+  if (/^\w[\w.@-]*$/.test(text.trim())) return text.trim();
+  throw invalidValue(
+    text,
+    `${JSON.stringify(text)} is not a user; write its name, for example app`,
+  );
+}
+
+function parseVariableNames(text: string): string[] {
+  const names = splitList(text).filter((name) => name !== "none");
+  if (names.every((name) => /^[\w.-]+$/.test(name))) return names;
+  throw invalidValue("******", "is not a list of names; write for example DB_PASSWORD, API_TOKEN");
+}

@@ -68,6 +68,7 @@ export interface Configuration {
   readonly tokenFile?: string;
   /** Whether reading the status requires a token. */
   readonly isReadProtected?: boolean;
+  readonly secretsDir?: string;
   /** Whether start and stop of the cluster include ZooKeeper and the installation on new hosts. */
   readonly isManaged: boolean;
   /** Whether `masterd drill` may cause failovers. */

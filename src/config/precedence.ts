@@ -1,6 +1,8 @@
-import { formatPlace, type Problem, type ProblemList } from "./config_error.ts";
+import { formatPlace, type Problem, ProblemList } from "./config_error.ts";
+import type { ParseContext } from "./key.ts";
 import { lookUpKey } from "./key_lookup.ts";
 import { KEYS } from "./keys.ts";
+import { fromSecretFiles } from "./secret_sources.ts";
 import {
   type ConfigurationSource,
   CREDENTIALS,
@@ -22,21 +24,32 @@ export interface GivenSettings {
 
 /**
  * Merges all sources. Later ones override earlier ones: environment variables of other programs, file,
- * environment variables of masterd and Flink, `-D`, explicit options.
+ * files with secrets, environment variables of masterd and Flink, `-D`, explicit options.
  */
-export function mergeSources(
+export async function mergeSources(
   { environment, dynamicProperties, zookeeperNamespace }: ConfigurationSource,
   mainFile: MainFile | undefined,
-  { problems, warn }: { problems: ProblemList; warn: (problem: Problem) => void },
-): GivenSettings {
-  const given = overlay([
-    fromYarn(environment),
-    mainFile?.settings ?? [],
+  { problems, warn, context }: {
+    context: ParseContext;
+    problems: ProblemList;
+    warn: (problem: Problem) => void;
+  },
+): Promise<GivenSettings> {
+  const merge = (...sources: (readonly GivenSetting[])[]) =>
+    overlay(sources.map((settings) => classifySettings(settings, warn)));
+  const lower = merge(fromYarn(environment), mainFile?.settings ?? []);
+  const higher = merge(
     fromEnvironment(environment),
     fromDynamicProperties(dynamicProperties, problems),
     fromNamespaceOption(zookeeperNamespace, problems),
-  ].map((settings) => classifySettings(settings, warn)));
-  const merged = withBucketSettings(given, warn);
+  );
+  const directory = overlay([lower, higher]).known.get(KEYS.secretsDir.name)?.value.trim();
+  // An invalid path is reported when the key is resolved.
+  const secretsDir = directory &&
+    new ProblemList().attempt({}, () => KEYS.secretsDir.parse(directory, context));
+  const credentialsDir = environment.CREDENTIALS_DIRECTORY;
+  const secrets = await fromSecretFiles({ secretsDir, credentialsDir }, { problems, warn });
+  const merged = withBucketSettings(overlay([lower, merge(secrets), higher]), warn);
   return overlay([classifySettings(fromFallbacks(environment, merged.known), warn), merged]);
 }
 

@@ -38,11 +38,11 @@ export async function readConfiguration(
   const mainFile = await problems.attemptAsync(() => readMainFile(confDir));
   mainFile?.problems.forEach((problem) => problems.add(problem));
   mainFile?.warnings.forEach(warn);
-  const given = mergeSources(source, mainFile, { problems, warn });
   const context = {
     homeDir: posix.resolve(source.homeDir),
     userHome: source.environment.HOME || undefined,
   };
+  const given = await mergeSources(source, mainFile, { problems, warn, context });
   const resolver = new SettingResolver(given, context, {
     problems,
     warn,

@@ -37,7 +37,12 @@ export function resolveCommands(
       `a leader is published even if its command is still initializing; set ${KEYS.jobmanagerReady.name}`,
     );
   }
-  return { jobmanager, taskmanager };
+  const [user, secrets] = [resolver.get(KEYS.jobmanagerUser), resolver.get(KEYS.commandSecrets)];
+  return {
+    jobmanager: jobmanager &&
+      { ...jobmanager, ...(user && { user, secrets: [] }), ...(secrets && { secrets }) },
+    taskmanager: taskmanager && { ...taskmanager, ...(secrets && { secrets }) },
+  };
 }
 
 function resolveJobmanager(
@@ -110,7 +115,9 @@ function warnOfUnusedKeys(resolver: SettingResolver): void {
     resolver.warnOfUnused(HEALTH_CHECK_KEYS, KEYS.jobmanagerReady.name);
   }
   if (!hasTaskmanager) resolver.warnOfUnused(TASKMANAGER_KEYS, KEYS.taskmanagerCommand.name);
-  if (!hasJobmanager && !hasTaskmanager) resolver.warnOfUnused([KEYS.commandLogSize], "a command");
+  if (!hasJobmanager && !hasTaskmanager) {
+    resolver.warnOfUnused([KEYS.commandLogSize, KEYS.commandSecrets], "a command");
+  }
 }
 
 // When a daemon is stopped, the shutdown timeout also limits the grace period of its command.

@@ -51,6 +51,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     shutdownTimeoutMs,
     ...resolveState(resolver, highAvailability, kerberos),
     ...resolveTokens(resolver),
+    secretsDir: resolver.get(KEYS.secretsDir),
     isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
     env: resolveEnv(resolver),

@@ -14,3 +14,10 @@ export function containsSecret(word: string, next: string | undefined): boolean 
   if (value !== undefined) return value !== "";
   return dashes !== "" && next !== undefined && !next.startsWith("-");
 }
+
+/** Whether an environment variable contains a secret, or leads to one. masterd sets its own for the command. */
+export function isSecretVariable(name: string): boolean {
+  if (name.startsWith("MASTERD_")) return false;
+  return SECRET_NAME.test(name.replaceAll("_", "-")) ||
+    /^KRB5.*NAME$|^SSH_AUTH_SOCK$|_(KEY|PASS|PWD)$/.test(name);
+}

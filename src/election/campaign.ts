@@ -33,6 +33,8 @@ export interface CampaignOptions {
    * not immediately.
    */
   tolerateSuspendedConnections?: boolean;
+  /** Called whenever this candidate has joined the queue. */
+  onQueued?: () => void;
   logger: Logger;
   /**
    * Ends the campaign and leaves the queue. A leadership that was won continues, but after this
@@ -51,6 +53,7 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
   const reader = new SwitchoverReader(zk, options);
   while (true) {
     const node = await joinLatch(zk, options.participant, latchOptions);
+    options.onQueued?.();
     const switchover = new SwitchoverCandidate(zk, {
       ...options,
       acl: latchOptions.acl,

@@ -97,6 +97,11 @@ export class Heartbeat implements AsyncDisposable {
     return this.#lease.deadline;
   }
 
+  /** Why the last heartbeat was rejected, if it was. */
+  get problem(): string | undefined {
+    return this.#lastProblem;
+  }
+
   /**
    * Calls the listener whenever the deadline may have moved; returns a function that removes the
    * listener.

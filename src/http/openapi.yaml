@@ -151,7 +151,7 @@ paths:
     get:
       tags: [role]
       operationId: standby
-      summary: Whether this master is a standby
+      summary: Whether this master is a standby that could take over now
       responses:
         "200": { $ref: "#/components/responses/Role" }
         "503": { $ref: "#/components/responses/Role" }
@@ -514,6 +514,7 @@ components:
           description: The stored state; null if this master is not the leader, or stores no state
           anyOf: [{ $ref: "#/components/schemas/State" }, { type: "null" }]
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
+        cannotLead: { $ref: "#/components/schemas/CannotLead" }
         virtualIpProblem:
           type: string
           description: Why this master cannot add or announce the virtual IP address; absent if it can
@@ -625,12 +626,17 @@ components:
         leader:
           anyOf: [{ $ref: "#/components/schemas/Leader" }, { type: "null" }]
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
+        cannotLead: { $ref: "#/components/schemas/CannotLead" }
+    CannotLead:
+      type: string
+      description: Why this standby could not take over, apart from its connection; absent if it could
     Readiness:
       type: object
       required: [ready, role, connection]
       additionalProperties: false
       properties:
         ready: { type: boolean }
+        cannotLead: { $ref: "#/components/schemas/CannotLead" }
         role: { $ref: "#/components/schemas/RoleName" }
         connection: { type: string }
     Cluster:

@@ -33,6 +33,8 @@ export interface NodeStatus {
   rejectedWorkers?: number;
   /** Why this master cannot add or announce the virtual IP address; absent if it can. */
   virtualIpProblem?: string;
+  /** Why this standby could not take over, apart from its connection; absent if it could. */
+  cannotLead?: string;
 }
 
 /** Whether a standby could use the stored state if it became the leader. */
@@ -137,9 +139,14 @@ function statusResponse(status: NodeStatus): Response {
 }
 
 function roleResponse(status: NodeStatus, role: Role): Response {
-  const { role: current, leader, stateAccess } = status;
+  const { role: current, leader, stateAccess, cannotLead } = status;
   const access = role === "standby" && stateAccess !== undefined ? { stateAccess } : {};
-  return jsonResponse(codeOf(current === role), { role: current, leader, ...access });
+  return jsonResponse(codeOf(current === role && isReady(status)), {
+    role: current,
+    leader,
+    cannotLead,
+    ...access,
+  });
 }
 
 function readyResponse(status: NodeStatus): Response {
@@ -148,11 +155,13 @@ function readyResponse(status: NodeStatus): Response {
     ready,
     role: status.role,
     connection: status.connection.kind,
+    cannotLead: status.cannotLead,
   });
 }
 
 /** Whether the node leads, or can take over now. */
-export function isReady({ role, connection }: NodeStatus): boolean {
+export function isReady({ role, connection, cannotLead }: NodeStatus): boolean {
   if (role === "leader") return true;
+  if (cannotLead !== undefined) return false;
   return role === "standby" && (connection.kind === "connected" || connection.kind === "none");
 }

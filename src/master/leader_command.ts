@@ -11,10 +11,10 @@ import { ownProgram } from "../daemon/own_program.ts";
 import { type LeaderAddress, leaderAddress, type Leadership } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
 import type { CommandState } from "../process/command_state.ts";
+import { type Confinement, guardOptions } from "../process/confinement.ts";
 import { CoolDown } from "../process/cool_down.ts";
 import { type GuardSystem, HOST } from "../process/guard_system.ts";
 import { HotStandby } from "../process/hot_standby.ts";
-import { withoutNetAdmin } from "../process/launch_script.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../process/restart_loop.ts";
 import { Supervisor } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
@@ -258,8 +258,8 @@ export class LeaderCommand implements AsyncDisposable {
 /** Opens the configured command of a master; undefined if there is none. */
 export async function openLeaderCommand(
   { configuration, logger }: { configuration: Configuration; logger: Logger },
-  { webuiPort, sessionFile, ...callbacks }:
-    & { webuiPort: number; sessionFile: string | undefined }
+  { webuiPort, sessionFile, confinement, ...callbacks }:
+    & { webuiPort: number; sessionFile: string | undefined; confinement: Confinement }
     & Pick<LeaderCommandOptions, "onWorkload" | "onSessions" | "onRestart">,
 ): Promise<LeaderCommand | undefined> {
   const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;
@@ -268,9 +268,8 @@ export async function openLeaderCommand(
   await createDirectory(logDir);
   // Without high availability, no other master can take over, so this one never stops restarting the command.
   const attempts = mode.kind === "none" ? Infinity : command.restart.attempts;
-  const hasNetAdmin = configuration.service.virtualIps !== undefined;
-  const ready: JobmanagerCommand["ready"] = hasNetAdmin && command.ready?.kind === "command"
-    ? { kind: "command", argv: [...withoutNetAdmin(), ...command.ready.argv] }
+  const ready = command.ready?.kind === "command"
+    ? { ...command.ready, confinement }
     : command.ready;
   return new LeaderCommand({
     ...callbacks,
@@ -283,7 +282,7 @@ export async function openLeaderCommand(
       ...ownProgram(),
       "guard",
       ...(sessionFile ? ["--session-file", sessionFile] : []),
-      ...(hasNetAdmin ? ["--drop-net-admin"] : []),
+      ...guardOptions(confinement),
     ],
     logFile: join(logDir, `masterd-jobmanager-${Deno.hostname()}-${webuiPort}-command.log`),
     logKept: logMax,

@@ -5,7 +5,7 @@ import { delay } from "../async/delay.ts";
 import { formatHostPort } from "../config/host_port.ts";
 import type { HighAvailabilityServices } from "../daemon/high_availability/services.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
-import { asError, type Logger } from "../log/logger.ts";
+import { asError, describeError, type Logger } from "../log/logger.ts";
 import type { LeaderCommand } from "./leader_command.ts";
 import type { MasterObserver } from "./master_observer.ts";
 import type { LeadershipEnd, MasterRole } from "./role.ts";
@@ -27,6 +27,8 @@ export interface Candidate {
   /** Absent where none are configured. */
   virtualIps?: Pick<VirtualIps, "hold">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
+  /** Called with the reason why this master is out of the election, and with undefined when it is back. */
+  onProblem?: (problem: string | undefined) => void;
   logger: Logger;
   /** How long publishing the address, and releasing leadership, may take. */
   stepTimeoutMs?: number;
@@ -53,6 +55,7 @@ export async function takePartInElections(
       if (signal.aborted) throw signal.reason;
       const pauseMs = Math.round(pause.next().value);
       logger.warn("could not become leader", { error: error as Error, pauseMs });
+      candidate.onProblem?.(describeError(error));
       await delay(pauseMs, { signal });
     }
   }
@@ -81,12 +84,15 @@ async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<Lead
 
 /** Waits for the election. A hot standby initializes itself meanwhile. */
 async function standBy(
-  { services, address, command }: Candidate,
+  { services, address, command, onProblem }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
   await using _ = command?.standBy(address, signal);
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
-  return await services.campaign({ participant, signal });
+  const onQueued = () => onProblem?.(undefined);
+  // Only ZooKeeper has a queue.
+  if (services.connection.value.kind === "none") onQueued();
+  return await services.campaign({ participant, onQueued, signal });
 }
 
 /**
@@ -126,10 +132,11 @@ async function lead(
 /** Lets another master lead, because this one cannot. */
 async function coolDown(
   { reason, coolDownMs }: LeadershipEnd & { kind: "gave-up" },
-  { command, logger }: Candidate,
+  { command, onProblem, logger }: Candidate,
   signal: AbortSignal,
 ): Promise<void> {
   logger.error("gave up leadership", { reason, coolDownMs });
+  onProblem?.(`it gave up leadership: ${reason}`);
   await delay(coolDownMs, { signal });
   command?.endCoolDown();
   logger.info("the cool-down has ended: taking part in elections again");

@@ -5,6 +5,7 @@ import { MAX_WORKERS } from "../cluster/cluster_document.ts";
 import type { Configuration } from "../config/configuration.ts";
 import type { HostPort } from "../config/host_port.ts";
 import { serviceAddressOn } from "../config/service_keys.ts";
+import { leaderConfinement } from "../daemon/command_confinement.ts";
 import { loadHighAvailability } from "../daemon/high_availability/open.ts";
 import type {
   HighAvailabilityServices,
@@ -23,6 +24,7 @@ import {
 } from "../election/leadership.ts";
 import type { NodeStatus } from "../http/status.ts";
 import type { Logger } from "../log/logger.ts";
+import type { Confinement } from "../process/confinement.ts";
 import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
 import type { LeaderHeartbeat } from "./history/leader_heartbeat.ts";
@@ -34,6 +36,7 @@ import type { MasterMetrics } from "./metrics/master_metrics.ts";
 import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import { describeNode, StartTime } from "./node_status.ts";
+import { watchProgram } from "./program_watch.ts";
 import { isHeld, MasterRole } from "./role.ts";
 import {
   claimRpcServer,
@@ -82,6 +85,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     configuration.tokenFile,
     isReadProtected ? "read" : undefined,
   );
+  const confinement = await leaderConfinement(configuration);
   const switchovers = openSwitchoverService(options);
   const webClient = new WebClient(
     configuration,
@@ -142,6 +146,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     address,
     observer,
     workers,
+    confinement,
     commandMemory: metrics.commandMemory,
   });
   logger.info("master bound", { ...address });
@@ -149,6 +154,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
 
   const components = await openComponents(options, {
     openServices,
+    confinement,
     commandPort,
     master,
     metrics,
@@ -179,9 +185,10 @@ interface Components {
 
 async function openComponents(
   options: MasterOptions,
-  { openServices, commandPort, master, metrics, watch, stack, signal }: {
+  { openServices, confinement, commandPort, master, metrics, watch, stack, signal }: {
     openServices: Awaited<ReturnType<typeof loadHighAvailability>>;
     commandPort: number | undefined;
+    confinement: Confinement;
     master: Master;
     metrics: MasterMetrics;
     watch: ClusterWatch;
@@ -206,6 +213,7 @@ async function openComponents(
   );
   const command = await openLeaderCommand(options, {
     webuiPort,
+    confinement,
     sessionFile: recorder?.path,
     onWorkload: recorder?.workloadChanged,
     onSessions: recorder?.commandSessionsChanged,
@@ -219,6 +227,7 @@ async function openComponents(
     configuration,
     zookeeper,
     commandPort,
+    commandUser: confinement.user,
     leader: () => master.leader.value,
     logger: logger.named("state"),
     times: options.maintenance,
@@ -233,6 +242,7 @@ interface MasterParts extends MasterOptions {
   address: LeaderAddress;
   observer: MasterObserver;
   workers: WorkerRegistry;
+  confinement: Confinement;
   /** Measures the memory of the leader's command. */
   commandMemory: Pick<CommandMemory, "of">;
 }
@@ -246,6 +256,8 @@ class Master {
   readonly #options: MasterParts;
   readonly #start = new StartTime();
   #components: Components | undefined;
+  #electionProblem: string | undefined;
+  #programProblem: string | undefined;
 
   constructor(options: MasterParts) {
     this.#options = options;
@@ -279,6 +291,7 @@ class Master {
       state: state?.status ?? null,
       stateAccess: state?.access,
       virtualIpProblem: this.#components?.virtualIps?.problem,
+      cannotLead: this.#cannotLead(),
       rejectedWorkers: workers.rejectedCount,
     });
   }
@@ -295,7 +308,17 @@ class Master {
     const { address, role, leader } = this;
     const { connection, zookeeper } = services;
     const followed = { leader, connection, zookeeper, heartbeat, command: command?.state };
-    const candidate = { ...components, address, role, workers, observer, logger, ...election };
+    const onProblem = (problem: string | undefined) => this.#electionProblem = problem;
+    const candidate = {
+      ...components,
+      address,
+      role,
+      workers,
+      observer,
+      onProblem,
+      logger,
+      ...election,
+    };
     this.#components = components;
     role.change({ kind: "started" });
     await runTogether([
@@ -306,6 +329,7 @@ class Master {
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
+      (signal) => this.#watchProgram(signal),
       (signal) => announce(ready, leaderAddress(address), signal),
       (signal) =>
         reportToServiceManager(serviceManager, {
@@ -314,6 +338,23 @@ class Master {
           isHealthy: () => this.#isHealthy(),
         }, signal),
     ], signal);
+  }
+
+  #watchProgram(signal: AbortSignal): Promise<void> {
+    const { configuration, confinement: { user } } = this.#options;
+    const onResult = (problem: string | undefined) => this.#programProblem = problem;
+    return watchProgram(configuration, { user, onResult }, signal);
+  }
+
+  /** Why this standby could not take over, even with a connection to ZooKeeper. */
+  #cannotLead(): string | undefined {
+    if (this.role.name !== "standby") return undefined;
+    const { services, state, virtualIps } = this.#components ?? {};
+    // Without required entries or files, a leader runs its command although the state is degraded.
+    const { required, files } = this.#options.configuration.state;
+    const needsState = (required.length > 0 || files !== undefined) && state?.access?.isNeeded;
+    return this.#programProblem ?? this.#electionProblem ?? services?.leaseProblem ??
+      virtualIps?.fatalProblem ?? (needsState ? state?.access?.problem : undefined);
   }
 
   /** After the deadline, leadership must be reported lost; otherwise, this process is not working correctly. */

@@ -36,6 +36,7 @@ export interface NodeFacts {
   stateAccess?: StateAccess;
   rejectedWorkers?: number;
   virtualIpProblem?: string;
+  cannotLead?: string;
 }
 
 /** The status of a master, as the HTTP API returns it. */
@@ -62,6 +63,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     state: facts.state,
     ...(stateAccess ? { stateAccess } : {}),
     ...(virtualIpProblem ? { virtualIpProblem } : {}),
+    ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
   };
 }

@@ -50,6 +50,7 @@ export class VirtualIps {
   /** By this time the kernel has removed the addresses by itself. */
   #goneAt = -Infinity;
   #problem: string | undefined;
+  #canAdd = true;
 
   constructor(options: VirtualIpsOptions) {
     this.#options = options;
@@ -58,6 +59,11 @@ export class VirtualIps {
   /** Why this host could not add or announce the addresses, according to the last check. */
   get problem(): string | undefined {
     return this.#problem;
+  }
+
+  /** The problem, unless it affects only the announcements, without which a master can still lead. */
+  get fatalProblem(): string | undefined {
+    return this.#canAdd ? undefined : this.#problem;
   }
 
   /** Checks the host regularly, so that operators learn of a problem before a failover. */
@@ -71,6 +77,8 @@ export class VirtualIps {
       } catch (error) {
         this.#problem = describeError(asError(error));
       }
+      this.#canAdd = this.#problem === undefined ||
+        await requireAvailable(this.#options.ips).then(mayChangeAddresses).catch(() => false);
       await delay(CHECK_INTERVAL_MS, { signal });
     }
   }

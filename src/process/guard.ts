@@ -4,6 +4,7 @@ import type { Logger } from "../log/logger.ts";
 import { formatSession } from "../relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "./command_options.ts";
+import type { Confinement } from "./confinement.ts";
 import {
   type ActivateOrder,
   decodeOrder,
@@ -15,7 +16,6 @@ import {
 } from "./guard_protocol.ts";
 import { changesAt, type GuardEvent, type GuardState, nextGuardState } from "./guard_state.ts";
 import { GuardedCommand, type LaunchOutcome } from "./guarded_command.ts";
-import { withoutNetAdmin } from "./launch_script.ts";
 import { type LineWriter, readLines } from "./lines.ts";
 import { RotatingLog } from "./rotating_log.ts";
 import { killWithRetries, killWorkload, type Workload } from "./workload.ts";
@@ -34,8 +34,7 @@ export interface GuardOptions {
   afterDaemonDeath: (workload: Workload, left: Promise<number | undefined>) => Promise<void>;
   /** The program, with arguments, that does the same if this guard is killed together with the daemon. */
   release?: readonly string[];
-  /** Whether the daemon has capabilities for a virtual IP address, which the command must not inherit. */
-  dropsNetAdmin?: boolean;
+  confinement?: Confinement;
 }
 
 // A timer of more than 2^31 ms would fire immediately.
@@ -56,7 +55,7 @@ export async function runGuard(options: GuardOptions): Promise<void> {
     ...options,
     killer,
     workload,
-    command: new GuardedCommand(workload, tools, options.dropsNetAdmin ? withoutNetAdmin() : []),
+    command: new GuardedCommand(workload, tools, options.confinement),
   });
   await guard.run();
 }

@@ -1,3 +1,4 @@
+import type { Confinement } from "./confinement.ts";
 import { encodeLaunch, type Launch, launcherArgv, launchProblem } from "./launch_script.ts";
 import type { Workload } from "./workload.ts";
 import type { HostTools } from "./workload_killer.ts";
@@ -17,19 +18,9 @@ export class GuardedCommand {
   readonly #chunks: AsyncIterator<Uint8Array>;
   #firstOutput = new Uint8Array();
 
-  constructor(workload: Workload, tools: HostTools, prefix: readonly string[] = []) {
-    // Other shells than bash drop variables with names like `a.b`. With -p, bash does not run the file that
-    // BASH_ENV names.
-    const shell = tools.bash === undefined ? ["sh"] : [tools.bash, "-p"];
-    const dyingWithGuard = tools.hasParentDeathSignal
-      ? ["setpriv", "--pdeathsig", "KILL", "--"]
-      : [];
-    const [program, ...args] = [
-      ...prefix,
-      ...dyingWithGuard,
-      ...launcherArgv(shell, workload.cgroup),
-    ];
-    this.#child = new Deno.Command(program!, {
+  constructor(workload: Workload, tools: HostTools, confinement: Confinement = {}) {
+    const [program, ...args] = launcherArgv(tools, { ...confinement, cgroup: workload.cgroup });
+    this.#child = new Deno.Command(program, {
       args,
       env: { MASTERD_WORKLOAD_ID: workload.id },
       detached: true,

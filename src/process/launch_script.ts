@@ -1,5 +1,7 @@
 import type { Argv } from "./command_options.ts";
+import { confined, type Confinement } from "./confinement.ts";
 import { programProblem, REQUIRE_PROGRAM } from "./program_check.ts";
+import type { HostTools } from "./workload_killer.ts";
 
 /**
  * A POSIX shell script that reads the command to run, and then replaces itself with it. Slow preparations,
@@ -72,16 +74,33 @@ export interface Launch {
   readonly isStandby?: boolean;
 }
 
-/** The program and arguments that run the script with this shell, in this cgroup if there is one. */
-export function launcherArgv(shell: readonly string[], cgroup = ""): string[] {
-  return [...shell, "-c", LAUNCH_SCRIPT, cgroup];
-}
+/**
+ * Does what another user could not: joins the cgroup, and gives that user the pipes, which the launch script and the
+ * command (as /dev/stdout) open again.
+ */
+const PRIVILEGED_SCRIPT = `
+if [ -n "$0" ]; then echo $$ >"$0/cgroup.procs"; fi
+chown "+$1" /proc/self/fd/0 /proc/self/fd/1
+shift
+exec "$@"
+`;
 
-/** A command prefix that drops the capabilities which the daemon has for a virtual IP address. */
-export function withoutNetAdmin(): Argv {
-  // Ambient capabilities end with the inheritable ones. Root regains all that are in its bounding set.
-  const bounding = Deno.uid() === 0 ? ["--bounding-set=-net_admin"] : [];
-  return ["setpriv", "--inh-caps=-net_admin,-net_raw", ...bounding, "--"];
+/** The program and arguments that run the script, in this cgroup if there is one. */
+export function launcherArgv(
+  tools: HostTools,
+  { cgroup = "", ...confinement }: Confinement & { cgroup?: string },
+): Argv {
+  const { user } = confinement;
+  // Other shells than bash drop variables with names like `a.b`. With -p, bash does not run the file that
+  // BASH_ENV names.
+  const shell: Argv = tools.bash === undefined ? ["sh"] : [tools.bash, "-p"];
+  const script: Argv = [...shell, "-c", LAUNCH_SCRIPT, user ? "" : cgroup];
+  // After the confinement, because a change of the user clears this signal.
+  const argv = confined(
+    tools.hasParentDeathSignal ? ["setpriv", "--pdeathsig", "KILL", "--", ...script] : script,
+    confinement,
+  );
+  return user ? [...shell, "-c", PRIVILEGED_SCRIPT, cgroup, String(user.uid), ...argv] : argv;
 }
 
 /** Encodes the input of the script. */

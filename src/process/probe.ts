@@ -1,13 +1,14 @@
 import { abortable, withLimit } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
 import type { Argv } from "./command_options.ts";
+import { confined, type Confinement } from "./confinement.ts";
 import { probeHttp, probeTcp } from "./network_probe.ts";
 
 /** The port, URL or command of a health check. */
 export type ProbeTarget =
   | { readonly kind: "tcp"; readonly host: string; readonly port: number }
   | { readonly kind: "http"; readonly url: string }
-  | { readonly kind: "command"; readonly argv: Argv };
+  | { readonly kind: "command"; readonly argv: Argv; readonly confinement?: Confinement };
 
 export interface ProbeOptions {
   /** The environment of the checked command; a check command gets it, too. */
@@ -56,7 +57,7 @@ function ask(
     case "http":
       return probeHttp(target.url, signal);
     case "command":
-      return probeCommand(target.argv, { environment, signal });
+      return probeCommand(confined(target.argv, target.confinement ?? {}), { environment, signal });
   }
 }
 

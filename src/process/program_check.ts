@@ -1,4 +1,5 @@
 import { withLimit } from "../async/abortable.ts";
+import { confined, type Confinement } from "./confinement.ts";
 
 /**
  * Shell functions that check the program of a command before it starts. `require_program PROGRAM` returns if this
@@ -51,12 +52,13 @@ const LIMIT_MS = 5000;
 /** Why a command that is started in `cwd` cannot run this program; undefined if it can. */
 export async function findProgramProblem(
   program: string,
-  { cwd, signal }: { cwd: string; signal?: AbortSignal },
+  { cwd, user, signal }: Pick<Confinement, "user"> & { cwd: string; signal?: AbortSignal },
 ): Promise<string | undefined> {
+  const [first, ...args] = confined(["/bin/sh", "-c", CHECK_SCRIPT, "sh", program, cwd], { user });
   const { stdout } = await withLimit(
     (limited) =>
-      new Deno.Command("/bin/sh", {
-        args: ["-c", CHECK_SCRIPT, "sh", program, cwd],
+      new Deno.Command(first, {
+        args,
         stdin: "null",
         stderr: "null",
         signal: limited,

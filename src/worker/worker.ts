@@ -4,6 +4,7 @@ import { AnySignal } from "../async/any_signal.ts";
 import { LatestValue } from "../async/latest_value.ts";
 import { runTogether, type Service } from "../async/run_together.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { withheldVariables } from "../daemon/command_confinement.ts";
 import { createDirectory } from "../daemon/file_error.ts";
 import { forwardToLeader, listenWhenFree } from "../daemon/forwarder.ts";
 import { openHighAvailabilityServices } from "../daemon/high_availability/open.ts";
@@ -15,6 +16,7 @@ import { workerStatusLine } from "../daemon/status_line.ts";
 import { TokenFile } from "../daemon/token_file.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
+import { guardOptions } from "../process/confinement.ts";
 import { limitUnregistered, registerWithLeaders, type RegistrationState } from "./registration.ts";
 import { type FollowedLeader, runWorkerCommand } from "./worker_command.ts";
 
@@ -99,13 +101,14 @@ async function runCommand(
   const { confDir, taskmanager: { command }, env: { logDir, logMax, pidDir } } = configuration;
   if (command === undefined) return await aborted(signal);
   await createDirectory(logDir);
+  const withheld = await withheldVariables(command.secrets);
   await runWorkerCommand(
     {
       command,
       host,
       confDir,
       addressPath: join(pidDir, `masterd-${hostname}-${Deno.pid}.address`),
-      guard: [...ownProgram(), "guard"],
+      guard: [...ownProgram(), "guard", ...guardOptions({ withheld })],
       logFile: join(logDir, `masterd-taskmanager-${hostname}-command.log`),
       logKept: logMax,
       logger: logger.named("command"),

@@ -1,4 +1,7 @@
-/** Uses the sources as both versions, unless UPGRADE_FROM and UPGRADE_TO name two tarballs. */
+/**
+ * Uses the sources as both versions, unless UPGRADE_FROM and UPGRADE_TO name two tarballs. UPGRADE_TOKEN=none
+ * omits masterd.token-file.
+ */
 import assert from "node:assert/strict";
 import { until } from "../support/until.ts";
 import { Cluster } from "./cluster.ts";
@@ -9,6 +12,7 @@ import { Network } from "./network.ts";
 
 const COUNTER = new URL("job_counter.pl", import.meta.url).pathname;
 const [FROM, TO] = ["UPGRADE_FROM", "UPGRADE_TO"].map((name) => Deno.env.get(name));
+const HAS_TOKEN = Deno.env.get("UPGRADE_TOKEN") !== "none";
 const LIMIT = { limitS: 900 };
 
 /** Writes the number and the time of each acknowledged job. */
@@ -38,10 +42,11 @@ async function startOldCluster(network: Network): Promise<Cluster> {
     servers: ["host1"],
     sessionTimeoutMs: 10_000,
     command: ["perl", COUNTER],
-    conf: 'masterd.jobmanager.ready: "7000"\nmasterd.zookeeper.server: embedded\n',
+    conf: 'masterd.jobmanager.ready: "7000"\nmasterd.zookeeper.server: embedded\n' +
+      (HAS_TOKEN ? "masterd.token-file: conf/token\n" : ""),
   });
   await unpack(operator, cluster.home, FROM);
-  await run(cluster, operator, "mkdir -p conf");
+  await run(cluster, operator, "mkdir -p conf; umask 077; echo 0123456789abcdef >conf/token");
   for (const [name, text] of Object.entries(cluster.conf)) {
     await Deno.writeTextFile(operator.path(`${cluster.home}/conf/${name}`), text);
   }
@@ -99,6 +104,49 @@ function steps({ lines }: Outcome): string[] {
   return lines.flatMap((line) => line.match(/^Restarting (master|worker)|^Handing/)?.[0] ?? []);
 }
 
+/** Moves the leader, waits for the worker to follow, and changes the state. */
+function switchOverWith(directory: string): string {
+  const steps = [
+    "status --wait 120",
+    "switchover",
+    "status --wait 120",
+    "events",
+    "pause",
+    "resume",
+    ...HAS_TOKEN ? ["state put mixed conf/masters"] : [],
+  ];
+  return steps.map((step) => `${directory}/masterd ${step}`).join(" && ");
+}
+
+/** An old and a new master each lead an old and a new worker, operated with both versions of the CLI. */
+async function mixVersions(cluster: Cluster): Promise<void> {
+  const [operator, second] = [cluster.network.host(1), cluster.network.host(2)];
+  await unpack(second, "/home/new", TO);
+  await run(
+    cluster,
+    second,
+    `bin/jobmanager.sh stop
+for daemon in jobmanager taskmanager; do
+  ~/new/masterd $daemon >~/$daemon.log 2>&1 </dev/null & echo $! >>~/pids
+done`,
+  );
+  for (const directory of [".", ".", "~/new", "~/new"]) {
+    await run(cluster, operator, switchOverWith(directory));
+    const [leader] = await run(cluster, operator, "./masterd leader");
+    await until(
+      () => run(cluster, second, "grep 'registered with leader' ~/taskmanager.log | tail -1"),
+      ([line]) => line?.includes(/host\d/.exec(leader!)![0]) ?? false,
+      { intervalMs: 500 },
+    );
+  }
+  await run(
+    cluster,
+    second,
+    "kill $(<~/pids); for pid in $(<~/pids); do tail -f --pid $pid /dev/null; done",
+  );
+  await run(cluster, operator, "bin/start-cluster.sh --wait=120");
+}
+
 const RESTART = ["Restarting master", "Handing", "Restarting master", "Restarting worker"];
 
 Deno.test({
@@ -133,6 +181,12 @@ Deno.test({
       await run(cluster, network.host(2), "[[ ! -L previous && $(ls versions | wc -l) == 1 ]]");
     });
 
+    await test.step({
+      name: "works with each mix of versions",
+      ignore: !FROM,
+      fn: () => mixVersions(cluster),
+    });
+
     await test.step("upgrades all hosts, and keeps the configuration of each", async () => {
       const outcome = await underLoad(cluster, () => upgrade(cluster, "touch bin/new README.md"));
       assert.equal(outcome.code, 0, outcome.errors);
@@ -140,6 +194,7 @@ Deno.test({
       assert.deepEqual(await filesIn(cluster, "conf"), conf);
       for (const host of network.hosts) await run(cluster, host, "ls bin/new previous/masterd");
       await run(cluster, network.host(1), "ls README.md");
+      if (FROM) await run(cluster, network.host(1), switchOverWith("."));
     });
   },
 });

@@ -49,6 +49,8 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   NOTIFY_SOCKET: SYSTEMD,
   WATCHDOG_USEC: SYSTEMD,
   WATCHDOG_PID: SYSTEMD,
+  CREDENTIALS_DIRECTORY:
+    "Set by systemd. A file in it that is named like a key for a secret sets that key.",
   FLINK_CONF_DIR: "Configuration directory if MASTERD_CONF_DIR is not set.",
   FLINK_PID_DIR: "Overrides env.pid.dir.",
   FLINK_LOG_DIR: "Overrides env.log.dir.",

@@ -1,6 +1,7 @@
 import { byPlace, formatPlace, formatProblem, type Problem } from "../../config/config_error.ts";
 import { type LoadedConfiguration, readConfiguration } from "../../config/read_configuration.ts";
 import { type LeaseSummary, summarizeLease } from "../../daemon/lease_check.ts";
+import { checkAccess } from "../../daemon/preflight/access.ts";
 import { type Findings, joinFindings } from "../../daemon/preflight/installation.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
 import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
@@ -27,6 +28,7 @@ export async function checkConfig(options: Options, context: CommandContext): Pr
   const findings = joinFindings([
     { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
     preflight,
+    { problems: [], warnings: await checkAccess(loaded) },
     online.findings ?? { problems: [], warnings: [] },
   ]);
   const problems = findings.problems.toSorted(byPlace);

@@ -23,7 +23,11 @@ export async function guard(options: Options): Promise<number> {
     input: Deno.stdin.readable,
     output: new LineWriter(Deno.stdout),
     logger,
-    dropsNetAdmin: options.flag("drop-net-admin"),
+    confinement: {
+      dropsNetAdmin: options.flag("drop-net-admin"),
+      user: options.parsed("user", JSON.parse),
+      withheld: options.list("unset"),
+    },
     afterDaemonDeath: async (own, left) => {
       if (sessionFile === undefined) return;
       // Each step of the release has a timeout of its own.

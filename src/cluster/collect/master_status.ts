@@ -25,6 +25,7 @@ export interface MasterStatus
   };
   role: Role | undefined;
   virtualIpProblem?: string;
+  cannotLead?: string;
   /** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
   connection:
     & { kind: string }
@@ -94,7 +95,7 @@ export function parseMasterStatus(
   { maxWorkers = MAX_WORKERS }: { maxWorkers?: number } = {},
 ): MasterStatus | undefined {
   const { node, clusterId, role, leader, connection, workers, command, state } = fields(document);
-  const { stateAccess, rejectedWorkers, virtualIpProblem } = fields(document);
+  const { stateAccess, rejectedWorkers, virtualIpProblem, cannotLead } = fields(document);
   const access = parseStateAccess(fields(stateAccess));
   const { host, webuiPort, rpcPort, pid, version, startedAt, now, clockStepMs } = fields(node);
   if (!isText(host) || !isPort(webuiPort) || !Number.isSafeInteger(pid)) return undefined;
@@ -122,6 +123,7 @@ export function parseMasterStatus(
     ...(isText(virtualIpProblem)
       ? { virtualIpProblem: shortText(virtualIpProblem, MAX_PROBLEM) }
       : {}),
+    ...(isText(cannotLead) ? { cannotLead: shortText(cannotLead, MAX_PROBLEM) } : {}),
     ...(isNumber(rejectedWorkers) ? { rejectedWorkers } : {}),
   };
 }

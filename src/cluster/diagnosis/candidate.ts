@@ -108,7 +108,7 @@ function ownObstacle(
   return no("paused", sentence, "Run `masterd resume` to end the pause");
 }
 
-function placeInQueue(snapshot: ClusterSnapshot, { name }: MasterSnapshot): Finding {
+function placeInQueue(snapshot: ClusterSnapshot, { name, answer }: MasterSnapshot): Finding {
   if (isSameName(leaderName(snapshot) ?? "", name)) {
     return yes("leads", `${withEpoch({ ...publishedLeader(snapshot), name })} leads`);
   }
@@ -118,6 +118,14 @@ function placeInQueue(snapshot: ClusterSnapshot, { name }: MasterSnapshot): Find
     return no("unknown-place", sentence, "Fix the other problems first");
   }
   const place = queue.findIndex(({ participant }) => isSameName(participant, name));
+  if (answer.kind === "master" && answer.status.cannotLead) {
+    const sentence = `${name} cannot lead: ${answer.status.cannotLead}`;
+    return no(
+      place < 0 ? "not-queued" : "not-ready",
+      sentence,
+      "Read its log, and run `masterd check-config` on its host",
+    );
+  }
   if (place < 0) {
     const sentence = `${name} cannot lead: it is not in the queue for leadership`;
     const advice = "Read its log; the usual reason is a missing permission in ZooKeeper";

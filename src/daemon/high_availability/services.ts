@@ -1,5 +1,6 @@
 import type { SessionCredentials, ZooKeeper } from "zookeeper";
 import type { LatestValue } from "../../async/latest_value.ts";
+import type { CampaignOptions } from "../../election/campaign.ts";
 import type { HeartbeatObserver } from "../../election/heartbeat.ts";
 import type { LeaderInformation, Leadership } from "../../election/leadership.ts";
 import type { Logger } from "../../log/logger.ts";
@@ -23,14 +24,18 @@ export interface SessionSource {
   connected(signal: AbortSignal): Promise<ZooKeeper>;
 }
 
+export type Candidacy = Pick<CampaignOptions, "participant" | "onQueued" | "signal">;
+
 /** Elects and finds the leader, with ZooKeeper, without high availability, or with a module. */
 export interface HighAvailabilityServices extends AsyncDisposable {
   /** The connection to ZooKeeper, for status and logs. */
   readonly connection: LatestValue<ConnectionState>;
   /** The current session, for other data in ZooKeeper; absent if ZooKeeper is not used. */
   readonly zookeeper?: SessionSource;
+  /** Why ZooKeeper rejects the heartbeats, without which there is no lease. */
+  readonly leaseProblem?: string;
   /** Waits until this candidate is elected. `participant` is its public name, `host:port`. */
-  campaign(options: { participant: string; signal: AbortSignal }): Promise<Leadership>;
+  campaign(options: Candidacy): Promise<Leadership>;
   /** The current leader and each change; undefined while there is none. */
   followLeader(options: { signal: AbortSignal }): AsyncIterable<LeaderInformation | undefined>;
 }

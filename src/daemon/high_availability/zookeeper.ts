@@ -19,6 +19,7 @@ import { formatSessionId } from "../../relay/session_text.ts";
 import { VERSION } from "../version.ts";
 import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../../zookeeper_access/options.ts";
 import type {
+  Candidacy,
   ConnectionState,
   HighAvailabilityServices,
   OpenOptions,
@@ -73,11 +74,16 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#prefetching = this.#prefetchTickets(this.#closing.signal);
   }
 
-  async campaign(options: { participant: string; signal: AbortSignal }): Promise<Leadership> {
+  get leaseProblem(): string | undefined {
+    return this.#heartbeat?.heartbeat.problem;
+  }
+
+  async campaign(options: Candidacy): Promise<Leadership> {
     const { namespace, tickTimeMs, tolerateSuspendedConnections } = this.#configuration;
     const candidacy = {
       layout: electionLayout(namespace),
       participant: options.participant,
+      onQueued: options.onQueued,
       version: VERSION,
       acl: nodeAcl(this.#configuration),
       logger: this.#logger.named("election"),

@@ -3,6 +3,7 @@ import type { Argv } from "../../process/command_options.ts";
 import type { Problem } from "../../config/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
+import { type CommandUser, findUser, requirePrivileges } from "../../process/command_user.ts";
 import { findProgramProblem } from "../../process/program_check.ts";
 import type { TokenRole } from "../../security/tokens.ts";
 import { readTokens } from "../token_file.ts";
@@ -49,10 +50,14 @@ function masterNeeds(installation: Installation, options: { signal?: AbortSignal
   const { highAvailability: { mode }, jobmanager: { command } } = installation.loaded.configuration;
   const needs: Need[] = [];
   const addProgram = (key: Key<unknown>, argv: Argv) => {
-    needs.push(programNeed(key, argv, { installation, ...options }));
+    needs.push(programNeed(key, argv, { installation, userName: command?.user, ...options }));
   };
   if (command !== undefined) addProgram(KEYS.jobmanagerCommand, command.argv);
   if (command?.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
+  if (command?.user !== undefined) {
+    const problem = findUser(command.user).then(() => undefined, (error: Error) => error.message);
+    needs.push({ key: KEYS.jobmanagerUser, value: command.user, problem });
+  }
   if (mode.kind === "module" && mode.specifier.startsWith("file:")) {
     const path = fileURLToPath(mode.specifier);
     needs.push({ key: KEYS.highAvailability, value: path, problem: fileProblem(path) });
@@ -83,12 +88,24 @@ function commonNeeds(
 function programNeed(
   key: Key<unknown>,
   [program]: Argv,
-  { installation: { homeDir }, signal }: { installation: Installation; signal?: AbortSignal },
+  { installation: { homeDir }, userName, signal }: {
+    installation: Installation;
+    userName?: string;
+    signal?: AbortSignal;
+  },
 ): Need {
-  const problem = findProgramProblem(program, { cwd: homeDir, signal }).then((fact) =>
-    fact && `cannot run ${program}: ${fact}; install it, or write the absolute path of a program`
-  );
+  const problem = usableUser(userName)
+    .then((user) => findProgramProblem(program, { cwd: homeDir, user, signal }))
+    .then((fact) =>
+      fact && `cannot run ${program}: ${fact}; install it, or write the absolute path of a program`
+    );
   return { key, value: program, problem };
+}
+
+/** Undefined unless this process can act as the user; other checks say why. */
+async function usableUser(name: string | undefined): Promise<CommandUser | undefined> {
+  const user = name === undefined ? undefined : await findUser(name).catch(() => undefined);
+  return user && await requirePrivileges(user).then(() => user, () => undefined);
 }
 
 async function tokenProblem(

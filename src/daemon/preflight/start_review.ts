@@ -4,6 +4,7 @@ import type { Service } from "../../async/run_together.ts";
 import { formatProblem } from "../../config/config_error.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import type { Logger } from "../../log/logger.ts";
+import { checkAccess } from "./access.ts";
 import type { Findings } from "./installation.ts";
 import { runPreflight } from "./preflight.ts";
 
@@ -27,6 +28,7 @@ export function reviewConfiguration(loaded: LoadedConfiguration, options: Review
   return async (signal) => {
     try {
       logFindings(await runPreflight(loaded, { ...options, signal }), logger);
+      logFindings({ problems: [], warnings: await checkAccess(loaded) }, logger);
       if (isOnline) logFindings(await askQuorum(loaded, signal), logger);
     } catch (error) {
       if (!signal.aborted) {

@@ -6,10 +6,17 @@ import { asError, type Logger } from "../../log/logger.ts";
 import type { LeaderState, RecoveryOutcome } from "../state/leader_state.ts";
 import { encodeArchive, groupFiles, MAX_BYTES, MAX_FILES, partEntry } from "./archive.ts";
 import { ArchiveStore, type Entries, MAX_ARCHIVE_BYTES } from "./archive_store.ts";
-import { fingerprint, type LocalFile, readFiles, realRoot, scan } from "./local_files.ts";
+import {
+  type FileOptions,
+  fingerprint,
+  type LocalFile,
+  readFiles,
+  realRoot,
+  scan,
+} from "./local_files.ts";
 import { Backup, restorePath } from "./restore.ts";
 
-export interface LeaderFilesOptions {
+export interface LeaderFilesOptions extends Pick<FileOptions, "owner"> {
   configuration: FilesConfiguration;
   state: Entries & Pick<LeaderState, "ended">;
   epoch: bigint;
@@ -101,7 +108,7 @@ export class LeaderFiles implements AsyncDisposable {
   }
 
   async #restore(options: { backup: Backup; signal: AbortSignal }): Promise<void> {
-    const { configuration: { paths }, logger } = this.#options;
+    const { configuration: { paths }, owner, logger } = this.#options;
     const size = { count: 0, bytes: 0 };
     for (const [name, files] of await this.#store.load(options)) {
       const path = paths.get(name);
@@ -109,7 +116,7 @@ export class LeaderFiles implements AsyncDisposable {
         logger.warn("discarding saved files whose path is no longer configured", { path: name });
         continue;
       }
-      await restorePath(path, files, options);
+      await restorePath(path, files, { ...options, owner });
       for (const { content } of files.filter(({ content }) => content !== undefined)) {
         size.count += 1;
         size.bytes += content!.length;
@@ -146,6 +153,7 @@ export class LeaderFiles implements AsyncDisposable {
 
   /** Reads all changed files before it writes any, so that they are from nearly the same moment. */
   async #save(options: { signal: AbortSignal }): Promise<void> {
+    const { owner } = this.#options;
     const startedAt = performance.now();
     const found = await this.#scan(options);
     const size = measure([...found.values()].flat(), this.#options.maxTotalBytes);
@@ -160,7 +168,7 @@ export class LeaderFiles implements AsyncDisposable {
         const known = this.#archives.get(key);
         const archive = known?.isSettled
           ? known
-          : { ...await pack(group, parts, options), isSettled: known !== undefined };
+          : { ...await pack(group, parts, { ...options, owner }), isSettled: known !== undefined };
         if ((length += archive.length) > MAX_ARCHIVE_BYTES) throw tooLarge(length);
         archives.set(key, archive);
         manifest.get(path)!.push(archive.parts);
@@ -172,11 +180,11 @@ export class LeaderFiles implements AsyncDisposable {
   }
 
   async #scan(options: { signal: AbortSignal }): Promise<Map<string, LocalFile[]>> {
-    const { configuration: { paths }, logger } = this.#options;
+    const { configuration: { paths }, owner, logger } = this.#options;
     const isSupported = ({ stat }: LocalFile) => stat.isFile || stat.isDirectory;
     const found = new Map<string, LocalFile[]>();
     for (const [name, path] of paths) {
-      const files = await scan(realRoot(path), options);
+      const files = await scan(realRoot(path, owner), options);
       const skipped = files.find((file) => !isSupported(file));
       if (skipped !== undefined && !this.#hasWarnedOfType) {
         logger.warn("only regular files and directories are saved", { skipped: skipped.path });
@@ -194,7 +202,7 @@ export class LeaderFiles implements AsyncDisposable {
 async function pack(
   files: readonly LocalFile[],
   contents: Map<string, Uint8Array>,
-  options: { signal: AbortSignal },
+  options: FileOptions,
 ): Promise<Omit<Archive, "isSettled">> {
   const archive = encodeArchive(await readFiles(files, options));
   const parts: string[] = [];

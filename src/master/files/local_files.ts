@@ -1,5 +1,7 @@
 import { Buffer } from "node:buffer";
+import { dirname } from "node:path";
 import { delay } from "../../async/delay.ts";
+import type { CommandUser } from "../../process/command_user.ts";
 import { MAX_BYTES, MAX_FILES, type SavedFile } from "./archive.ts";
 
 /** A file, directory or anything else on this host. */
@@ -10,6 +12,12 @@ export interface LocalFile {
   stat: Deno.FileInfo;
 }
 
+export interface FileOptions {
+  /** The user of the command, if it has its own. It must not reach other files with the privileges of the daemon. */
+  owner?: CommandUser;
+  signal: AbortSignal;
+}
+
 /** Larger contents are read and written asynchronously. */
 export const SMALL_BYTES = 64 * 1024;
 const SLICE_MS = 10;
@@ -17,7 +25,13 @@ const READ_ATTEMPTS = 5;
 const READ_PAUSE_MS = 20;
 
 /** Resolves a configured path. It may be a symbolic link; links below it are never followed. */
-export function realRoot(path: string): string {
+export function realRoot(path: string, owner?: CommandUser): string {
+  for (let part = path; owner !== undefined && part !== "/"; part = dirname(part)) {
+    const stat = ifExists(() => Deno.lstatSync(part));
+    if (stat?.isSymlink && stat.uid === owner.uid) {
+      throw new Error(`${part} is a symbolic link of ${owner.name}, which masterd does not follow`);
+    }
+  }
   return ifExists(() => Deno.realPathSync(path)) ?? path;
 }
 
@@ -71,7 +85,7 @@ export function fingerprint(files: readonly LocalFile[]): string {
 /** Reads regular files and directories. Omits files that were deleted since the scan. */
 export async function readFiles(
   files: readonly LocalFile[],
-  options: { signal: AbortSignal },
+  options: FileOptions,
 ): Promise<SavedFile[]> {
   const read: SavedFile[] = [];
   await forEachFile(files, async (local) => {
@@ -86,12 +100,16 @@ export async function readFiles(
 /** Appending to the file or replacing it does not disturb the read; overwriting it does. */
 async function readFile(
   { name, path }: LocalFile,
-  options: { signal: AbortSignal },
+  options: FileOptions,
 ): Promise<SavedFile | undefined> {
   using file = ifExists(() => Deno.openSync(path));
   if (file === undefined) return undefined;
   for (let attempt = 1; attempt <= READ_ATTEMPTS; attempt++) {
     const stat = file.statSync();
+    // Checked on the open file, because its path may have become a link since the scan.
+    if (options.owner !== undefined && stat.uid !== options.owner.uid) {
+      throw new Error(`${path} does not belong to ${options.owner.name}; run chown on it`);
+    }
     if (stat.size > MAX_BYTES) break;
     const content = await readStart(file, stat.size);
     // Timestamps are too coarse to show a write during the read.

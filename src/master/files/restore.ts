@@ -2,16 +2,22 @@ import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import type { Logger } from "../../log/logger.ts";
 import type { SavedFile } from "./archive.ts";
-import { forEachFile, type LocalFile, realRoot, scan, SMALL_BYTES } from "./local_files.ts";
+import {
+  type FileOptions,
+  forEachFile,
+  type LocalFile,
+  realRoot,
+  scan,
+  SMALL_BYTES,
+} from "./local_files.ts";
 
 /** Without the set-user-ID and set-group-ID bits: stored data must not grant privileges. */
 const RESTORED_BITS = 0o1777;
 const OWNER_BITS = 0o700;
 const NEW_FILE: Deno.WriteFileOptions = { createNew: true, mode: 0o600 };
 
-interface RestoreOptions {
+interface RestoreOptions extends FileOptions {
   backup: Backup;
-  signal: AbortSignal;
 }
 
 /**
@@ -23,7 +29,7 @@ export async function restorePath(
   saved: readonly SavedFile[],
   options: RestoreOptions,
 ): Promise<void> {
-  const root = realRoot(path);
+  const root = realRoot(path, options.owner);
   const kept = await removeOutdated(await scan(root, options), saved, options);
   if (saved.length > 0) Deno.mkdirSync(dirname(root), { recursive: true });
   await forEachFile(saved.filter(({ name }) => !kept.has(name)), async ({ name, content }) => {
@@ -35,7 +41,7 @@ export async function restorePath(
   // A directory comes after its contents, because its mode may deny access to them.
   await forEachFile(
     saved.toReversed(),
-    (file) => setAttributes(join(root, file.name), file),
+    (file) => setAttributes(join(root, file.name), file, options),
     options,
   );
 }
@@ -72,15 +78,19 @@ async function isEqual({ path, stat }: LocalFile, saved: SavedFile | undefined):
   return Buffer.compare(content, saved.content) === 0;
 }
 
-function setAttributes(path: string, { uid, gid, mode, modifiedMs }: SavedFile): void {
+function setAttributes(path: string, file: SavedFile, { owner }: FileOptions): void {
+  const { mode, modifiedMs } = file;
+  // The user of the command may have other IDs on each host.
+  const uid = owner?.uid ?? file.uid;
+  const gid = owner === undefined || owner.groups.includes(file.gid) ? file.gid : owner.gid;
   const stat = Deno.lstatSync(path);
-  const isRoot = Deno.uid() === 0;
-  // Only root can change the files of other users, give files away, or choose any group.
-  if (!isRoot && stat.uid !== Deno.uid()) return;
+  const isPrivileged = Deno.uid() === 0 || owner !== undefined;
+  // Only a privileged daemon can change the files of other users, give files away, or choose any group.
+  if (!isPrivileged && stat.uid !== Deno.uid()) return;
   try {
-    if (stat.uid !== uid || stat.gid !== gid) Deno.chownSync(path, isRoot ? uid : null, gid);
+    if (stat.uid !== uid || stat.gid !== gid) Deno.chownSync(path, isPrivileged ? uid : null, gid);
   } catch (error) {
-    if (isRoot || !(error instanceof Deno.errors.PermissionDenied)) throw error;
+    if (isPrivileged || !(error instanceof Deno.errors.PermissionDenied)) throw error;
   }
   if (modifiedMs !== undefined && stat.mtime?.getTime() !== modifiedMs) {
     Deno.utimeSync(path, new Date(modifiedMs), new Date(modifiedMs));

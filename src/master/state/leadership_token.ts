@@ -19,16 +19,17 @@ export class LeadershipToken implements AsyncDisposable {
   }
 
   /**
-   * Replaces the file, which only this user may read. A new leader waits for this, and synchronous calls need a
+   * Replaces the file, which only its owner may read. A new leader waits for this, and synchronous calls need a
    * fraction of the time.
    */
-  write(): void {
+  write(ownerId?: number): void {
     const { path } = this;
     Deno.mkdirSync(dirname(path), { recursive: true });
     // Overwriting the old file would follow a symbolic link and keep a wrong mode.
     const newPath = `${path}.${crypto.randomUUID()}`;
     try {
       Deno.writeTextFileSync(newPath, `${this.#token}\n`, { createNew: true, mode: 0o600 });
+      if (ownerId !== undefined) Deno.chownSync(newPath, ownerId, null);
       Deno.renameSync(newPath, path);
     } catch (error) {
       remove(newPath).catch(() => {});

@@ -6,6 +6,7 @@ import { rpcOrigin } from "../../http/call.ts";
 import type { LeaderPlace, StateCalls } from "../../http/state_calls.ts";
 import type { StateAccess, StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
+import type { CommandUser } from "../../process/command_user.ts";
 import { CoolDown } from "../../process/cool_down.ts";
 import { StateReader } from "../../state/state_reader.ts";
 import { StateStore, type StateStoreOptions } from "../../state/state_store.ts";
@@ -29,6 +30,8 @@ export interface StateServiceOptions {
   zookeeper: SessionSource;
   /** The file with the token for the command. */
   tokenPath: string;
+  /** Owns the token and the saved files, if it is not the user of the daemon. */
+  commandUser?: CommandUser;
   /** The published leader. */
   leader: () => LeaderInformation | undefined;
   logger: Logger;
@@ -192,7 +195,15 @@ export class StateService implements AsyncDisposable {
       this.#options;
     const onChange = () => this.#options.onChange?.(this.status!);
     return configuration &&
-      new LeaderFiles({ configuration, state, epoch, maxTotalBytes, logger, onChange });
+      new LeaderFiles({
+        owner: this.#options.commandUser,
+        configuration,
+        state,
+        epoch,
+        maxTotalBytes,
+        logger,
+        onChange,
+      });
   }
 
   #openStore(access: Pick<StateStoreOptions, "zk" | "fence" | "storage">): StateStore {
@@ -217,7 +228,7 @@ export class StateService implements AsyncDisposable {
     const token = this.#nextToken;
     this.#nextToken = new LeadershipToken(tokenPath);
     try {
-      token.write();
+      token.write(this.#options.commandUser?.uid);
       this.#token = token;
       return token;
     } catch (error) {

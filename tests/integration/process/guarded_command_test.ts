@@ -60,7 +60,7 @@ Deno.test("a launcher that received an incomplete command because its guard died
     environment: { A: "1" },
   };
   const all = encodeLaunch(launch);
-  const [program, ...args] = launcherArgv(["sh"]);
+  const [program, ...args] = launcherArgv({ hasParentDeathSignal: false, hasCgroup: false }, {});
   for (let length = 0; length <= all.length; length++) {
     const child = new Deno.Command(program!, { args, stdin: "piped", stdout: "piped" }).spawn();
     const input = child.stdin.getWriter();

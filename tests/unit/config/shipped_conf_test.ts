@@ -13,6 +13,7 @@ Deno.test("conf/flink-conf.yaml is valid with all its examples uncommented", asy
   const text = await Deno.readTextFile(SHIPPED);
   const everything = text.replaceAll(/^# (?=[\w-]+(?:\.[\w-]+)+: )/gm, "");
   await withConfDir({ "flink-conf.yaml": everything }, async (confDir) => {
+    await Deno.mkdir(`${confDir}/secrets`);
     const source = { confDir, homeDir: confDir, environment: {}, dynamicProperties: [] };
     const loaded = await loadConfiguration(source);
     assert.deepEqual(loaded.warnings, []);

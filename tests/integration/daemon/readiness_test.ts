@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { connect, digestAuthentication, OPEN_ACL } from "zookeeper";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { until } from "../../support/until.ts";
+import { checkAnswer } from "../../unit/docs/openapi.ts";
+import { TokenCluster } from "./token_cluster.ts";
+
+const LOGIN = "high-availability.zookeeper.client.authorization";
+
+async function untilUnready(cluster: TokenCluster, port: number, reason: RegExp): Promise<void> {
+  await until(
+    async () => await (await cluster.fetch(port, "/ready")).text(),
+    (text) => reason.test(text),
+  );
+  for (const path of ["/ready", "/standby"]) {
+    const response = await cluster.fetch(port, path);
+    assert.equal(response.status, 503);
+    await checkAnswer(`GET ${path}`, response);
+  }
+  assert.equal(await cluster.statusOf(port, "/live"), 200);
+}
+
+Deno.test("a master with a wrong ZooKeeper password is not ready until it may join the election", async () => {
+  await using cluster = await TokenCluster.create(
+    `high-availability.zookeeper.client.acl: creator\n${LOGIN}: digest:ann:right\n`,
+  );
+  const [first, second] = cluster.ports;
+  await cluster.leader(first);
+  cluster.master(second, "-D", `${LOGIN}=digest:ann:wrong`);
+  await untilUnready(cluster, second, /cannotLead.*(NoAuth|permission)/i);
+
+  await using zk = await connect(cluster.server.address, {
+    authentications: [digestAuthentication("ann", "right")],
+    signal: testTimeout(),
+  });
+  const open = async (path: string) => {
+    const { children } = await zk.getChildren(path);
+    await zk.setAcl(path, OPEN_ACL);
+    for (const child of children) await open(`${path}/${child}`);
+  };
+  await open("/flink");
+  await until(() => cluster.statusOf(second, "/standby"), (status) => status === 200);
+});
+
+Deno.test("a standby without the program of its command is not ready", async () => {
+  await using cluster = await TokenCluster.create();
+  const [first, second] = cluster.ports;
+  await cluster.leader(first);
+  cluster.master(second, "-D", "masterd.jobmanager.command=/no/program");
+  await untilUnready(cluster, second, /cannot run \/no\/program: no such file/);
+});
