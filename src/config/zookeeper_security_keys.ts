@@ -23,6 +23,7 @@ export const ZOOKEEPER_SECURITY_KEYS = {
   zookeeperKeyFile: optional({
     name: "masterd.zookeeper.tls.key-file",
     description: "PEM file with the private key of the client certificate for ZooKeeper.",
+    isSecretFile: true,
     parse: parsePath,
   }),
   zookeeperVerifyHostname: defaulted({
@@ -36,6 +37,7 @@ export const ZOOKEEPER_SECURITY_KEYS = {
     name: "masterd.zookeeper.sasl.jaas-file",
     description:
       "JAAS file with the password or keytab for ZooKeeper. Default: java.security.auth.login.config in env.java.opts.",
+    isSecretFile: true,
     parse: parsePath,
   }),
   saslRequired: optional({

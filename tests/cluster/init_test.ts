@@ -49,6 +49,11 @@ Deno.test({
       { intervalMs: 1000 },
     );
     await inHome("bin/cluster-status.sh --wait 120");
+    await inHome("echo 'ann read 0123456789abcdef' >>conf/tokens && bin/deploy-cluster.sh");
+    await inHome(
+      "until grep -q 'tokens reloaded.*,ann' log/*; do sleep 0.5; done",
+      network.host(2),
+    );
     const first = await leaderAmong(network.hosts);
     await inHome("echo 42 | ./masterd state put answer -", first);
     await first.kill();

@@ -5,6 +5,7 @@ import { checkAccess } from "../../daemon/preflight/access.ts";
 import { type Findings, joinFindings } from "../../daemon/preflight/installation.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
 import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
+import { checkServerSecrets } from "../../daemon/preflight/zookeeper_secrets.ts";
 import { describeError } from "../../log/logger.ts";
 import type { CommandContext } from "../command_context.ts";
 import { sourceFor } from "../configuration_files.ts";
@@ -25,10 +26,13 @@ export async function checkConfig(options: Options, context: CommandContext): Pr
     signal,
   });
   const online = options.flag("online") ? await checkOnline(loaded, signal) : {};
+  const ofServer = preflight.zooCfg
+    ? await checkServerSecrets(preflight.zooCfg, source.confDir)
+    : [];
   const findings = joinFindings([
     { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
     preflight,
-    { problems: [], warnings: await checkAccess(loaded) },
+    { problems: [], warnings: [...await checkAccess(loaded), ...ofServer] },
     online.findings ?? { problems: [], warnings: [] },
   ]);
   const problems = findings.problems.toSorted(byPlace);

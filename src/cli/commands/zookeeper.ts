@@ -5,6 +5,7 @@ import {
   resolveEmbeddedZooCfg,
 } from "../../config/zoo_cfg/embedded_server.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
+import { checkServerSecrets } from "../../daemon/preflight/zookeeper_secrets.ts";
 import { claimDataDirectory } from "../../daemon/zookeeper_server/data_directory.ts";
 import { checkSecurityFiles } from "../../daemon/zookeeper_server/security.ts";
 import { runZooKeeperServer } from "../../daemon/zookeeper_server/zookeeper_server.ts";
@@ -48,5 +49,10 @@ async function prepare(
   const { dataDir, directory } = await embeddedDirectoriesOf(parsed, { peerId, homeDir }, context);
   const isNew = await claimDataDirectory(dataDir, peerId, context.printError);
   if (isNew) reportDefaultDirectory(parsed, { peerId, dataDir }, context);
-  return { zooCfg, zooWarnings: [...reviewZooCfg(parsed), ...zooCfg.warnings], directory };
+  const ofSecrets = await checkServerSecrets(parsed, confDir);
+  return {
+    zooCfg,
+    zooWarnings: [...reviewZooCfg(parsed), ...zooCfg.warnings, ...ofSecrets],
+    directory,
+  };
 }

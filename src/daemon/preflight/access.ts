@@ -9,17 +9,23 @@ import type { Setting } from "../../config/setting_resolver.ts";
 import { DYNAMIC_PROPERTY } from "../../config/sources.ts";
 import { findUser, mayEnter, requirePrivileges } from "../../process/command_user.ts";
 import { secretFileWarning } from "../../security/secret_file.ts";
+import { keytabWarning } from "./zookeeper_secrets.ts";
 
 /**
  * Warns about secrets and ports that are open to others. It is separate from the preflight, whose warnings change the
  * exit code of `masterd doctor`.
  */
 export async function checkAccess(loaded: LoadedConfiguration): Promise<Problem[]> {
+  const { sasl } = loaded.configuration.zookeeper;
   const checks = [
     ...loaded.settings.filter(({ hasEffect }) => hasEffect).map((setting) => ({
       key: setting.key,
       result: exposureOf(setting, loaded),
     })),
+    {
+      key: KEYS.jaasFile.name,
+      result: sasl?.jaasFile && keytabWarning(sasl.jaasFile, sasl.context),
+    },
     { key: KEYS.tokenFile.name, result: checkWorkerAccess(loaded) },
     { key: KEYS.jobmanagerUser.name, result: checkCommandUser(loaded) },
   ];
@@ -35,7 +41,8 @@ async function exposureOf(
   { places, configuration }: LoadedConfiguration,
 ): Promise<string | undefined> {
   const meaning = lookUpKey(key);
-  if (meaning.kind !== "known") return undefined;
+  // The preflight checks the JAAS file, which is secret only if it contains a password.
+  if (meaning.kind !== "known" || meaning.key === KEYS.jaasFile) return undefined;
   if (meaning.key.isSecretFile) return await secretFileWarning(value);
   if (!meaning.key.isSensitive) return undefined;
   const { confDir, jobmanager, taskmanager } = configuration;

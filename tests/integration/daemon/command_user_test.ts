@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { text as textOf } from "node:stream/consumers";
 import { findUser, requirePrivileges } from "../../../src/process/command_user.ts";
+import { GuardedCommand } from "../../../src/process/guarded_command.ts";
 import { until } from "../../support/until.ts";
 import { logged, TokenCluster } from "./token_cluster.ts";
 
@@ -128,6 +130,17 @@ Deno.test(
     assert.match(text, /this host has no user no-such-user/);
   },
 );
+
+Deno.test("the parent death signal outlasts the change of the user", { ignore }, async () => {
+  const tools = { hasParentDeathSignal: true, hasCgroup: false };
+  const command = new GuardedCommand({ id: crypto.randomUUID() }, tools, { user });
+  await command.run({ command: ["setpriv", "--dump"], environment: { LC_ALL: "C" } });
+  assert.match(
+    await textOf(command.output()),
+    new RegExp(`^uid: ${user!.uid}$.*death signal: KILL`, "ms"),
+  );
+  await command.status;
+});
 
 Deno.test("commands of leaders and workers inherit all secrets, or only the listed ones", async () => {
   await using cluster = await TokenCluster.create(

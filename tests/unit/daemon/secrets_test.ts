@@ -4,7 +4,13 @@ import { formatProblem } from "../../../src/config/config_error.ts";
 import { KEYS } from "../../../src/config/keys.ts";
 import { readConfiguration } from "../../../src/config/read_configuration.ts";
 import { SECRET_KEYS } from "../../../src/config/secret_sources.ts";
+import { parseZooCfg } from "../../../src/config/zoo_cfg/zoo_cfg.ts";
 import { checkAccess } from "../../../src/daemon/preflight/access.ts";
+import {
+  checkServerSecrets,
+  keytabWarning,
+} from "../../../src/daemon/preflight/zookeeper_secrets.ts";
+import { TestDirectory } from "./test_directory.ts";
 
 const LOGIN = KEYS.authorization.name;
 const CONF = "conf/flink-conf.yaml";
@@ -86,4 +92,26 @@ Deno.test("every key that is named like a secret is marked as one", () => {
   const names = Object.values(KEYS).map(({ name }) => name)
     .filter((name) => /(password|secret|token|key|keytab|credentials|jaas)([-.]file)?$/.test(name));
   assert.deepEqual(names.filter((name) => !SECRET_KEYS.has(name)), []);
+});
+
+Deno.test("checkServerSecrets() finds the key, the passwords and the keytab of a ZooKeeper server", async () => {
+  await using directory = await TestDirectory.create();
+  const [key, jaas, keytab] = [
+    directory.path("key"),
+    directory.path("jaas"),
+    directory.path("keytab"),
+  ];
+  const sections =
+    `Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_ann="x"; };
+Client { com.sun.security.auth.module.Krb5LoginModule required keyTab="${keytab}"; };`;
+  for (const path of [key, jaas, keytab]) await Deno.writeTextFile(path, sections, { mode: 0o660 });
+  const text =
+    `server.1=localhost:2888:3888\nssl.keyStore.location=${key}\njava.security.auth.login.config=${jaas}\n`;
+  const warnings = await checkServerSecrets(parseZooCfg(text, "zoo.cfg", { baseDir: "/" }), "/");
+  assert.deepEqual(warnings.map(({ message }) => /change (.*) \(mode/.exec(message)?.[1]), [
+    key,
+    jaas,
+    keytab,
+  ]);
+  assert.equal(await keytabWarning(jaas, "Client"), warnings[2]!.message);
 });
