@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Prints masterd's Deno permissions, one flag per line, for the binary and for tools/masterd.sh. Network, files and
-# programs are not restricted further, because addresses, paths and commands come from the configuration.
+# programs are not restricted further, because addresses, paths and commands come from the configuration. Each process
+# revokes what it does not need: see src/cli/permissions.ts.
 set -euo pipefail
 
 main() {

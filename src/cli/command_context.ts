@@ -12,6 +12,7 @@ import {
   standardOutput,
   type Terminal,
 } from "./byte_streams.ts";
+import type { Features, Permission } from "./permissions.ts";
 
 /** The interface between a command and its process. */
 export interface CommandContext {
@@ -31,6 +32,10 @@ export interface CommandContext {
   /** Writes a line to standard error. */
   printError(line: string): void;
   exit(code: number): void;
+  /** Absent if the command shares its process. */
+  readonly revoke?: (permission: Permission) => void;
+  /** Revokes the permissions that only unused features need. `loadFor()` calls it. */
+  readonly limitTo?: (features: Features) => void;
 }
 
 export function processContext(options: { exit: (code: number) => void }): CommandContext {
@@ -48,6 +53,7 @@ export function processContext(options: { exit: (code: number) => void }): Comma
     print: (line) => write(Deno.stdout, `${line}\n`),
     printError: (line) => write(Deno.stderr, `${line}\n`),
     exit: options.exit,
+    revoke: (name) => void Deno.permissions.revokeSync({ name }),
   };
 }
 

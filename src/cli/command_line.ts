@@ -7,6 +7,7 @@ import { EXIT_FAILED, EXIT_OK, exitCodeOf } from "./exit_code.ts";
 import { errorMessage, UsageError } from "./errors.ts";
 import { commandHelp, generalHelp, groupHelp } from "./help.ts";
 import { parseOptions } from "./options.ts";
+import { limitPermissions } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
 import { styleFor } from "./style.ts";
 import { suggestion } from "./suggestion.ts";
@@ -92,8 +93,9 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
+    const limitTo = context.revoke && limitPermissions(name, context.revoke);
     const action = await command.load();
-    return await action(options, context);
+    return await action(options, { ...context, limitTo });
   } catch (error) {
     if (!(error instanceof UsageError) || command.scriptUsage === undefined) throw error;
     context.printError(`Usage: ${command.scriptUsage}`);

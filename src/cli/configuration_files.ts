@@ -6,6 +6,7 @@ import type { ConfigurationSource } from "../config/sources.ts";
 import { resolvePath } from "../config/path_value.ts";
 import type { InstalledPackage } from "../daemon/own_program.ts";
 import type { Options } from "./options.ts";
+import { featuresOf } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
 
 /** The directories of an installation. */
@@ -94,8 +95,14 @@ function isConfDir(path: string): boolean {
   });
 }
 
-export function loadFor(options: Options, context: CommandContext): Promise<LoadedConfiguration> {
-  return loadConfiguration(sourceFor(options, context));
+/** Loads the configuration, and revokes the permissions that it does not need. */
+export async function loadFor(
+  options: Options,
+  context: CommandContext,
+): Promise<LoadedConfiguration> {
+  const loaded = await loadConfiguration(sourceFor(options, context));
+  context.limitTo?.(featuresOf(loaded.configuration));
+  return loaded;
 }
 
 /** Returns the configuration if the mode is `zookeeper`. Otherwise the error contains `reason`. */

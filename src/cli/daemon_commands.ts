@@ -192,6 +192,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         values: "file",
         summary: "Session to close after the daemon died",
       },
+      "sasl": { kind: "flag", summary: "Keeps the permission to use Kerberos for that session" },
       "drop-net-admin": {
         kind: "flag",
         summary: "Runs the command without the capability to change addresses",

@@ -282,6 +282,7 @@ export async function openLeaderCommand(
       ...ownProgram(),
       "guard",
       ...(sessionFile ? ["--session-file", sessionFile] : []),
+      ...(configuration.zookeeper.sasl ? ["--sasl"] : []),
       ...guardOptions(confinement),
     ],
     logFile: join(logDir, `masterd-jobmanager-${Deno.hostname()}-${webuiPort}-command.log`),

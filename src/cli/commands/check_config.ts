@@ -12,6 +12,7 @@ import { sourceFor } from "../configuration_files.ts";
 import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
+import { featuresOf } from "../permissions.ts";
 
 /** Prints the effective configuration with the origin of each value, or all problems. */
 export async function checkConfig(options: Options, context: CommandContext): Promise<number> {
@@ -19,6 +20,7 @@ export async function checkConfig(options: Options, context: CommandContext): Pr
   const { signal } = interruption;
   const source = sourceFor(options, context);
   const { problems: ownProblems, ...loaded } = await readConfiguration(source);
+  context.limitTo?.(featuresOf(loaded.configuration));
   const preflight = await runPreflight(loaded, {
     ...source,
     zookeeperHome: context.environment.ZOOKEEPER_HOME,

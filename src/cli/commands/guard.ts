@@ -4,6 +4,7 @@ import { createLogger } from "../../log/logger.ts";
 import { runGuard } from "../../process/guard.ts";
 import { LineWriter } from "../../process/lines.ts";
 import { killWorkload, type Workload } from "../../process/workload.ts";
+import type { CommandContext } from "../command_context.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";
 
@@ -12,7 +13,8 @@ import type { Options } from "../options.ts";
 const IGNORED_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
 
 /** Runs a command for the daemon that started this process, and kills it when the daemon requests it or dies. */
-export async function guard(options: Options): Promise<number> {
+export async function guard(options: Options, context: CommandContext): Promise<number> {
+  context.limitTo?.({ sasl: options.flag("sasl") });
   for (const name of IGNORED_SIGNALS) Deno.addSignalListener(name, () => {});
   const errors = new LineWriter(Deno.stderr);
   const logger = createLogger("guard", { write: (line) => errors.write(line) });

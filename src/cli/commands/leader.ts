@@ -24,6 +24,7 @@ const DEFAULT_EXEC_TIMEOUT_MS = 60_000;
 export async function leader(options: Options, context: CommandContext): Promise<number> {
   const waitMs = waitOf(options);
   const execCommand = execCommandOf(options, context);
+  context.limitTo?.({ program: execCommand !== undefined });
   const { configuration } = await loadFor(options, context);
   if (execCommand !== undefined || options.flag("watch")) {
     return await watchLeader(configuration, { options, context, waitMs, execCommand });

@@ -37,6 +37,7 @@ const CLOSE_LIMIT_MS = 10_000;
 export async function run(options: Options, context: CommandContext): Promise<number> {
   const argv = options.list("") as Argv;
   const { quorum, access } = await ensembleFrom(options, context);
+  context.limitTo?.({ sasl: access?.sasl !== undefined });
   const port = options.integer("zookeeper-port", 65535) ?? 0;
   const problem = await findProgramProblem(argv[0], { cwd: context.workingDirectory });
   if (problem !== undefined) {

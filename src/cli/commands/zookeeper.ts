@@ -20,6 +20,7 @@ const DEFAULT_PEER_ID = 0;
 /** Runs the embedded ZooKeeper server until it stops. */
 export async function zookeeper(options: Options, context: CommandContext): Promise<number> {
   const { zooCfg, zooWarnings, directory } = await prepare(options, context);
+  context.limitTo?.({ serverSasl: zooCfg.sasl !== undefined });
   const { configuration, warnings } = await loadFor(options, context);
   const krb5Conf = configuration.kerberos.login?.krb5Conf;
   const start = {

@@ -1,5 +1,6 @@
 export type KerberosErrorKind =
   | "missing-library"
+  | "not-enabled"
   | "configuration"
   | "no-ticket"
   | "expired-ticket"
@@ -12,6 +13,7 @@ export type KerberosErrorKind =
 
 const ADVICE: Readonly<Record<KerberosErrorKind, string>> = {
   "missing-library": "install MIT Kerberos: libgssapi-krb5-2 on Debian, krb5-libs on Red Hat",
+  "not-enabled": "start it with the same login settings as the masters",
   "configuration":
     "check the realm and its KDC in /etc/krb5.conf, or set security.kerberos.krb5-conf.path",
   "no-ticket": "run kinit as the user of masterd, or set security.kerberos.login.keytab",

@@ -64,7 +64,11 @@ export function gssapi(): Library["symbols"] {
     library ??= Deno.dlopen(LIBRARY, SYMBOLS);
     return library.symbols;
   } catch (cause) {
-    if (cause instanceof Deno.errors.NotCapable) throw cause;
+    if (cause instanceof Deno.errors.NotCapable) {
+      throw new KerberosError("not-enabled", "This process was started without Kerberos", {
+        cause,
+      });
+    }
     throw new KerberosError("missing-library", `Cannot load ${LIBRARY}`, { cause });
   }
 }
