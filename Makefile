@@ -40,8 +40,17 @@ build: ## Builds the binary dist/masterd
 launcher: ## Builds dist/package/masterd, which runs on the supported Deno like the packages
 	@tools/launcher.sh
 
-dist: ## Builds the tarball for hosts, dist/masterd-VERSION-linux-x86_64.tar.gz
+dist: ## Builds the tarballs for hosts, dist/masterd-VERSION-linux-*.tar.gz
 	@tools/dist.sh
+
+packages: ## Builds .deb, .rpm and npm packages in dist; SIGNING_KEY=FILE signs their checksums
+	@tools/packages.sh
+
+test-packages: ## Installs, upgrades and removes the packages in Debian 12 with systemd; needs root
+	@tests/packages/run.sh
+
+notices: ## Generates third_party after a change of Deno or a dependency; needs cargo
+	@tools/deno.sh run --allow-all tools/notices.ts $$(tools/runtime.sh --version) 2.6.10
 
 newest: ## Checks types and runs the unit tests with the newest Deno
 	@tools/newest.sh

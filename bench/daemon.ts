@@ -28,7 +28,7 @@ export async function measureDaemon(binary: string, address: string): Promise<Da
   };
 }
 
-async function measureStart(
+export async function measureStart(
   binary: string,
   address: string,
   options: { idleMs?: number } = {},

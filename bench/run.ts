@@ -1,6 +1,6 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `relay`, `tls` or `quorum`. The ZooKeeper clients are measured on the same server in alternating rounds, so that
+ * `failover`, `runtime`, `relay`, `tls` or `quorum`. The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
 import { connect } from "zookeeper";
@@ -15,6 +15,7 @@ import { printPhases } from "./failover/phases.ts";
 import { printFailovers } from "./failover/run.ts";
 import { measureHandovers } from "./handover.ts";
 import { printRelay } from "./relay/run.ts";
+import { printRuntimes } from "./runtimes.ts";
 import { printQuorum } from "./zookeeper_server/run.ts";
 import { printState } from "./state/run.ts";
 import { printStorage } from "./state/storage.ts";
@@ -38,6 +39,7 @@ const MEASURED: OperationCounts = {
 };
 const NODE_BYTES = 100;
 const BINARY = new URL("../dist/masterd", import.meta.url).pathname;
+const LAUNCHER = new URL("../dist/package/masterd", import.meta.url).pathname;
 
 /** A client and its results. */
 interface MeasuredClient {
@@ -79,7 +81,10 @@ async function main(): Promise<void> {
   if (Deno.args.includes("storage")) return await printStorage();
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);
   if (Deno.args.includes("status")) return await printOnlyStatus();
-  if (Deno.args.includes("failover")) return await printPhases(BINARY);
+  if (Deno.args.includes("failover")) return await printPhases({ masterd: BINARY });
+  if (Deno.args.includes("runtime")) {
+    return await printRuntimes({ binary: BINARY, launcher: LAUNCHER });
+  }
   if (Deno.args.includes("relay")) return await printOnlyRelay();
   if (Deno.args.includes("tls")) return await printTls();
   if (Deno.args.includes("quorum")) return await printQuorumIfBuilt();
@@ -215,7 +220,7 @@ async function printRelayIfBuilt(address: string): Promise<void> {
 async function printFailoversIfBuilt(): Promise<void> {
   if (!await isBuilt()) return console.log("skipped: failover: dist/masterd is not built");
   await printFailovers(BINARY);
-  await printPhases(BINARY);
+  await printPhases({ masterd: BINARY });
 }
 
 async function printQuorumIfBuilt(): Promise<void> {

@@ -13,6 +13,12 @@ install_newest() {
 }
 
 main() {
+  local supported
+  supported="$("${root}/tools/runtime.sh" --version)"
+  if [[ "$(npm view deno version)" == "${supported}" ]]; then
+    echo "Nothing to check: the supported Deno, ${supported}, is the newest on npm"
+    return
+  fi
   install_newest
   local binaries=("${directory}"/node_modules/@deno/linux-*-glibc/deno)
   export MASTERD_DENO="${binaries[0]}" DENO_DIR="${root}/.cache/newest"

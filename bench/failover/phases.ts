@@ -20,9 +20,9 @@ interface Phases {
  * Prints how long the phases of masterd's failover take. With MASTERD_BASELINE, another binary is measured in
  * alternating rounds, so that other load on the machine affects both equally.
  */
-export async function printPhases(binary: string): Promise<void> {
+export async function printPhases(programs: Readonly<Record<string, string>>): Promise<void> {
   const baseline = Deno.env.get("MASTERD_BASELINE");
-  const binaries = baseline === undefined ? { masterd: binary } : { masterd: binary, baseline };
+  const binaries = baseline === undefined ? programs : { ...programs, baseline };
   await using server = await ZooKeeperServer.start({ tickTimeMs: TICK_TIME_MS });
   await createParent(server.address, "/bench");
   await using stack = new AsyncDisposableStack();

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Checks that builds are reproducible: packs the last commit again in a clone with another path, home, umask and
-# environment, and compares the result with the tarballs of `make dist`.
+# environment, and compares the result with the files of `make dist packages`.
 set -euo pipefail
 
 root="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/../..")"
@@ -10,7 +10,7 @@ trap 'rm -rf -- "${directory}"' EXIT
 
 main() {
   local archive
-  local -a archives=("${root}"/dist/masterd-*.tar.gz)
+  local -a archives=("${root}"/dist/masterd[-_]*.{tar.gz,tgz,deb,rpm})
   git clone --quiet "${root}" "${clone}"
   # Downloads may be shared, build results may not.
   ln -s "${root}/.tools" "${clone}/.tools"
@@ -18,7 +18,7 @@ main() {
   cp -r "${root}/.cache/deno/npm" "${clone}/.cache/deno"
   umask 077
   HOME="${directory}/home" DENO_DIR="${directory}/cache" GZIP=-1 TAR_OPTIONS=--sort=none \
-    "${clone}/tools/dist.sh"
+    make --no-print-directory -C "${clone}" dist packages
   for archive in "${archives[@]}"; do
     cmp "${archive}" "${clone}/dist/${archive##*/}"
     echo "the same bytes: ${archive##*/}"

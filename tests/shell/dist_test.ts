@@ -9,15 +9,14 @@ const ARCHIVE = "masterd-1.2.3-linux-x86_64.tar.gz";
 const ARM64_ARCHIVE = "masterd-1.2.3-linux-arm64.tar.gz";
 const TIME = "1700000000";
 const FACTS = "commit=1;";
-const BINARY = `#!/bin/sh\nprintf "masterd 1.2.3\\ncommit 1\\n"\n# ${FACTS}\n`;
+const BINARY = `#!/bin/sh\nprintf "masterd 1.2.3\\ncommit 1\\n"\n# ${FACTS}base=denort 2.6.10\n`;
 /**
- * Records its arguments and builds the binary, unless a file `no-base` simulates a missing base
- * binary.
+ * Records its arguments and builds the binary, unless a file `no-base` contains an exit code.
  */
 const BUILD = `#!/usr/bin/env bash
 set -euo pipefail
 echo "$@" >>calls
-[[ ! -e no-base ]] || { echo "No base of a binary for $1" >&2; exit 1; }
+[[ ! -e no-base ]] || { echo "No base of a binary for $1" >&2; exit "$(<no-base)"; }
 output=dist/masterd
 [[ "$1" == x86_64 ]] || output+="-$1"
 cp binary "\${output}"
@@ -29,23 +28,31 @@ class Clone implements AsyncDisposable {
 
   static async create(name = "clone"): Promise<Clone> {
     const clone = new Clone(join(await mkdtemp(join(tmpdir(), "masterd-dist-")), name));
-    for (const path of ["bin", "conf", "docs", "tools/dist.sh", "tools/apt.sh", "README.md"]) {
+    for (
+      const path of [
+        "bin",
+        "conf",
+        "docs",
+        "tools/dist.sh",
+        "tools/apt.sh",
+        "tools/checksums.sh",
+        "tools/runtime.sh",
+        "tools/package",
+        "README.md",
+      ]
+    ) {
       await cp(join(repository, path), clone.path(path), { recursive: true });
     }
-    for (const path of ["main.ts", "src/a.ts", "types/a.ts", "deno.json", "deno.lock"]) {
+    for (const path of ["main.ts", "src/a.ts", "types/a.ts", "deno.lock"]) {
       await clone.write(path, "");
     }
-    for (
-      const name of [
-        "bundle",
-        "deno",
-        "denort",
-        "denort_npm",
-        "permissions",
-        "runtime",
-        "runtime_flags",
-      ]
-    ) await clone.write(`tools/${name}.sh`, "");
+    await clone.write("deno.json", JSON.stringify({ version: "1.2.3", lock: true }, undefined, 2));
+    await clone.write("tools/deno.sh", '#!/bin/bash\necho "SBOM of ${*: -1}"\n', 0o755);
+    await clone.write(
+      "tools/launcher.sh",
+      '#!/bin/sh\nmkdir "$1"; echo "launcher for $2" >"$1/masterd"\n',
+      0o755,
+    );
     await clone.write("tools/build.sh", BUILD, 0o755);
     await clone.write("tools/build_facts.sh", `#!/bin/sh\necho "${FACTS}"\n`, 0o755);
     await clone.write("fake/uname", '#!/bin/sh\necho "${MACHINE-x86_64}"\n', 0o755);
@@ -213,23 +220,37 @@ Deno.test("dist.sh rebuilds a binary that was built from another commit", async 
   assert.deepEqual(await clone.calls(), ["x86_64", "aarch64"]);
 });
 
-Deno.test("dist.sh skips the tarball of another architecture if its binary cannot be built", async () => {
+Deno.test("dist.sh packs the launcher if there is no base for a binary, or on request", async () => {
   await using clone = await Clone.create();
-  await clone.pack();
-  await rm(clone.path("dist/masterd-aarch64"));
-  await clone.write("no-base", "");
-  const { code, lines, errors } = await clone.pack();
-  assert.deepEqual({ code, lines }, { code: 0, lines: [`dist/${ARCHIVE}: 0 MB`] });
-  assert.match(
-    errors,
-    /No base .* aarch64\nNo tarball for arm64: its binary could not be built\n$/,
-  );
-  await assert.rejects(stat(clone.path(`dist/${ARM64_ARCHIVE}`)), "what an earlier run packed");
+  const read = async (archive: string, name: string) =>
+    (await clone.tar("-xOzf", archive, `masterd-1.2.3/${name}`)).join();
+  await clone.write("no-base", "69");
+  assert.equal((await clone.pack()).code, 0);
+  assert.equal(await read(ARM64_ARCHIVE, "masterd"), "launcher for aarch64");
+  assert.equal(await read(ARCHIVE, "third_party/sbom.cdx.json"), "SBOM of 2.6.10");
+  await clone.pack({ PROGRAM: "launcher" });
+  assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
+  assert.notEqual(await read(ARCHIVE, "third_party/sbom.cdx.json"), "SBOM of 2.6.10");
 });
 
-Deno.test("dist.sh fails and leaves nothing without a binary for this architecture", async () => {
+Deno.test("dist.sh signs the checksums with SIGNING_KEY, and leaves no outdated signature", async () => {
   await using clone = await Clone.create();
-  await clone.write("no-base", "");
+  const shell = async (script: string) =>
+    (await run("bash", ["-ec", script], { directory: clone.path("dist") })).code;
+  const verify =
+    "ssh-keygen -Y verify -f signers -I release -n masterd -s SHA256SUMS.sig <SHA256SUMS";
+  await shell('ssh-keygen -t ed25519 -N "" -f key; echo "release $(<key.pub)" >signers');
+  await clone.pack({ SIGNING_KEY: clone.path("dist/key") });
+  await checkSums(clone.path("dist"), "SHA256SUMS");
+  assert.equal(await shell(verify), 0);
+  assert.notEqual(await shell(`echo >>SHA256SUMS; ${verify}`), 0);
+  await clone.pack();
+  await assert.rejects(stat(clone.path("dist/SHA256SUMS.sig")));
+});
+
+Deno.test("dist.sh fails and leaves nothing if a build fails", async () => {
+  await using clone = await Clone.create();
+  await clone.write("no-base", "1");
   await rm(clone.path("dist/masterd"));
   const { code, errors } = await clone.pack();
   assert.deepEqual({ code, errors }, { code: 1, errors: "No base of a binary for x86_64\n" });

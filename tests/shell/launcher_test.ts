@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../support/ports.ts";
 import { TestProcess } from "../support/process.ts";
+import { until } from "../support/until.ts";
 import { type Outcome, run } from "./installation.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
@@ -120,13 +121,29 @@ Deno.test("the launcher", async ({ step }) => {
     "runs a cluster with the scripts of its package, and keeps the state outside of it",
     async () => {
       const files = await readdir(directory);
+      await writeFile(join(project, "command.sh"), "env >variables; exec sleep 600");
       const init = await masterd(
         ...["init", `localhost:${freePort()}`, "--zookeeper-port", `${freePort()}`],
-        ...["--command", "sleep 600", "-D", "masterd.zookeeper.server=embedded"],
+        ...[
+          "--command",
+          "sh command.sh",
+          "-D",
+          "masterd.command.secrets=none",
+          "-D",
+          "masterd.zookeeper.server=embedded",
+        ],
       );
       assert.match(succeeded(init), /^Next: masterd start-cluster --wait$/m);
       try {
-        succeeded(await masterd("start-cluster", "--wait=100"));
+        const environment = { NODE_ENV: "production", NODE_AUTH_TOKEN: "secret" };
+        succeeded(
+          await run(program, ["start-cluster", "--wait=100"], { environment, directory: project }),
+        );
+        const variables = await until(
+          () => readFile(join(project, "variables"), "utf8").catch(() => ""),
+          Boolean,
+        );
+        assert.deepEqual(variables.match(/^\w*(NODE|DENO)_.*/gm), ["NODE_ENV=production"]);
         assert.ok((await readdir(join(project, "state"))).includes("zookeeper-0"));
         assert.match((await masterd("upgrade", "new.tar.gz")).errors, /Install the new package/);
         // The daemons must be found in the process table.

@@ -14,6 +14,9 @@ function restoreEnvironment() {
     Deno.env.delete(name);
   }
   if (hidden.HOME !== undefined) Deno.env.set("HOME", hidden.HOME);
+  // masterd looks here for secrets that it must withhold from commands.
+  const { toObject } = Deno.env;
+  Deno.env.toObject = () => ({ ...hidden, ...toObject() });
   Deno.Command = class extends Deno.Command {
     constructor(program, options = {}) {
       const env = options.clearEnv ? options.env : { ...hidden, ...options.env };

@@ -10,7 +10,9 @@ const DOCUMENTATION = [
   "conf.example",
   "README.md",
   "CHANGELOG.md",
+  "SECURITY.md",
   "LICENSE",
+  "third_party",
   "VERSION",
   "SHA256SUMS",
 ];

@@ -64,3 +64,18 @@ Deno.test("findDirectories() returns conf in the working directory if there is n
     assert.ok([`${root}/conf`, "/etc/masterd"].includes(confDir), confDir);
   });
 });
+
+Deno.test("findDirectories() pairs /etc/masterd with /var/lib/masterd in a package", () => {
+  const installed = { kind: "system", directory: "/usr/lib/masterd" };
+  for (
+    const environment of [{}, { MASTERD_CONF_DIR: "/etc/masterd/" }, {
+      MASTERD_HOME: "/var/lib/masterd",
+    }]
+  ) {
+    const context = { environment, workingDirectory: "/missing", package: installed };
+    assert.deepEqual(
+      findDirectories(parseOptions([], COMMON), context as unknown as CommandContext),
+      { confDir: "/etc/masterd", homeDir: "/var/lib/masterd", package: installed },
+    );
+  }
+});

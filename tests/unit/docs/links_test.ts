@@ -6,7 +6,7 @@ const ROOT = new URL("../../../", import.meta.url);
 async function pages(): Promise<string[]> {
   const docs = await Array.fromAsync(Deno.readDir(new URL("docs/", ROOT)));
   const names = docs.map(({ name }) => `docs/${name}`).filter((name) => name.endsWith(".md"));
-  return ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", ...names];
+  return ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md", ...names];
 }
 
 /** Returns the links of a page to files of the project, except in code. */

@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Becomes the systemd of a root file system: `boot.sh ROOT`. Only run.sh may call it, in new namespaces.
+set -euo pipefail
+
+(($$ == 1))
+mount --bind "$1" "$1"
+cd -- "$1"
+mount -t proc proc proc
+# Read-only, so that systemd cannot change settings of the kernel.
+mount --bind -o ro proc/sys proc/sys
+mount -t sysfs -o ro sysfs sys
+mount -t cgroup2 none sys/fs/cgroup
+mount -t tmpfs -o mode=755 none dev
+cp -a /dev/{null,zero,random,urandom,full,tty} dev
+mkdir dev/pts old
+mount -t devpts -o newinstance,ptmxmode=666 none dev/pts
+ln -s pts/ptmx dev/ptmx
+pivot_root . old
+cd /
+umount --lazy /old
+exec env -i container=lxc /lib/systemd/systemd --unit=basic.target

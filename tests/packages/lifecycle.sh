@@ -1,0 +1,109 @@
+#!/usr/bin/env bash
+# The life of a package, inside the machine that run.sh boots: `lifecycle.sh deb|rpm|npm`.
+set -Eeuo pipefail
+
+cd /test
+# shellcheck source=tests/example/probes.sh
+source probes.sh
+trap 'echo "FAILED: line ${LINENO}: ${BASH_COMMAND}"; journalctl --no-pager --lines 30' ERR
+export DEBIAN_FRONTEND=noninteractive
+readonly format="$1" UNITS=(masterd-zookeeper@0 masterd-jobmanager@{8081,8082} masterd-taskmanager masterd-forward@7001)
+conf=/etc/masterd home=/var/lib/masterd
+
+# run.sh passes the network of the real machine as this file descriptor.
+online() { nsenter --net=/proc/self/fd/8 "$@"; }
+apt_install() { online apt-get -qq update && online apt-get -qq install --no-install-recommends "$@" &>apt.log; }
+
+install_deb() { apt-get -qq install ./old/*.deb; }
+upgrade_deb() { apt-get -qq install ./new/*.deb; }
+remove_deb() {
+  apt-get -qq remove masterd
+  grep -q edited "${conf}/flink-conf.yaml"
+  apt-get -qq purge masterd
+  [[ ! -e "${conf}" && ! -e /usr/lib/masterd ]]
+}
+
+# The database of rpm does not know Debian's packages.
+install_rpm() {
+  apt_install rpm
+  useradd --system --uid 850 --user-group --home-dir /var/lib/masterd --shell /usr/sbin/nologin masterd
+  rpm --install --nodeps old/*.rpm
+  [[ "$(stat -c %u "${home}")" == 850 ]]
+}
+upgrade_rpm() { rpm --upgrade --nodeps new/*.rpm; }
+remove_rpm() {
+  rpm --erase masterd
+  grep -q edited "${conf}/flink-conf.yaml.rpmsave"
+  [[ ! -e /usr/lib/masterd ]]
+}
+
+install_npm() {
+  apt_install npm git
+  conf=/opt/masterd/conf home=/opt/masterd
+  useradd --system masterd
+  install -d -o masterd -g masterd "${home}/state"
+  cd "${home}"
+  online npm install --no-audit /test/old/*.tgz
+  PATH="${home}/node_modules/.bin:${PATH}"
+  cp node_modules/masterd/dist/npm/conf.example/systemd/*.service /etc/systemd/system
+  ln -s node_modules/masterd/dist/npm/{masterd,bin} .
+}
+upgrade_npm() { online npm install --no-audit git+file:///test/clone; }
+remove_npm() {
+  systemctl disable --now "${UNITS[@]}"
+  npm uninstall --no-audit masterd
+}
+
+pid_of() { systemctl show --value --property MainPID "$@"; }
+leader() { answering /leader 8081 8082; }
+is_leader() { [[ "$(leader)" == "$1" && "$(pgrep --count --uid masterd --exact sleep)" == 1 ]]; }
+has_logged() { journalctl --quiet --unit "masterd-jobmanager@$1" --grep "$2" >/dev/null; }
+is_healthy() { masterd status --wait=60 >/dev/null; }
+
+fail_over() { # DESCRIPTION EXPECTED_LOG_LINE COMMAND...
+  local old started
+  old="$(leader)" started="${EPOCHREALTIME/./}"
+  "${@:3}" "masterd-jobmanager@${old}"
+  wait_for 60 is_leader $((8081 + 8082 - old))
+  echo "ok: failover after $1 in $(((${EPOCHREALTIME/./} - started) / 1000)) ms"
+  wait_for 10 has_logged "${old}" "$2"
+  wait_for 60 systemctl --quiet is-active "masterd-jobmanager@${old}"
+  is_healthy
+}
+
+# Stops the guard first, so that only ExecStopPost= can close the session.
+kill_unit() { systemctl kill --signal STOP "$1" && { systemctl kill --signal KILL "$1" || true; }; }
+
+main() {
+  local pids build
+  "install_${format}"
+  masterd init localhost:8081 localhost:8082 --command 'sleep infinity'
+  echo "# edited" >>"${conf}/flink-conf.yaml"
+  masterd check-config >/dev/null
+  systemctl --quiet enable --now "${UNITS[@]}"
+  is_healthy
+  setpriv --reuid nobody --regid nogroup --clear-groups masterd status
+  echo hello | runuser -u masterd masterd state put greeting -
+  fail_over "SIGKILL of all processes (ExecStopPost)" "session released" kill_unit
+  fail_over "SIGSTOP (watchdog)" "Watchdog timeout" systemctl kill --kill-who main --signal STOP
+
+  pids="$(pid_of "${UNITS[@]}")" build="$(masterd --version)"
+  "upgrade_${format}"
+  grep -q edited "${conf}/flink-conf.yaml"
+  masterd switchover
+  is_healthy
+  masterd switchover
+  is_healthy
+  [[ "$(pid_of "${UNITS[@]}")" == "${pids}" && "$(masterd --version)" != "${build}" ]]
+  masterd rolling-restart
+  [[ "$(pid_of "${UNITS[@]}")" != "${pids}" && "$(masterd state get greeting)" == hello ]]
+  echo "ok: the upgrade keeps daemons, configuration and state"
+
+  "remove_${format}"
+  hash -r
+  [[ -z "$(pgrep --uid masterd || type -P masterd || find /etc/systemd -type l -name 'masterd*')" ]]
+  [[ -d "${home}/state/zookeeper-0" ]]
+  echo "ok: the removal stops the daemons and keeps the data"
+}
+
+main

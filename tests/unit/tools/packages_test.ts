@@ -1,0 +1,40 @@
+import assert from "node:assert/strict";
+import manifest from "../../../package.json" with { type: "json" };
+import { VERSION } from "../../../src/daemon/version.ts";
+import { readComponents } from "../../../tools/notices/components.ts";
+import { formatNotices } from "../../../tools/notices/format.ts";
+import { npmComponents } from "../../../tools/notices/sources.ts";
+
+const RUNTIME_SH = await Deno.readTextFile(new URL("../../../tools/runtime.sh", import.meta.url));
+const SUPPORTED = /SUPPORTED=(\S+)/.exec(RUNTIME_SH)![1]!;
+
+Deno.test("package.json has the version of masterd and the supported Deno", () => {
+  assert.equal(manifest.version, VERSION);
+  assert.deepEqual(Object.values(manifest.optionalDependencies), [SUPPORTED, SUPPORTED]);
+});
+
+Deno.test("third_party lists the supported Deno and all bundled packages (make notices)", async () => {
+  const components = await readComponents();
+  assert.ok(components.some(({ purl }) => purl === `pkg:cargo/deno@${SUPPORTED}`));
+  assert.deepEqual(
+    components.filter(({ runtimes }) => runtimes.length === 0).map(({ purl }) => purl),
+    npmComponents().map(({ purl }) => purl).sort(),
+  );
+});
+
+Deno.test("formatNotices() prints equal terms once, and all copyright lines", () => {
+  const files = [
+    "Copyright 2020 Ann\n\nSame terms.",
+    "Copyright (c) Bob\r\nSame\r\nterms.",
+    "Other terms.",
+  ];
+  const text = formatNotices(files.map((file, index) => (
+    { purl: `pkg:cargo/c${index}@1.0.0`, license: "MIT", runtimes: [], authors: [], texts: [file] }
+  )));
+  assert.ok(
+    text.includes(
+      "c0\n  MIT [1]\n  Copyright 2020 Ann\ncargo:c1\n  MIT [1]\n  Copyright (c) Bob\n",
+    ),
+  );
+  assert.ok(text.endsWith("======== [1]\n\nSame terms.\n\n======== [2]\n\nOther terms.\n"));
+});

@@ -1,0 +1,20 @@
+/**
+ * Writes third_party/components.tsv and third_party/NOTICES from the packages on npm and crates.io. The arguments are
+ * the versions of Deno that masterd can contain. Needs cargo.
+ */
+import { formatComponents } from "./notices/components.ts";
+import { formatNotices } from "./notices/format.ts";
+import { npmComponents, runtimeComponents } from "./notices/sources.ts";
+
+const directory = await Deno.makeTempDir();
+try {
+  const all = npmComponents();
+  for (const version of Deno.args) all.push(...runtimeComponents(version, directory));
+  const components = [...Map.groupBy(all, ({ purl }) => purl).values()]
+    .map((same) => ({ ...same[0]!, runtimes: same.flatMap(({ runtimes }) => runtimes) }))
+    .sort((one, other) => one.purl < other.purl ? -1 : 1);
+  await Deno.writeTextFile("third_party/components.tsv", formatComponents(components));
+  await Deno.writeTextFile("third_party/NOTICES", formatNotices(components));
+} finally {
+  await Deno.remove(directory, { recursive: true });
+}
