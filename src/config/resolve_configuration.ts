@@ -4,10 +4,10 @@ import type {
   HighAvailabilityConfiguration,
   ZooKeeperConfiguration,
 } from "./configuration.ts";
-import { resolveHttp } from "./http_keys.ts";
 import { resolveKerberos } from "./kerberos_keys.ts";
 import { KEYS } from "./keys.ts";
 import { resolveCommands } from "./resolve_commands.ts";
+import { resolveHttp } from "./resolve_http.ts";
 import { resolveFiles, resolveState } from "./resolve_state.ts";
 import { resolveAccess } from "./resolve_zookeeper_access.ts";
 import type { SettingResolver } from "./setting_resolver.ts";

@@ -21,7 +21,7 @@ export interface CertificateOptions {
 }
 
 export async function openssl(...args: string[]): Promise<void> {
-  const { success, stderr } = await new Deno.Command("openssl", { args }).output();
+  const { success, stderr } = await new Deno.Command("openssl", { args, stdin: "null" }).output();
   assert.ok(success, new TextDecoder().decode(stderr));
 }
 

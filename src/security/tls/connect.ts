@@ -91,7 +91,11 @@ async function connectWithNode(
   try {
     await abortable(transport?.during(handshake) ?? handshake, signal);
     const hostName = verifiesHostName ? serverName : undefined;
-    verifyPeer(tls.getPeerCertificate(true), credentials, { hostName, fingerprint });
+    verifyPeer(tls.getPeerCertificate(true), credentials, {
+      hostName,
+      fingerprint,
+      side: "server",
+    });
     return socket;
   } catch (error) {
     // Deno 2.6 never closes a socket that is destroyed during its handshake.

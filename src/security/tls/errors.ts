@@ -35,6 +35,9 @@ export class TlsError extends Error {
 }
 
 export const UNKNOWN_CA = "the certificate is signed by an unknown CA: add that CA to the ca-file";
+export const EXPIRED =
+  "the certificate has expired or is not valid yet: renew it, and check the clocks";
+export const NO_CERTIFICATE = "the client sent no certificate";
 export const VERSION_1 = "the certificate has X.509 version 1, which cannot be verified: " +
   "issue it again with a subjectAltName extension";
 const SELF_SIGNED = CHECKS_CLIENT_CERTIFICATES
@@ -49,12 +52,13 @@ const CAUSES: readonly [RegExp, TlsErrorKind, string][] = [
     "refused",
     "the peer refused the TLS handshake: check that it trusts the cert-file of this host",
   ],
+  [/sent no certificates/, "refused", NO_CERTIFICATE],
   [/CaUsedAsEndEntity|DEPTH_ZERO_SELF_SIGNED/, "unknown-ca", SELF_SIGNED],
   [/UnknownIssuer|BadSignature|UNABLE_TO_(?:VERIFY|GET)|SELF_SIGNED/, "unknown-ca", UNKNOWN_CA],
   [
     /expired|not.?valid.?yet|NOT_YET_VALID/i,
     "expired",
-    "the certificate has expired or is not valid yet: renew it, and check the clocks",
+    EXPIRED,
   ],
   [/UnsupportedCertVersion/, "unsupported", VERSION_1],
   [

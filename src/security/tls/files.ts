@@ -27,7 +27,7 @@ const BUNDLES = [
 ];
 const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
-const loaded = new Map<string, { version: string; credentials: Credentials }>();
+const loaded = new Map<string, { version: string; credentials: Credentials; reported?: string }>();
 
 /**
  * The current content of the files. While they are unusable, for example between the replacement of
@@ -45,16 +45,28 @@ export function readCredentials(
   const version = paths.map(fileVersion).join();
   const previous = loaded.get(id);
   if (previous?.version === version) return previous.credentials;
-  let credentials: Credentials;
   try {
-    credentials = { ca: caFile === undefined ? [] : readCertificates(caFile), ...readPair(files) };
+    const ca = caFile === undefined ? [] : readCertificates(caFile);
+    if (files.caFile !== undefined) checkCertificates(ca, files.caFile);
+    const credentials = { ca, ...readPair(files) };
+    loaded.set(id, { version, credentials });
+    return credentials;
   } catch (error) {
     if (previous === undefined || !(error instanceof TlsError)) throw error;
-    onInvalid?.(error);
-    credentials = previous.credentials;
+    if (previous.reported !== version) onInvalid?.(error);
+    previous.reported = version;
+    return previous.credentials;
   }
-  loaded.set(id, { version, credentials });
-  return credentials;
+}
+
+function checkCertificates(certificates: readonly string[], path: string): void {
+  for (const [index, certificate] of certificates.entries()) {
+    try {
+      parseCertificate(certificate);
+    } catch {
+      throw new TlsError("files", `certificate ${index + 1} in ${path} is damaged`);
+    }
+  }
 }
 
 /** node:crypto is loaded at its first use, because most installations have no TLS. */
@@ -78,6 +90,7 @@ function readPair({ certFile, keyFile }: TlsFiles): Pick<Credentials, "cert" | "
     throw new TlsError("files", "cert-file and key-file must be set together");
   }
   const chain = readCertificates(certFile);
+  checkCertificates(chain, certFile);
   const key = readKey(keyFile);
   const format = { type: "spki", format: "der" } as const;
   let isPair: boolean;
@@ -88,7 +101,7 @@ function readPair({ certFile, keyFile }: TlsFiles): Pick<Credentials, "cert" | "
   } catch (error) {
     throw new TlsError(
       "files",
-      `${certFile} or ${keyFile} is damaged: ${(error as Error).message}`,
+      `${keyFile} is damaged, or is neither RSA nor ECDSA: ${(error as Error).message}`,
     );
   }
   if (!isPair) {

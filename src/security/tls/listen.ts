@@ -5,8 +5,10 @@ import {
   CHECKS_CLIENT_CERTIFICATES,
   closedInHandshake,
   explainTlsError,
+  NO_CERTIFICATE,
   RUNTIME_ADVICE,
   TlsError,
+  UNKNOWN_CA,
 } from "./errors.ts";
 import { type Credentials, readCredentials, type TlsFiles } from "./files.ts";
 import { StuckWrites, TlsRelay } from "./old_runtime.ts";
@@ -89,6 +91,15 @@ export function checkServerSettings(tls: TlsServerSettings): void {
   );
 }
 
+function refusal({ authorizationError }: TLSSocket): unknown {
+  if (!authorizationError) return undefined;
+  const error = explainTlsError(new Error(String(authorizationError)));
+  // Deno reports both causes alike.
+  return error instanceof TlsError && error.message === UNKNOWN_CA
+    ? new TlsError(error.kind, `${UNKNOWN_CA}; or its extendedKeyUsage lacks clientAuth`)
+    : error;
+}
+
 type Opened = ReturnType<Accepted["open"]>;
 
 function listenTcp(address: Deno.ListenOptions, open: (client: ByteSocket) => Opened): Listener {
@@ -138,20 +149,22 @@ async function handshake(
       ...credentials,
       ca: requiresClientCertificate ? credentials.ca : undefined,
       requestCert: requiresClientCertificate,
-      // Rejected below, where the reason is known.
-      rejectUnauthorized: false,
+      // A client that is rejected only later has got a session ticket, with which Deno skips its checks.
+      rejectUnauthorized: true,
       // Its timer keeps an abandoned handshake in memory.
       handshakeTimeout: 10_000,
-    }, resolve).on("tlsClientError", reject).emit("connection", transport.stream);
+    }, resolve).on("tlsClientError", (error, tls) => reject(refusal(tls) ?? error)).emit(
+      "connection",
+      transport.stream,
+    );
   });
   const tls = await transport.during(secured);
   const socket = new NodeSocket(tls, transport);
   if (!requiresClientCertificate) return { socket };
   try {
     const peer = tls.getPeerCertificate(true);
-    if (peer?.raw === undefined) throw new TlsError("refused", "the client sent no certificate");
-    if (!tls.authorized) throw new Error(String(tls.authorizationError));
-    verifyPeer(peer, credentials, { fingerprint });
+    if (!tls.authorized || peer?.raw === undefined) throw new TlsError("refused", NO_CERTIFICATE);
+    verifyPeer(peer, credentials, { fingerprint, side: "client" });
     const parts = Object.entries(peer.subject ?? {}).map(([name, value]) => `${name}=${value}`);
     return { socket, subject: parts.reverse().join() };
   } catch (error) {

@@ -50,8 +50,11 @@ export class TlsRelay {
     const connecting = this.#queue.then(() => this.#connect(credentials));
     this.#queue = connecting.catch(() => {});
     const [plain, tls] = await connecting;
-    const sent = copy(plain, client);
-    Promise.all([sent, copy(client, plain, first)]).finally(() => plain.close()).catch(() => {});
+    let failure: unknown;
+    const sent = copy(plain, client, { onFailure: (error) => failure = error });
+    Promise.all([sent, copy(client, plain, { first })]).finally(() => plain.close()).catch(
+      () => {},
+    );
     const close = () => {
       tls[Symbol.dispose]();
       client.close();
@@ -62,7 +65,7 @@ export class TlsRelay {
     });
     return {
       read: (into) => tls.read(into),
-      write: (bytes) => tls.write(bytes),
+      write: (bytes) => failure === undefined ? tls.write(bytes) : Promise.reject(failure),
       closeWrite: () => tls.closeWrite().then(() => sent),
       close,
     };
@@ -100,9 +103,13 @@ export class TlsRelay {
 }
 
 /** Reads to the end even if the target has gone, so that no write to the source stays blocked. */
-async function copy(from: ByteSocket, to: ByteSocket, first?: Uint8Array): Promise<void> {
+async function copy(
+  from: ByteSocket,
+  to: ByteSocket,
+  { first, onFailure }: { first?: Uint8Array; onFailure?: (error: unknown) => void },
+): Promise<void> {
   const buffer = new Uint8Array(COPY_BYTES);
-  const send = (bytes: Uint8Array) => writeAll(to, bytes).catch(() => {});
+  const send = (bytes: Uint8Array) => writeAll(to, bytes).catch((error) => onFailure?.(error));
   if (first !== undefined) await send(first);
   for (let count; (count = await from.read(buffer).catch(() => null)) !== null;) {
     await send(buffer.subarray(0, count));

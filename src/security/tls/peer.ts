@@ -2,13 +2,16 @@ import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import process from "node:process";
 import type { DetailedPeerCertificate } from "node:tls";
-import { CHECKS_CLIENT_CERTIFICATES, TlsError, UNKNOWN_CA, VERSION_1 } from "./errors.ts";
+import { CHECKS_CLIENT_CERTIFICATES, EXPIRED, TlsError, UNKNOWN_CA, VERSION_1 } from "./errors.ts";
 import { type Credentials, parseCertificate } from "./files.ts";
 
 const MAX_CHAIN_LENGTH = 8;
+/** Extended key usages (RFC 5280, 4.2.1.12). */
+const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" };
 
 /** What the certificate of a peer must satisfy, besides having a trusted CA. */
 export interface PeerRules {
+  side: keyof typeof USAGES;
   hostName?: string;
   /** SHA-1 or SHA-256 in hexadecimal, upper case, without colons. */
   fingerprint?: string;
@@ -16,13 +19,13 @@ export interface PeerRules {
 
 /**
  * Completes the verification of a certificate that node:tls has accepted. That of Deno 2.9 compares only
- * names, not signatures, once it has seen a certificate of X.509 version 1.
+ * names, not signatures, once it has seen a certificate of X.509 version 1, and checks nothing in a resumed session.
  * @throws {TlsError}
  */
 export function verifyPeer(
   peer: DetailedPeerCertificate,
   credentials: Credentials,
-  { hostName, fingerprint }: PeerRules,
+  { side, hostName, fingerprint }: PeerRules,
 ): void {
   // The runtime does not even check that such a peer has the private key.
   if (!isVersion3(peer.raw)) throw new TlsError("unsupported", VERSION_1);
@@ -32,6 +35,9 @@ export function verifyPeer(
     ? isSignedBy(trusted, peer)
     : hostName !== undefined || isIssuerAmong(trusted, parseCertificate(peer.raw));
   if (!isTrusted) throw new TlsError("unknown-ca", UNKNOWN_CA);
+  if (peer.ext_key_usage?.includes(USAGES[side]) === false) {
+    throw new TlsError("unsupported", `the extendedKeyUsage of the certificate lacks ${side}Auth`);
+  }
   const fingerprints = [peer.fingerprint, peer.fingerprint256].map((it) => it.replaceAll(":", ""));
   if (fingerprint !== undefined && !fingerprints.includes(fingerprint)) {
     throw new TlsError(
@@ -42,10 +48,29 @@ export function verifyPeer(
   if (hostName !== undefined) verifyHostName(peer, hostName);
 }
 
-/** The version is the first field inside two DER sequences (RFC 5280, 4.1). */
+/** Where the content of the DER element at this offset starts and ends. */
+function element(der: Uint8Array, at: number): { start: number; end: number } {
+  const first = der[at + 1]!;
+  const start = at + 2 + Math.max(0, first - 0x80);
+  const length = der.subarray(at + 2, start).reduce((sum, byte) => sum * 256 + byte, 0);
+  return { start, end: start + (first < 0x80 ? first : length) };
+}
+
+/** X509Certificate.verify lacks RSA-PSS. A certificate consists of data, algorithm and signature. */
+function hasPssSignature(der: Uint8Array, { publicKey: key }: X509Certificate): boolean {
+  const { constants, verify } = process.getBuiltinModule("node:crypto");
+  const { start } = element(der, 0);
+  const { end } = element(der, start);
+  const signature = der.subarray(element(der, element(der, end).end).start + 1);
+  return key.asymmetricKeyType === "rsa" && [256, 384, 512].some((bits) => {
+    const options = { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: bits / 8 };
+    return verify(`sha${bits}`, der.subarray(start, end), options, signature);
+  });
+}
+
+/** The version is the first field inside two sequences (RFC 5280, 4.1). */
 function isVersion3(der: Uint8Array): boolean {
-  const content = (at: number) => at + 2 + (der[at + 1]! > 0x80 ? der[at + 1]! - 0x80 : 0);
-  const at = content(content(0));
+  const at = element(der, element(der, 0).start).start;
   return [0xa0, 3, 2, 1, 2].every((byte, index) => der[at + index] === byte);
 }
 
@@ -65,8 +90,13 @@ function isSignedBy(trusted: readonly X509Certificate[], peer: DetailedPeerCerti
   let link = peer;
   for (let length = 0; length < MAX_CHAIN_LENGTH; length++) {
     const certificate = parseCertificate(link.raw);
+    const now = Date.now();
+    if (!(Date.parse(certificate.validFrom) <= now && now <= Date.parse(certificate.validTo))) {
+      throw new TlsError("expired", EXPIRED);
+    }
     const signed = (issuer: X509Certificate) =>
-      issuer.subject === certificate.issuer && certificate.verify(issuer.publicKey);
+      issuer.subject === certificate.issuer &&
+      (certificate.verify(issuer.publicKey) || hasPssSignature(certificate.raw, issuer));
     if (trusted.some((ca) => ca.fingerprint256 === link.fingerprint256 || signed(ca))) return true;
     if (link.issuerCertificate?.raw === undefined) return false;
     link = link.issuerCertificate;

@@ -200,6 +200,8 @@ test("PEM files work as editors save them, and other formats are named", async (
     path("p"),
   );
   assert.throws(() => readCredentials({ caFile: path("der") }), /no PEM certificate: convert/);
+  await Deno.writeTextFile(path("cut"), cert + cert!.replace(/\n.{64}/, ""));
+  assert.throws(() => readCredentials({ caFile: path("cut") }), /certificate 2 in .* is damaged/);
   assert.throws(() => readCredentials({ caFile: path("none") }), /none: No such file/);
   assert.throws(() => readCredentials({ ...files, keyFile: path("p") }), /has a password/);
   assert.throws(() => readCredentials({ ...files, keyFile: path("ca.key") }), /is not the key/);
@@ -216,4 +218,31 @@ test("TLS stops a writer whose peer does not read, in both directions", async ({
     }
   };
   await assert.rejects(writing().finally(() => socket.close()), { name: "TimeoutError" });
+});
+
+test("a signature with RSA-PSS is accepted", async ({ issue, path }) => {
+  const issuer = await issue("rsa", { issuer: undefined, isRsa: true, commonName: "rsa" });
+  const own = await issue("own");
+  await openssl(
+    ...["x509", "-req", "-in", path("own.csr"), "-extfile", path("own.ext"), "-out", own.certFile],
+    ...["-CA", issuer.certFile, "-CAkey", issuer.keyFile],
+    ...["-sigopt", "rsa_padding_mode:pss", "-sigopt", "rsa_pss_saltlen:digest"],
+  );
+  await using server = startEcho(own);
+  await server.visit({ caFile: issuer.certFile });
+});
+
+test("a rejected client is not accepted when it resumes its session", async ({ caFile, issue }) => {
+  if (!CHECKS_CLIENT_CERTIFICATES) return;
+  await using server = startEcho({
+    ...await issue("server"),
+    caFile,
+    requiresClientCertificate: true,
+  });
+  const { certFile, keyFile } = await issue("expired", { days: -1 });
+  const options = ["-tls1_2", "-reconnect", "-cert", certFile, "-key", keyFile];
+  // Fails if the server closes the connection first.
+  await openssl("s_client", "-connect", `127.0.0.1:${server.port}`, ...options).catch(() => {});
+  await until(() => server.events.join(), (text) => text.includes("expired"));
+  assert.doesNotMatch(server.events.join(), /CN=/);
 });
