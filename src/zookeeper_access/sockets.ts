@@ -133,7 +133,7 @@ function clientCertificateAdvice({ certFile }: TlsClientSettings): string {
   return certFile === undefined
     ? "it requires a client certificate: set masterd.zookeeper.tls.cert-file and key-file"
     : `it refuses the client certificate ${certFile}: check that it is valid, and that its CA is in ` +
-      "the ssl.trustStore of the server";
+      "the ssl.trustStore of the server, whose log has the reason";
 }
 
 function refusal([{ port }, { serverName: hostname }]: Target, reason: string): RefusedError {
