@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { dirname } from "node:path";
+import { join } from "node:path";
 import { delay } from "../../async/delay.ts";
 import type { CommandUser } from "../../process/command_user.ts";
 import { MAX_BYTES, MAX_FILES, type SavedFile } from "./archive.ts";
@@ -26,13 +26,28 @@ const READ_PAUSE_MS = 20;
 
 /** Resolves a configured path. It may be a symbolic link; links below it are never followed. */
 export function realRoot(path: string, owner?: CommandUser): string {
-  for (let part = path; owner !== undefined && part !== "/"; part = dirname(part)) {
+  // First, because it detects loops.
+  const real = ifExists(() => Deno.realPathSync(path)) ?? path;
+  if (owner !== undefined) refuseLinksOf(owner, path);
+  return real;
+}
+
+/** Walks a path like the kernel, because one link can lead to another. */
+function refuseLinksOf(owner: CommandUser, path: string): void {
+  const names = path.split("/");
+  for (let directory = "/"; names.length > 0;) {
+    const part = join(directory, names.shift()!);
     const stat = ifExists(() => Deno.lstatSync(part));
-    if (stat?.isSymlink && stat.uid === owner.uid) {
+    if (stat === undefined) return;
+    if (!stat.isSymlink) directory = part;
+    else if (stat.uid === owner.uid) {
       throw new Error(`${part} is a symbolic link of ${owner.name}, which masterd does not follow`);
+    } else {
+      const target = Deno.readLinkSync(part);
+      if (target.startsWith("/")) directory = "/";
+      names.unshift(...target.split("/"));
     }
   }
-  return ifExists(() => Deno.realPathSync(path)) ?? path;
 }
 
 /**

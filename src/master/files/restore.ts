@@ -5,6 +5,7 @@ import type { SavedFile } from "./archive.ts";
 import {
   type FileOptions,
   forEachFile,
+  ifExists,
   type LocalFile,
   realRoot,
   scan,
@@ -31,7 +32,7 @@ export async function restorePath(
 ): Promise<void> {
   const root = realRoot(path, options.owner);
   const kept = await removeOutdated(await scan(root, options), saved, options);
-  if (saved.length > 0) Deno.mkdirSync(dirname(root), { recursive: true });
+  if (saved.length > 0) createDirectory(dirname(root), options);
   await forEachFile(saved.filter(({ name }) => !kept.has(name)), async ({ name, content }) => {
     const target = join(root, name);
     if (content === undefined) Deno.mkdirSync(target, { mode: OWNER_BITS });
@@ -44,6 +45,14 @@ export async function restorePath(
     (file) => setAttributes(join(root, file.name), file, options),
     options,
   );
+}
+
+/** New directories belong to the user of the command, who could not enter them under a strict umask. */
+function createDirectory(path: string, options: FileOptions): void {
+  if (ifExists(() => Deno.statSync(path)) !== undefined) return;
+  createDirectory(dirname(path), options);
+  Deno.mkdirSync(path);
+  if (options.owner) Deno.chownSync(path, options.owner.uid, options.owner.gid);
 }
 
 /** Returns the files that remain. No saved name is a symbolic link after this. */
