@@ -18,6 +18,9 @@ const PROBE_LIMIT_MS = 2000;
 /** A server without a quorum closes connections, too, and logs each probe. */
 const PROBE_INTERVAL_MS = 5000;
 
+/** Probes of such a server would only delay the attempt at the next one. */
+const UNREACHABLE = /ConnectionRefused|UNREACH/i;
+
 const PLAIN_PORT = "this port does not use TLS: write the secureClientPort into the quorum, " +
   "or set masterd.zookeeper.tls.enabled: false";
 const TLS_PORT = "this port expects TLS: set masterd.zookeeper.tls.enabled: true, " +
@@ -44,8 +47,13 @@ export function transport(tls: TlsClientSettings | undefined): Transport {
   if (tls === undefined) return { openSocket: openTcpSocket, explainClose };
   const openSocket: OpenSocket = (...target) =>
     open(target, tls).catch(async (error) => {
-      if (!(error instanceof TlsError)) throw error;
-      if (error.kind === "closed") throw await explainClose(...target) ?? error;
+      if (target[1].signal.aborted || UNREACHABLE.test(`${error?.name} ${error?.code}`)) {
+        throw error;
+      }
+      // The runtimes have many errors for a connection that ends during the handshake.
+      if (!(error instanceof TlsError) || error.kind === "closed") {
+        throw await explainClose(...target) ?? error;
+      }
       if (error.kind === "refused") throw refusal(target, clientCertificateAdvice(tls));
       throw refusal(target, error.kind === "not-tls" ? PLAIN_PORT : error.message);
     });

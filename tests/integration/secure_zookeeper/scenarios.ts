@@ -102,6 +102,10 @@ export async function checkMessages(
     ],
   ];
   for (const [name, changes, message] of mistakes) {
-    await test.step(name, async () => assertRefused(await secured.configure(changes), message));
+    await test.step(name, async () => {
+      await assertRefused(await secured.configure(changes), message);
+      // A built binary can have another runtime, with other errors.
+      if (Deno.env.has("MASTERD_BIN")) assert.match((await secured.run("history")).text, message);
+    });
   }
 }
