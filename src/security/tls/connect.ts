@@ -80,7 +80,7 @@ async function connectWithNode(
     // verifyPeer checks the name.
     checkServerIdentity: () => undefined,
   });
-  if (transport === undefined) tls.setNoDelay(true);
+  if (transport === undefined) tls.prependOnceListener("connect", () => tls.setNoDelay(true));
   const socket = new NodeSocket(tls, transport);
   const handshake = new Promise<void>((resolve, reject) => {
     // Deno 2.6 also announces a failed handshake, without a certificate. The error follows.
