@@ -37,21 +37,29 @@ const GSS_S_COMPLETE = 0;
 const [GSS_C_INITIATE, GSS_C_ACCEPT] = [1, 2];
 const [GSS_C_MUTUAL_FLAG, GSS_C_INTEG_FLAG] = [2, 32];
 
-// A native call cannot be cancelled. With one call per login, a silent KDC blocks one thread instead of all.
+// A native call cannot be cancelled. With one call per login and service, a silent KDC blocks neither all threads
+// nor the services whose tickets are cached.
 const calls = new KeyedQueue<string>();
 
-/** The memory caches with a ticket that a server has refused. */
-const refusedCaches = new Set<string>();
+/** The tickets from a keytab for one service. */
+interface MemoryCache {
+  name: string;
+  isRefused?: boolean;
+  /** Never rejects. */
+  renewal?: Promise<void>;
+}
+
+const caches = new Map<string, MemoryCache>();
 
 /** One side of an authentication. After a failed step, it can only be disposed. */
 export abstract class SecurityContext implements Disposable {
   protected readonly handle: Struct = struct(0n);
-  /** The name of the memory cache of the login, if it has a keytab. */
-  protected readonly cacheName: string;
+  /** Identifies the login and the service. */
+  protected readonly key: string;
   #state: "negotiating" | "busy" | "established" | "disposed" = "negotiating";
 
-  constructor(protected readonly login: KerberosLogin) {
-    this.cacheName = `MEMORY:${JSON.stringify([login.keytab, login.principal, login.krb5Conf])}`;
+  constructor(protected readonly login: KerberosLogin, service?: KerberosService) {
+    this.key = JSON.stringify([login.keytab, login.principal, login.krb5Conf, service]);
   }
 
   get isEstablished(): boolean {
@@ -83,7 +91,7 @@ export abstract class SecurityContext implements Disposable {
       timeoutMs,
     );
     try {
-      const reply = calls.run(this.cacheName, () => this.#step(token));
+      const reply = calls.run(this.key, () => this.#step(token));
       return await abortable(Promise.race([reply, late.promise]), signal);
     } catch (error) {
       this[Symbol.dispose]();
@@ -181,37 +189,71 @@ export abstract class SecurityContext implements Disposable {
  */
 export class Initiator extends SecurityContext {
   readonly #service: KerberosService;
+  readonly #cache: MemoryCache;
 
   constructor(login: KerberosLogin, service: KerberosService) {
-    super(login);
+    super(login, service);
     this.#service = service;
+    this.#cache = caches.get(this.key) ?? { name: newCacheName() };
+    caches.set(this.key, this.#cache);
   }
 
   /** Makes the next context get new tickets. Call it if the server refuses one: its key may have changed. */
   forgetTickets(): void {
-    refusedCaches.add(this.cacheName);
+    this.#cache.isRefused = true;
+  }
+
+  /** Gets new tickets in the background. The old ones stay in use until then, because the KDC may be down. */
+  renewTickets(): void {
+    if (this.login.keytab === undefined) return;
+    this.#cache.renewal ??= this.#renew().finally(() => this.#cache.renewal = undefined);
+  }
+
+  async #renew(): Promise<void> {
+    const name = newCacheName();
+    try {
+      using context = new Initiator(this.login, this.#service);
+      using scope = new CallScope();
+      await context.#initiate(scope, name, {
+        input: scope.bytes(new Uint8Array()),
+        output: scope.result("buffer"),
+      });
+    } catch {
+      // If the problem lasts, a step reports it when the old tickets expire.
+      return destroyTicketCache(name);
+    }
+    const old = this.#cache.name;
+    this.#cache.name = name;
+    // A running call may still use the old cache.
+    await calls.run(this.key, () => Promise.resolve(destroyTicketCache(old)));
   }
 
   protected async exchange(scope: CallScope, input: Struct, output: Struct): Promise<number> {
-    if (refusedCaches.delete(this.cacheName)) destroyTicketCache(this.cacheName);
+    const { name, isRefused } = this.#cache;
+    if (isRefused) destroyTicketCache(name);
+    this.#cache.isRefused = false;
     const canLogIn = this.login.keytab !== undefined && this.handle[0] === 0n;
     try {
-      return await this.#initiate(scope, input, output);
+      return await this.#initiate(scope, name, { input, output });
     } catch (error) {
       if (!canLogIn || !(error instanceof KerberosError) || error.kind !== "expired-ticket") {
         throw error;
       }
       // If a login fails, the library hides the reason and keeps using the old ticket for 30 s.
-      destroyTicketCache(this.cacheName);
-      return await this.#initiate(scope, input, output);
+      destroyTicketCache(name);
+      return await this.#initiate(scope, name, { input, output });
     }
   }
 
-  async #initiate(scope: CallScope, input: Struct, output: Struct): Promise<number> {
+  async #initiate(
+    scope: CallScope,
+    cacheName: string,
+    { input, output }: { input: Struct; output: Struct },
+  ): Promise<number> {
     const { keytab } = this.login;
     const store = keytab === undefined
       ? undefined
-      : { client_keytab: `FILE:${keytab}`, ccache: this.cacheName };
+      : { client_keytab: `FILE:${keytab}`, ccache: cacheName };
     const isFirstStep = this.handle[0] === 0n;
     const credentials = isFirstStep
       ? await this.acquire(scope, { usage: GSS_C_INITIATE, store })
@@ -269,6 +311,10 @@ export class Acceptor extends SecurityContext {
     scope.check(major, `accept a Kerberos ticket with ${this.login.keytab}`);
     return major;
   }
+}
+
+function newCacheName(): string {
+  return `MEMORY:${crypto.randomUUID()}`;
 }
 
 /** The library reports a useless keytab as a missing ticket cache. */

@@ -20,7 +20,8 @@ export async function gssapiClient(
   return {
     async logIn(exchange) {
       const reply = await exchange(request).catch((error) => {
-        context.forgetTickets();
+        // The server may have a new key, or only restart: ZooKeeper 3.5 closes the connection in both cases.
+        context.renewTickets();
         throw error;
       });
       if (reply[0] !== CONTEXT_TOKEN) throw new SaslError("the server does not accept GSSAPI");

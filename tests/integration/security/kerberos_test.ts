@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { delay } from "../../../src/async/delay.ts";
 import { Acceptor, Initiator } from "../../../src/security/kerberos/context.ts";
 import type { KerberosLogin } from "../../../src/security/kerberos/login.ts";
+import { gssapiClient } from "../../../src/security/sasl/gssapi.ts";
 import { Kdc } from "../../support/kdc.ts";
 import { TestProcess } from "../../support/process.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
@@ -89,6 +90,35 @@ test("forgetTickets() recovers from a new key of the server", async ({ kdc, user
   await assert.rejects(authenticate(user, server), { kind: "wrong-keytab" });
   new Initiator(user, SERVICE).forgetTickets();
   assert.equal(await authenticate(user, server), user.principal);
+});
+
+test("after a failed SASL login, tickets are kept until there are new ones", async ({ kdc, user, server }) => {
+  const failLogin = async () => {
+    using client = await gssapiClient(user, SERVICE, limits());
+    await assert.rejects(client.logIn(() => Promise.reject(new Error("closed"))), /closed/);
+  };
+  await authenticate(user, server);
+  kdc.signal("SIGSTOP");
+  await failLogin();
+  assert.equal(await authenticate(user, server), user.principal);
+  await kdc.stop();
+  await failLogin();
+  assert.equal(await authenticate(user, server), user.principal);
+  await Deno.remove(server.keytab);
+  await kdc.admin("ktadd", "-k", server.keytab, server.principal);
+  await kdc.restart();
+  await until(() => authenticate(user, server).catch(failLogin), Boolean);
+});
+
+test("a cached ticket does not wait for the ticket of another service", async ({ kdc, user, server }) => {
+  await authenticate(user, server);
+  kdc.signal("SIGSTOP");
+  const other = new Initiator(user, { ...SERVICE, name: "HTTP" }).step(EMPTY, limits()).catch((
+    error,
+  ) => error.kind);
+  assert.equal(await Promise.race([other, authenticate(user, server)]), user.principal);
+  kdc.signal("SIGCONT");
+  await other;
 });
 
 test("wrong keytabs and principals are told apart", async ({ kdc, user, server }) => {
