@@ -21,18 +21,27 @@ export interface EmbeddedSecurity {
 interface Reader {
   read: ReadProperty;
   reject: (key: string, message: string) => void;
+  warn: (key: string, message: string) => void;
 }
+
+const KEYS_OF_TLS_PORT = [
+  "ssl.keyStore.location",
+  "ssl.trustStore.location",
+  "ssl.clientAuth",
+  "ssl.keyStore.type",
+  "ssl.trustStore.type",
+];
 
 /** Reads the same keys as Apache ZooKeeper. */
 export function readSecurity(zooCfg: ZooCfg, reader: Reader): EmbeddedSecurity {
   const { secureClient, settings } = zooCfg;
-  if (secureClient === undefined && settings.has("ssl.keyStore.location")) {
-    reader.reject("ssl.keyStore.location", "needs a port for TLS; write secureClientPort=2281");
+  const tlsKey = KEYS_OF_TLS_PORT.find((key) => settings.has(key));
+  if (secureClient === undefined && tlsKey !== undefined) {
+    reader.reject(tlsKey, "needs a port for TLS; write secureClientPort=2281");
   }
   const secureListen = secureClient && { ...secureClient, tls: readTls(zooCfg, reader) };
   const sasl = readSasl(zooCfg, reader);
   const requiredSchemes = readRequiredSchemes(reader, [
-    "digest",
     ...sasl ? ["sasl"] : [],
     ...secureListen?.tls.requiresClientCertificate ? ["x509"] : [],
   ]);
@@ -80,7 +89,7 @@ function readSasl({ settings }: ZooCfg, { read, reject }: Reader): EmbeddedSecur
 }
 
 function readRequiredSchemes(
-  { read, reject }: Reader,
+  { read, reject, warn }: Reader,
   available: readonly string[],
 ): string[] | undefined {
   if (read("sessionRequireClientSASLAuth", parseBoolean)) {
@@ -89,13 +98,20 @@ function readRequiredSchemes(
     }
     return ["sasl"];
   }
-  if (!read("enforce.auth.enabled", parseBoolean)) return undefined;
+  const isEnabled = read("enforce.auth.enabled", parseBoolean);
   const schemes = read("enforce.auth.schemes", splitList) ?? [];
-  if (schemes.length === 0 || !schemes.every((scheme) => available.includes(scheme))) {
-    reject(
-      "enforce.auth.enabled",
-      `needs schemes that are configured; write for example enforce.auth.schemes=${available}`,
-    );
+  if (isEnabled === undefined && schemes.length > 0) {
+    reject("enforce.auth.schemes", "has no effect alone; write enforce.auth.enabled=true");
+  }
+  if (!isEnabled) return undefined;
+  const advice = available.length > 0
+    ? `write enforce.auth.schemes=${available}`
+    : `set ${JAAS_FILE_KEY}, and write enforce.auth.schemes=sasl`;
+  if (schemes.length === 0 || !schemes.every((it) => it === "digest" || available.includes(it))) {
+    reject("enforce.auth.enabled", `needs schemes that are configured; ${advice}`);
+  }
+  if (schemes.includes("digest")) {
+    warn("enforce.auth.schemes", `admits everyone, because digest accepts any password; ${advice}`);
   }
   return schemes;
 }

@@ -56,9 +56,16 @@ export function resolveEmbeddedZooCfg(zooCfg: ZooCfg, peerId: number | undefined
       `${limits.maxSessionTimeoutMs}; write at most that`;
     problems.add({ file, key: "minSessionTimeout", message });
   }
-  const reject = (key: string, message: string) =>
-    problems.add({ file, line: properties.findLast((it) => it.key === key)?.line, key, message });
-  const security = readSecurity(zooCfg, { read, reject });
+  const placeOf = (key: string) => ({
+    file,
+    line: properties.findLast((it) => it.key === key)?.line,
+    key,
+  });
+  const security = readSecurity(zooCfg, {
+    read,
+    reject: (key, message) => problems.add({ ...placeOf(key), message }),
+    warn: (key, message) => review.warnings.push({ ...placeOf(key), message }),
+  });
   problems.throwIfAny();
   return { listen: clientListener(zooCfg, server), tickTimeMs, ...limits, ...security, ...review };
 }
@@ -118,7 +125,7 @@ function reviewKeys(
   properties: readonly Property[],
   file: string,
   problems: ProblemList,
-): Pick<EmbeddedZooCfg, "warnings" | "keysWithoutEffect"> {
+): { warnings: Problem[]; keysWithoutEffect: string[] } {
   const keysWithoutEffect: string[] = [];
   const warnings: Problem[] = [];
   for (const property of properties) {

@@ -15,6 +15,9 @@ Deno.test("the embedded server does not start with incomplete protection", () =>
   const cases: [string, RegExp][] = [
     ["secureClientPort=2281", /needs a certificate/],
     ["ssl.keyStore.location=/k", /needs a port for TLS/],
+    ["ssl.clientAuth=need", /needs a port for TLS/],
+    ["ssl.trustStore.location=/c", /needs a port for TLS/],
+    ["enforce.auth.schemes=sasl", /write enforce.auth.enabled=true/],
     [tls, /needs the CAs of the clients/],
     [`${tls}\nssl.clientAuth=none`, /cannot read \/missing/],
     [`${tls}\nssl.keyStore.type=JKS`, /ssl.keyStore.type/],
@@ -30,4 +33,16 @@ Deno.test("the embedded server does not start with incomplete protection", () =>
     const resolve = () => resolveEmbeddedZooCfg(parseZooCfg(text, "zoo.cfg"), undefined);
     assert.throws(() => checkSecurityFiles(resolve(), "zoo.cfg"), message);
   }
+});
+
+Deno.test("the scheme digest is never suggested, and causes a warning", () => {
+  const resolve = (line: string) =>
+    resolveEmbeddedZooCfg(parseZooCfg(`enforce.auth.enabled=true\n${line}`, "zoo.cfg"), undefined);
+  for (const line of ["", "java.security.auth.login.config=/jaas"]) {
+    assert.throws(
+      () => resolve(line),
+      ({ message }: Error) => /schemes=sasl/.test(message) && !/digest/.test(message),
+    );
+  }
+  assert.match(resolve("enforce.auth.schemes=digest").warnings[0]!.message, /any password/);
 });
