@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { parseConnectString } from "zookeeper";
-import { ConfigError } from "../../config/config_error.ts";
+import { ConfigError, formatProblem } from "../../config/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import { parseQuorum } from "../../config/quorum.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
@@ -106,9 +106,15 @@ async function ensembleFrom(
   }
   const { problems, ...loaded } = await readConfiguration(sourceFor(options, context));
   const { zookeeper } = loaded.configuration;
+  // Flink's keys are meant for the program, which logs in itself.
+  const needsLogin = [KEYS.jaasFile, KEYS.saslRequired].some(({ name }) => loaded.places.has(name));
+  const findings = checkZooKeeperAccess(loaded, { needsLogin });
+  for (const warning of findings.warnings) {
+    context.printError(`masterd: warning: ${formatProblem(warning)}`);
+  }
   const ofAccess = [
     ...problems.filter(({ key = "" }) => TLS_OR_SASL_KEY.test(key)),
-    ...checkZooKeeperAccess(loaded).problems,
+    ...findings.problems,
   ];
   if (ofAccess.length > 0) throw new ConfigError(ofAccess);
   const quorum = given ?? zookeeper.quorum;

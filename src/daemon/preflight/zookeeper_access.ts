@@ -8,7 +8,10 @@ import type { SaslSettings } from "../../zookeeper_access/settings.ts";
 import type { Findings, Installation } from "./installation.ts";
 
 /** Checks the files with the certificates and credentials for ZooKeeper. */
-export function checkZooKeeperAccess({ configuration, places }: Installation["loaded"]): Findings {
+export function checkZooKeeperAccess(
+  { configuration, places }: Installation["loaded"],
+  { needsLogin = true }: { needsLogin?: boolean } = {},
+): Findings {
   const { tls, sasl } = configuration.zookeeper;
   const check = ({ name: key }: Key<unknown>, read: () => unknown): Problem[] => {
     try {
@@ -23,7 +26,7 @@ export function checkZooKeeperAccess({ configuration, places }: Installation["lo
   const key = sasl.jaasFile === undefined ? KEYS.kerberosKeytab : KEYS.jaasFile;
   const ofLogin = check(key, () => checkLogin(sasl));
   if (ofLogin.length === 0) return { problems, warnings: check(key, () => checkPrivacy(sasl)) };
-  return sasl.isRequired
+  return sasl.isRequired && needsLogin
     ? { problems: [...problems, ...ofLogin], warnings: [] }
     : { problems, warnings: ofLogin };
 }

@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
 import { CREATOR_ACL } from "zookeeper";
 import { delay } from "../../../src/async/delay.ts";
+import { freePort } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
+import { MasterdHome } from "../daemon/masterd_home.ts";
 import { assertRefused, checkMessages, logged, open, QUORUM } from "./scenarios.ts";
 import { PASSWORD, SecuredServer } from "./secured_server.ts";
 
@@ -96,4 +98,23 @@ Deno.test("server checks use TLS, and a replaced certificate must have the name 
   await using _zk = await open(
     await secured.configure({ "masterd.zookeeper.tls.verify-hostname": "false" }),
   );
+});
+
+Deno.test("masterd run only warns about a JAAS file that is meant for its program", async () => {
+  await using home = await MasterdHome.create({
+    "conf/flink-conf.yaml":
+      `${QUORUM}: 127.0.0.1:${freePort()}\nhigh-availability.zookeeper.client.acl: creator\n`,
+    "conf/jaas":
+      'Client { com.sun.security.auth.module.Krb5LoginModule required useTicketCache=true ticketCache="/c"; };',
+  });
+  const options = [
+    "--session-file",
+    "session",
+    `-Denv.java.opts=-Djava.security.auth.login.config=${home.homeDir}/conf/jaas`,
+  ];
+  for (const own of [[], ["-Dmasterd.zookeeper.sasl.required=true"]]) {
+    await using run = home.startBy(["env"], "run", ...options, ...own, "--", "true");
+    assert.equal((await run.ends()).success, own.length === 0, run.text);
+    assert.match(run.text, /ticketCache in .* is not supported/);
+  }
 });
