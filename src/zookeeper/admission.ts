@@ -3,10 +3,14 @@ import type { Server } from "./connect_string.ts";
 import type { Connection } from "./connection.ts";
 import { withTimeout } from "./deadline.ts";
 import { isZkError, RefusedError } from "./errors.ts";
+import { ErrorCode } from "./wire/constants.ts";
 import { operations } from "./wire/operations.ts";
 
 /** A session does not wait longer for the credentials of a login that it may not need. */
 const OPTIONAL_LOGIN_MS = 1000;
+
+/** A session survives at least this many unusable connections in a row, however long the outages between them. */
+const MIN_UNUSABLE = 4;
 
 type LoginState =
   | { kind: "required" | "optional" }
@@ -20,6 +24,10 @@ export class Admission {
   /** The last failed attempts, at most one for each server. */
   #failures: Error[] = [];
   #patientUntil = 0;
+  /** An earlier connection had the optional login. */
+  #hadLogin = false;
+  /** When an unusable connection last renewed the session, and for how long only such connections have done so. */
+  #unusable: { lastAt: number; forMs: number } | undefined;
 
   constructor(login: Login | undefined, serverCount: number) {
     this.#login = login;
@@ -58,9 +66,44 @@ export class Admission {
     return true;
   }
 
-  disconnected(sessionTimeoutMs: number): void {
-    // The nodes of the session may be accessible only with the identity that it had.
+  /** The session has nodes that need its login. Without it, a server may silently drop their watch events. */
+  keepLogin(): void {
     if (this.#state.kind === "optional") this.#state = { kind: "required" };
+  }
+
+  /** Whether the error or response of an operation shows that it needs the skipped login. */
+  missesLogin(operation: string, outcome: unknown): boolean {
+    // Reads are also denied in normal operation, for the nodes of other users.
+    if (!this.#hadLogin && !operation.startsWith("create")) return false;
+    // A multi has its errors in the response.
+    if (!Array.isArray(outcome)) return isZkError(outcome, "NoAuth", "InvalidACL");
+    return outcome.some(({ error }) =>
+      error === ErrorCode.NoAuth || error === ErrorCode.InvalidACL
+    );
+  }
+
+  connectionWorked(): void {
+    this.#unusable = undefined;
+  }
+
+  /**
+   * A connection ended between its handshake and its first use. Each handshake renews the session and its ephemeral
+   * nodes, so after one session timeout of these, this returns a refusal that ends the session.
+   */
+  connectionFailed(error: Error, sessionTimeoutMs: number): RefusedError | undefined {
+    const now = performance.now();
+    const { lastAt = now, forMs: beforeMs = 0 } = this.#unusable ?? {};
+    const forMs = beforeMs + Math.min(now - lastAt, sessionTimeoutMs / MIN_UNUSABLE);
+    this.#unusable = { lastAt: now, forMs };
+    if (forMs < sessionTimeoutMs) return undefined;
+    return error instanceof RefusedError ? error : new RefusedError(
+      "unusable",
+      `Each connection fails after the handshake (${error.message}): check the log of the server, and whether it requires a login`,
+    );
+  }
+
+  disconnected(sessionTimeoutMs: number): void {
+    this.#hadLogin ||= this.#state.kind === "optional";
     this.#failures = [];
     this.#patientUntil = performance.now() + sessionTimeoutMs;
   }

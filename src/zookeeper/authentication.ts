@@ -22,7 +22,7 @@ export type PreparedLogin = Authentication & Disposable;
 
 /** A SASL login. It reports failures as a RefusedError, after which the other servers are tried. */
 export interface Login {
-  /** If the first login fails, the session does without one until a server requires it. */
+  /** If the login fails, the session does without one until a server requires it. */
   isOptional?: boolean;
   /**
    * Gets the credentials, such as a Kerberos ticket. It runs before the connection is opened, because

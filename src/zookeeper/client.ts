@@ -155,6 +155,7 @@ export class ZooKeeper implements AsyncDisposable {
       ttlMs: BigInt(ttlMs),
     };
     const operation = createOperation(mode);
+    this.#session.keepAccess(acl);
     const created = await this.#session.call({ operation, body, path, signal });
     return { path: this.#chroot.toClient(created.path), stat: created.stat };
   }

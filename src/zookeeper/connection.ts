@@ -57,6 +57,7 @@ export class Connection {
   #lastHeardAt = performance.now();
   #lastSentAt = performance.now();
   #nextXid = 1;
+  #replyCount = 0;
   #lastZxid: bigint;
 
   constructor(
@@ -87,6 +88,11 @@ export class Connection {
    */
   get lastZxid(): bigint {
     return this.#lastZxid;
+  }
+
+  /** The number of replies and events since the handshake, except refusals of the session. */
+  get replyCount(): number {
+    return this.#replyCount;
   }
 
   /**
@@ -203,12 +209,14 @@ export class Connection {
 
   #take(reader: JuteReader): void {
     const header = replyHeader.read(reader);
+    // Apache ZooKeeper also refuses pings.
+    if (header.error === ErrorCode.SessionClosedRequireSaslAuth) this.#refuseAnonymous();
+    if (header.error !== ErrorCode.SessionMoved) this.#replyCount++;
     if (header.xid === SpecialXid.ping) return;
     if (header.xid === SpecialXid.notification) {
       return this.#onNotification(watcherEvent.read(reader));
     }
     if (header.error === ErrorCode.SessionMoved) this.#refuseMoved();
-    if (header.error === ErrorCode.SessionClosedRequireSaslAuth) this.#refuseAnonymous();
     this.#pending.settle(header, reader);
     if (header.xid > 0 && header.zxid > this.#lastZxid) this.#lastZxid = header.zxid;
   }

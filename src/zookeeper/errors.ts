@@ -48,9 +48,10 @@ export function toErrorCode(code: number): ZkErrorCode {
 
 /**
  * Why a server cannot be used: `transport` for TLS, `login` for SASL, `anonymous` if it requires an
- * identity that the client did not send, `version` if it is too old.
+ * identity that the client did not send, `version` if it is too old, `unusable` if its connections
+ * keep failing after the handshake.
  */
-export type RefusalKind = "transport" | "login" | "anonymous" | "version";
+export type RefusalKind = "transport" | "login" | "anonymous" | "version" | "unusable";
 
 /** A connection fails for a reason that quick retries do not fix. The message says what to do. */
 export class RefusedError extends Error {

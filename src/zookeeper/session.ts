@@ -25,7 +25,7 @@ import {
 } from "./session_state.ts";
 import { connectTimeoutFor, reconnectPauseMs } from "./timing.ts";
 import { operations } from "./wire/operations.ts";
-import type { ConnectResponse } from "./wire/records.ts";
+import type { Acl, ConnectResponse } from "./wire/records.ts";
 
 /** A request with a signal that stops waiting for the reply. */
 export type SessionCall<Request, Response> = Call<Request, Response> & { signal?: AbortSignal };
@@ -50,6 +50,7 @@ export class Session {
   #hadNoResponse = false;
   /** A server has refused `multiRead`. It is not sent again, because each refusal ends the connection. */
   #lacksMultiRead = false;
+  #hasReportedSkippedLogin = false;
 
   constructor(options: SessionOptions) {
     this.#options = options;
@@ -103,16 +104,30 @@ export class Session {
     }
     const isMultiRead = call.operation.code === operations.multiRead.code;
     if (isMultiRead && this.#lacksMultiRead) throw new ZkError("Unimplemented", what);
+    const connection = this.#connection;
+    const lacksLogin = this.#admission.skippedLogin !== undefined;
+    const logInIfDenied = (outcome: unknown) => {
+      if (!lacksLogin || !this.#admission.missesLogin(what.operation, outcome)) return;
+      const cause = outcome instanceof Error ? outcome : new ZkError("NoAuth", what);
+      this.#admission.requireLogin();
+      connection.end(cause);
+      throw new ZkError("ConnectionLoss", { ...what, cause });
+    };
     try {
-      return await abortable(this.#connection.call(call), signal);
+      const response = await abortable(connection.call(call), signal);
+      logInIfDenied(response);
+      return response;
     } catch (error) {
       this.#lacksMultiRead ||= isMultiRead && isZkError(error, "Unimplemented");
-      // Reads are also denied in normal operation, for the nodes of other users.
-      const isDenied = isZkError(error, "NoAuth") && what.operation.startsWith("create");
-      if (!isDenied || !this.#admission.requireLogin()) throw error;
-      this.reconnect(error);
-      throw new ZkError("ConnectionLoss", { ...what, cause: error });
+      logInIfDenied(error);
+      throw error;
     }
+  }
+
+  /** Makes an optional login mandatory if a node with this ACL is accessible only with it. */
+  keepAccess(acl: readonly Acl[]): void {
+    const isPrivate = acl.every(({ id }) => id.scheme === "auth");
+    if (isPrivate && this.#options.authentications.length === 0) this.#admission.keepLogin();
   }
 
   /** Ends the current connection, if there is one, and connects to another server. */
@@ -176,6 +191,7 @@ export class Session {
     });
     if (connection === undefined) return 0;
     const connectedAt = performance.now();
+    const { replyCount } = connection;
     const error = await connection.ended;
     this.#connection = undefined;
     this.#lastZxid = connection.lastZxid;
@@ -184,6 +200,8 @@ export class Session {
     if (error instanceof RefusedError && !this.#admission.requireLogin()) {
       this.#change({ kind: "auth-failed", cause: error });
     }
+    if (connection.replyCount > replyCount) this.#admission.connectionWorked();
+    else this.#connectionFailed(error, this.#timeoutMs);
     if (!isFinal(this.#state)) {
       this.#options.onEvent({ kind: "connection-lost", server: formatServer(server), error });
     }
@@ -211,13 +229,17 @@ export class Session {
       await this.#prepare(connection, login);
       if (!await this.#checkServer(connection, server)) return undefined;
       signal.throwIfAborted();
-    } catch (error) {
-      connection.end(asError(error));
+    } catch (thrown) {
+      const isRefused = isZkError(thrown, "ConnectionLoss") && thrown.cause instanceof RefusedError;
+      const error = asError(isRefused ? thrown.cause : thrown);
+      connection.end(error);
+      if (response.timeoutMs > 0) this.#connectionFailed(error, response.timeoutMs);
       throw error;
     }
     this.#connection = connection;
     const error = this.#admission.skippedLogin;
-    if (error !== undefined && this.#state.kind === "connecting") {
+    if (error !== undefined && !this.#hasReportedSkippedLogin) {
+      this.#hasReportedSkippedLogin = true;
       this.#options.onEvent({ kind: "login-skipped", error });
     }
     this.#change({
@@ -306,6 +328,11 @@ export class Session {
     this.#lacksMultiRead = true;
     connection.end(new Error("The server has no multiRead"));
     return false;
+  }
+
+  #connectionFailed(error: Error, negotiatedTimeoutMs: number): void {
+    const cause = this.#admission.connectionFailed(error, negotiatedTimeoutMs);
+    if (cause !== undefined) this.#change({ kind: "auth-failed", cause });
   }
 
   #attemptFailed(server: Server, error: Error): void {

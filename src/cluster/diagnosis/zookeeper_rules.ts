@@ -26,6 +26,7 @@ const MISMATCH_ADVICE: Readonly<Record<RefusalKind, string>> = {
   anonymous: "Set masterd.zookeeper.sasl.jaas-file, security.kerberos.login.contexts or " +
     "high-availability.zookeeper.client.authorization, and restart the daemons",
   version: "Upgrade the ZooKeeper servers",
+  unusable: "Read the logs of the servers, and of any proxy in front of them",
 };
 
 /** Findings about the ZooKeeper servers, and permissions. */
