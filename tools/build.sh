@@ -54,8 +54,8 @@ compile() {
   local flags
   mapfile -t flags < <("${tools}/runtime_flags.sh")
   # Without --no-code-cache the binary would load code from a file with a predictable name in /tmp.
-  MASTERD_DENO="${compiler}" "${deno}" compile --quiet --no-check --no-code-cache "${flags[@]}" "${target[@]}" \
-    --output "${output}" "${bundle}/main.js"
+  MASTERD_DENO="${compiler}" "${deno}" compile --quiet --no-check --no-code-cache --no-prompt "${flags[@]}" \
+    "${target[@]}" --output "${output}" "${bundle}/main.js"
 }
 
 check_binary() {

@@ -62,6 +62,15 @@ embedded_stage() { # ARGUMENT...
     "$(grep -o 'left to Apache ZooKeeper: ' "${stage_log}" | wc -l)"
 }
 
+# The binary may contain Deno 2.6, for which sockets and TLS have code of their own.
+old_runtime_stage() {
+  [[ "${HOSTTYPE}" == x86_64 ]] || return 0
+  local old
+  old="$("${tools}/runtime.sh" x86_64 2.6.8)"
+  MASTERD_DENO="${old}" deno_tests "sockets and TLS on Deno 2.6" tests/unit/http/server{,_limits}_test.ts \
+    tests/integration/security/tls_test.ts tests/integration/zookeeper_server/limits_test.ts
+}
+
 slow_stages() {
   local directories=(tests/faults tests/browser tests/integration tests/differential tests/shell)
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
@@ -86,6 +95,7 @@ slow_stages() {
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
   deno_tests "integration, browser, fault, wrapper and cluster tests" "${directories[@]}"
   embedded_stage
+  old_runtime_stage
 }
 
 # Without Deno, every other stage would fail for the same reason.

@@ -1,3 +1,4 @@
+import { abortable } from "../../async/abortable.ts";
 import type { Accepted } from "../../security/tls/listen.ts";
 import type { ByteSocket } from "../../security/tls/socket.ts";
 import { readBody } from "../../storage/http/answer.ts";
@@ -24,6 +25,8 @@ export interface ConnectionContext {
   closing: AbortSignal;
 }
 
+const ANSWERED = new DOMException("The request was answered", "AbortError");
+const CLOSED = new DOMException("The connection was closed", "AbortError");
 const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
 
 /** A request of a client. Unlike Request, it does not resolve `..` in its URL, which is invalid in a name. */
@@ -54,6 +57,8 @@ export class HttpConnection {
   readonly address: string;
   readonly #accepted: Accepted;
   readonly #context: ConnectionContext;
+  /** Deno 2.6 does not end a blocked write when its socket is closed. */
+  readonly #closed = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #request: AbortController | undefined;
 
@@ -78,7 +83,7 @@ export class HttpConnection {
       }
       // Closing with unread data would reset the connection, and the client could lose the response.
       this.#closeAfter(timeouts.idleMs);
-      await socket.closeWrite();
+      await abortable(socket.closeWrite(), this.#closed.signal);
       this.#closeAfter(timeouts.lingerMs);
       for (let rest; !closing.aborted && (rest = await reader.peek());) reader.take(rest.length);
     } finally {
@@ -89,6 +94,7 @@ export class HttpConnection {
   close(): void {
     clearTimeout(this.#timer);
     this.#request?.abort();
+    this.#closed.abort(CLOSED);
     this.#accepted.close();
   }
 
@@ -137,7 +143,7 @@ export class HttpConnection {
   async #write(socket: ByteSocket, bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length;) {
       this.#closeAfter(this.#context.timeouts.idleMs);
-      at += await socket.write(bytes.subarray(at));
+      at += await abortable(socket.write(bytes.subarray(at)), this.#closed.signal);
     }
     clearTimeout(this.#timer);
   }
@@ -147,8 +153,6 @@ export class HttpConnection {
     this.#timer = setTimeout(() => this.close(), ms);
   }
 }
-
-const ANSWERED = new DOMException("The request was answered", "AbortError");
 
 /** Reads only on demand. Those who read set the limits for size and time. */
 function bodyStream(
