@@ -33,7 +33,9 @@ write_file() { mkdir -p "${1%/*}" && cat >"$1"; }
 build_npm() {
   tools/package/npm.sh
   mkdir "${work}/package"
-  cp -r --parents package.json README.md LICENSE dist/npm "${work}/package"
+  # npm would ask the user to approve the script, which only a clone needs.
+  grep -v '^  "scripts": {.*},$' package.json >"${work}/package/package.json"
+  cp -r --parents README.md LICENSE dist/npm "${work}/package"
   write_archive "${work}" package >"${output}/masterd-${version}.tgz"
 }
 

@@ -55,7 +55,7 @@ remove_npm() {
 }
 
 pid_of() { systemctl show --value --property MainPID "$@"; }
-leader() { answering /leader 8081 8082; }
+leader() { answering /leader 8081 8082 2>/dev/null; }
 is_leader() { [[ "$(leader)" == "$1" && "$(pgrep --count --uid masterd --exact sleep)" == 1 ]]; }
 has_logged() { journalctl --quiet --unit "masterd-jobmanager@$1" --grep "$2" >/dev/null; }
 is_healthy() { masterd status --wait=60 >/dev/null; }
