@@ -1,7 +1,9 @@
 import { fromFileUrl, main, permissions } from "./source_tree.ts";
 import { TestProcess } from "../../support/process.ts";
 
-const COMMAND: readonly string[] = [
+/** `MASTERD_BIN` selects a built binary or launcher. */
+const BUILT = Deno.env.get("MASTERD_BIN");
+const COMMAND: readonly string[] = BUILT ? [BUILT] : [
   Deno.execPath(),
   ...["run", "--quiet", "--no-prompt", ...permissions, fromFileUrl(main)],
 ];

@@ -24,7 +24,12 @@ export async function withEnvironment(entry: string): Promise<number[]> {
 
 /** Returns the children of a process that have this argument. */
 export async function childrenOf(parent: number, word: string): Promise<number[]> {
-  const children = await Deno.readTextFile(`/proc/${parent}/task/${parent}/children`);
+  // Children belong to a thread, and under the launcher that is not the first one.
+  const lists = await Array.fromAsync(
+    Deno.readDir(`/proc/${parent}/task`),
+    ({ name }) => Deno.readTextFile(`/proc/${parent}/task/${name}/children`).catch(() => ""),
+  );
+  const children = lists.join("");
   const pids = children.trim().split(" ").map(Number);
   const commands = await Promise.all(pids.map((pid) => Deno.readTextFile(`/proc/${pid}/cmdline`)));
   return pids.filter((_, index) => commands[index]!.split("\0").includes(word));
