@@ -18,6 +18,8 @@ import { until } from "../support/until.ts";
 import { type Outcome, run } from "./installation.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
+/** `deno run` listens for SIGUSR1 after 500 ms. */
+const DEBUGGER_DELAY_MS = 700;
 
 function succeeded({ code, lines, errors }: Outcome): string {
   assert.equal(code, 0, errors);
@@ -88,6 +90,7 @@ Deno.test("the launcher", async ({ step }) => {
         "a.b": "c d",
       };
       const files = await readdir(project);
+      succeeded(await run(program, ["--version"], { environment, directory: project }));
       const text = succeeded(
         await run(program, [...wrapper, "env"], { environment, directory: project }),
       );
@@ -101,15 +104,28 @@ Deno.test("the launcher", async ({ step }) => {
     },
   );
 
-  await step("opens no debugger on SIGUSR1", async () => {
+  await step("exits on SIGUSR1, instead of opening a debugger", async () => {
+    const home = join(project, "single");
+    await mkdir(join(home, "conf"), { recursive: true });
+    await writeFile(join(home, "conf/flink-conf.yaml"), `jobmanager.rpc.port: ${freePort()}\n`);
+    await using master = TestProcess.start(program, {
+      args: ["jobmanager", "--host", "localhost", "--webui-port", `${freePort()}`],
+      env: { MASTERD_HOME: home },
+    });
+    await master.waitForLine((line) => line.includes("master bound"));
+    await sleep(DEBUGGER_DELAY_MS);
+    master.signal("SIGUSR1");
+    assert.equal((await master.ends()).signal, "SIGUSR1");
+  });
+
+  await step("forwards SIGUSR1 in masterd run, without opening a debugger", async () => {
     const script = "trap 'echo signal' USR1; echo started; while :; do sleep 0.1; done";
     await using child = TestProcess.start(program, {
       args: [...wrapper, "sh", "-c", script],
       cwd: project,
     });
     await child.waitForLine((line) => line === "started");
-    // `deno run` installs its handler after 500 ms.
-    await sleep(700);
+    await sleep(DEBUGGER_DELAY_MS);
     const before = await countSockets(child.pid);
     child.signal("SIGUSR1");
     await child.waitForLine((line) => line === "signal");

@@ -33,7 +33,12 @@ done
 export DENO_DIR=/dev/null HOME="${masterd_root}/bin/lib/runtime"
 export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
 
-# `deno bench` runs a module like `deno run`, but without its handler of SIGUSR1, which cannot be disabled and opens a
-# debugger to all local users. The first word shows the command in `ps`.
-exec -a "$0 ${1//[^a-z-]/}" "${masterd_runtime}" bench --quiet --no-check --no-config --no-lock --no-npm --no-remote \
-  --no-prompt --unstable-net @FLAGS@ "${masterd_root}/bin/lib/runtime/loader.mjs" -- "$@"
+# On SIGUSR1, `deno run` opens a debugger to all local users, so loader.mjs takes that signal away from Deno. But
+# `masterd run` must receive it to forward it. `deno bench` evaluates a module without that handler, for 80 MB more.
+masterd_title="$0 ${1//[^a-z-]/}" masterd_mode=(run --no-code-cache)
+if [[ $1 == run ]]; then
+  masterd_mode=(bench)
+  set -- -- "$@"
+fi
+exec -a "${masterd_title}" "${masterd_runtime}" "${masterd_mode[@]}" --quiet --no-check --no-config --no-lock --no-npm \
+  --no-remote --no-prompt --unstable-net @FLAGS@ "${masterd_root}/bin/lib/runtime/loader.mjs" "$@"

@@ -4,6 +4,19 @@ import { registerHooks } from "node:module";
 const HIDDEN = "MASTERD_HIDDEN_";
 const MODULES = new URL("modules", import.meta.url);
 const MAX_INDEX_BYTES = 65536;
+const SIGUSR1 = 10;
+const SIG_DFL = 0n;
+
+/** Gives SIGUSR1 its default action, as in the binary. Deno has no option to turn off its debugger. */
+function disableDebugger() {
+  // Deno installs its handler only for the first listener of a signal, so the debugger's comes too late.
+  Deno.addSignalListener("SIGUSR1", () => {});
+  const libc = Deno.dlopen("libc.so.6", {
+    signal: { parameters: ["i32", "usize"], result: "usize" },
+  });
+  libc.symbols.signal(SIGUSR1, SIG_DFL);
+  libc.close();
+}
 
 /** Gives hidden variables only to child processes, because Deno reads some of them long after its start. */
 function restoreEnvironment() {
@@ -57,6 +70,7 @@ function readText(file, { start, size }) {
   return new TextDecoder().decode(bytes);
 }
 
+if (Deno.args[0] !== "run") disableDebugger();
 restoreEnvironment();
 registerModules();
 await import(`${MODULES}/main.js`);

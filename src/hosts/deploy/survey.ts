@@ -112,8 +112,8 @@ export async function readProcesses(session: ShellSession): Promise<HostProcess[
       pid: directory.split("/")[2]!,
       executable: executables.get(directory) ?? "",
       program,
-      // The launcher runs `deno bench`, and appends the command to the first word.
-      command: command === "bench" ? program.split(" ").at(-1)! : command,
+      // The launcher appends the command to the first word, because Deno's arguments follow.
+      command: /masterd ([a-z-]+)$/.exec(program)?.[1] ?? command,
     }
   ));
 }
