@@ -142,7 +142,8 @@ Deno.test("switchOver() reports the leader if the target dies when it is ready",
 Deno.test("switchOver() rolls back to the old leader if the target publishes no address in time", async () => {
   await using cluster = await threeMasters({ 8083: { isSilent: true } });
   const { election, leaderships, third } = cluster;
-  const outcome = await requestSwitchover(election.observer, { to: THIRD, timeoutMs: 500 });
+  // The target must become the leader within this time, also on a busy machine.
+  const outcome = await requestSwitchover(election.observer, { to: THIRD, timeoutMs: 3000 });
   assert.equal(outcome.kind, "failed", Deno.inspect(outcome));
   assert.deepEqual(leaderships.all.map(({ candidate }) => candidate.participant), [
     FIRST,

@@ -115,6 +115,14 @@ Deno.test("masterd run closes the sessions of earlier runs that were killed comp
   assert.deepEqual([await host.nodes(), await host.home.leftovers()], [[], []]);
 });
 
+/** The handlers are installed after the start of the program, which inherits ignored signals. SIGUSR2 is the last. */
+async function untilForwarding(pid: number): Promise<void> {
+  await until(
+    () => Deno.readTextFile(`/proc/${pid}/status`),
+    (status) => /^SigCgt:.*[89a-f]..$/m.test(status),
+  );
+}
+
 Deno.test("masterd run passes input, output, arguments, signals and the exit code on", async () => {
   await using host = await Host.create();
   const script = 'trap "echo hup" HUP; trap "echo term; exit 7" TERM; ' +
@@ -123,6 +131,7 @@ Deno.test("masterd run passes input, output, arguments, signals and the exit cod
   await run.writeLine("input");
   const { text } = await run.waitForLine((line) => line.startsWith("input "));
   assert.match(text, /^input <(127\.0\.0\.1:\d+)\/a> \1$/);
+  await untilForwarding(run.pid);
   run.signal("SIGHUP");
   await run.waitForLine((line) => line === "hup");
   run.signal("SIGTERM");
@@ -149,6 +158,7 @@ Deno.test("masterd run passes notifications to the service manager, except those
   );
   await receiver.line("STATUS=working");
   assert.deepEqual(receiver.lines, ["READY=1", "STATUS=working"]);
+  await untilForwarding(run.pid);
   run.signal("SIGTERM");
   assert.equal((await run.ends()).code, 143);
 });
