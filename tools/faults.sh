@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the fault tests with the binary dist/masterd. `tools/faults.sh --help` lists their parts and options.
+# Runs the fault tests with dist/masterd, or with MASTERD_BIN. `tools/faults.sh --help` lists parts and options.
 set -euo pipefail
 
 main() {

@@ -8,5 +8,5 @@ export const SOURCE_PROGRAM: readonly string[] = [
 
 /** Command line that runs the built binary. */
 export const BUILT_PROGRAM: readonly string[] = [
-  fromFileUrl(new URL("../../dist/masterd", import.meta.url)),
+  Deno.env.get("MASTERD_BIN") ?? fromFileUrl(new URL("../../dist/masterd", import.meta.url)),
 ];

@@ -18,4 +18,6 @@ ln -s pts/ptmx dev/ptmx
 pivot_root . old
 cd /
 umount --lazy /old
+# Otherwise, services see an empty directory instead of their credentials.
+mount --make-rshared /
 exec env -i container=lxc /lib/systemd/systemd --unit=basic.target

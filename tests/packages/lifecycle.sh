@@ -8,7 +8,7 @@ source probes.sh
 trap 'echo "FAILED: line ${LINENO}: ${BASH_COMMAND}"; journalctl --no-pager --lines 30' ERR
 export DEBIAN_FRONTEND=noninteractive
 readonly format="$1" UNITS=(masterd-zookeeper@0 masterd-jobmanager@{8081,8082} masterd-taskmanager masterd-forward@7001)
-conf=/etc/masterd home=/var/lib/masterd
+conf=/etc/masterd home=/var/lib/masterd command_user=masterd
 
 # run.sh passes the network of the real machine as this file descriptor.
 online() { nsenter --net=/proc/self/fd/8 "$@"; }
@@ -56,7 +56,7 @@ remove_npm() {
 
 pid_of() { systemctl show --value --property MainPID "$@"; }
 leader() { answering /leader 8081 8082 2>/dev/null; }
-is_leader() { [[ "$(leader)" == "$1" && "$(pgrep --count --uid masterd --exact sleep)" == 1 ]]; }
+is_leader() { [[ "$(leader)" == "$1" && "$(pgrep --count --uid "${command_user}" --exact sleep)" == 1 ]]; }
 has_logged() { journalctl --quiet --unit "masterd-jobmanager@$1" --grep "$2" >/dev/null; }
 is_healthy() { masterd status --wait=60 >/dev/null; }
 
@@ -73,6 +73,27 @@ fail_over() { # DESCRIPTION EXPECTED_LOG_LINE COMMAND...
 
 # Stops the guard first, so that only ExecStopPost= can close the session.
 kill_unit() { systemctl kill --signal STOP "$1" && { systemctl kill --signal KILL "$1" || true; }; }
+
+# Tokens that only root can read, and the drop-in of the manual for a command with its own user.
+restrict_access() {
+  local unit
+  (umask 077 && printf '%s\n' 'admin operate token-of-the-admin' 'workers worker token-of-the-workers' >/root/tokens)
+  for unit in jobmanager@ taskmanager; do
+    mkdir "/run/systemd/system/masterd-${unit}.service.d"
+    printf '[Service]\nLoadCredential=masterd.token-file:/root/tokens\n' \
+      >"/run/systemd/system/masterd-${unit}.service.d/access.conf"
+  done
+  sed -n '/^CapabilityBoundingSet=/,/^RuntimeDirectoryMode=/p' /test/clone/docs/access-control.md \
+    >>/run/systemd/system/masterd-jobmanager@.service.d/access.conf
+  command_user=nobody
+  echo "masterd.jobmanager.user: ${command_user}" >>"${conf}/flink-conf.yaml"
+  systemctl daemon-reload
+  systemctl restart masterd-taskmanager masterd-jobmanager@{8081,8082}
+  is_healthy
+  echo hello | masterd state put greeting - -D masterd.token-file=/root/tokens
+  wait_for 10 has_logged "$(leader)" "state put requested by=admin"
+  fail_over "SIGKILL with credentials and another user" "session released" kill_unit
+}
 
 main() {
   local pids build
@@ -98,6 +119,7 @@ main() {
   masterd rolling-restart
   [[ "$(pid_of "${UNITS[@]}")" != "${pids}" && "$(masterd state get greeting)" == hello ]]
   echo "ok: the upgrade keeps daemons, configuration and state"
+  restrict_access
 
   "remove_${format}"
   hash -r
