@@ -47,7 +47,7 @@ export async function runDaemon(
     const review = reviewConfiguration(loaded, {
       ...findDirectories(options, context),
       zookeeperHome: context.environment.ZOOKEEPER_HOME,
-      isOnline: isMaster,
+      isMaster,
       logger: daemonContext.logger,
     });
     const service = await daemon(daemonContext);

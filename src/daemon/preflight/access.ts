@@ -15,7 +15,10 @@ import { keytabWarning } from "./zookeeper_secrets.ts";
  * Warns about secrets and ports that are open to others. It is separate from the preflight, whose warnings change the
  * exit code of `masterd doctor`.
  */
-export async function checkAccess(loaded: LoadedConfiguration): Promise<Problem[]> {
+export async function checkAccess(
+  loaded: LoadedConfiguration,
+  { isWorker = false } = {},
+): Promise<Problem[]> {
   const { sasl } = loaded.configuration.zookeeper;
   const checks = [
     ...loaded.settings.filter(({ hasEffect }) => hasEffect).map((setting) => ({
@@ -27,7 +30,7 @@ export async function checkAccess(loaded: LoadedConfiguration): Promise<Problem[
       result: sasl?.jaasFile && keytabWarning(sasl.jaasFile, sasl.context),
     },
     { key: KEYS.tokenFile.name, result: checkWorkerAccess(loaded) },
-    { key: KEYS.jobmanagerUser.name, result: checkCommandUser(loaded) },
+    { key: KEYS.jobmanagerUser.name, result: isWorker ? undefined : checkCommandUser(loaded) },
   ];
   const messages = await Promise.all(checks.map(({ result }) => result));
   return checks.flatMap(({ key }, index) => {

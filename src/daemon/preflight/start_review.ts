@@ -14,8 +14,8 @@ const MAX_RETRY_MS = 300_000;
 interface ReviewOptions {
   readonly homeDir: string;
   readonly zookeeperHome: string | undefined;
-  /** Whether to check the ZooKeeper servers, too. */
-  readonly isOnline: boolean;
+  /** A master also checks the ZooKeeper servers, and its privileges for the user of the command. */
+  readonly isMaster: boolean;
   readonly logger: Logger;
 }
 
@@ -24,12 +24,13 @@ interface ReviewOptions {
  * may be installed before the standby must take over.
  */
 export function reviewConfiguration(loaded: LoadedConfiguration, options: ReviewOptions): Service {
-  const { logger, isOnline } = options;
+  const { logger, isMaster } = options;
   return async (signal) => {
     try {
       logFindings(await runPreflight(loaded, { ...options, signal }), logger);
-      logFindings({ problems: [], warnings: await checkAccess(loaded) }, logger);
-      if (isOnline) logFindings(await askQuorum(loaded, signal), logger);
+      const warnings = await checkAccess(loaded, { isWorker: !isMaster });
+      logFindings({ problems: [], warnings }, logger);
+      if (isMaster) logFindings(await askQuorum(loaded, signal), logger);
     } catch (error) {
       if (!signal.aborted) {
         logger.warn("the configuration could not be checked", { error: error as Error });
