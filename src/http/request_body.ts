@@ -108,8 +108,7 @@ export function refuseTooLong(request: Request, maxBytes: number): void {
   if (Number(request.headers.get("content-length") ?? 0) > maxBytes) throw tooLong(maxBytes);
 }
 
-// In HTTP, no body means an empty body, which would delete the content of an entry by mistake. Deno's
-// server provides a body for every method except GET and HEAD, so this can be checked only at its end.
+// In HTTP, no body means an empty body, which would delete the content of an entry by mistake.
 function refuseUndeclared({ headers }: Request): void {
   if (headers.has("content-length") || headers.has("transfer-encoding")) return;
   throw new RequestError(411, "There is no body: for an empty entry, send Content-Length: 0");
