@@ -1,3 +1,4 @@
+import { monotonicNow } from "../os/clock.ts";
 import { delay } from "./delay.ts";
 
 /** Limits a rate, and allows a burst after a quiet period. Serves callers in order. */
@@ -6,7 +7,7 @@ export class TokenBucket {
   readonly #burst: number;
   /** Negative while callers wait. */
   #tokens: number;
-  #countedAt = performance.now();
+  #countedAt = monotonicNow();
 
   constructor({ perSecond, burst }: { perSecond: number; burst: number }) {
     this.#perMs = perSecond / 1000;
@@ -17,7 +18,7 @@ export class TokenBucket {
   /** Waits until the rate allows this amount. Rejects with the reason of the signal. */
   async take(amount: number, options: { signal: AbortSignal }): Promise<void> {
     options.signal.throwIfAborted();
-    const now = performance.now();
+    const now = monotonicNow();
     const added = (now - this.#countedAt) * this.#perMs;
     this.#tokens = Math.min(this.#burst, this.#tokens + added) - amount;
     this.#countedAt = now;

@@ -22,7 +22,7 @@ export interface DocumentOptions {
   /** The status of the master that answers. */
   own: MasterStatus;
   now: Date;
-  /** `now` on the clock of performance.now(). */
+  /** `now` on the clock of monotonicNow(). */
   ticks: number;
   /** Whether it accepts requests for a switchover. */
   acceptsSwitchovers: boolean;

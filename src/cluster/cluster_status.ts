@@ -1,4 +1,5 @@
 import { delay } from "../async/delay.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { ClusterCollector, CollectOptions } from "./collect/cluster_collector.ts";
 import { mayBeTransient, notesOf, problemsOf } from "./diagnosis/problems.ts";
 import type { Problem } from "./diagnosis/finding.ts";
@@ -42,8 +43,8 @@ export async function waitUntilHealthy(
     signal: AbortSignal;
   },
 ): Promise<ClusterStatus> {
-  const deadline = performance.now() + waitMs;
-  const leftMs = () => deadline - performance.now();
+  const deadline = monotonicNow() + waitMs;
+  const leftMs = () => deadline - monotonicNow();
   while (true) {
     const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));
     const status = await collectOnce(cluster, { limitMs, signal });

@@ -121,7 +121,7 @@ export type MasterAnswer =
   | { kind: "absent" }
   /** Another program, or a master of another cluster, answers. */
   | { kind: "foreign"; fact: string }
-  /** The status is from `askedAt` or later, on the clock of performance.now(). */
+  /** The status is from `askedAt` or later, on the clock of monotonicNow(). */
   | { kind: "master"; status: MasterStatus; askedAt?: number; clock?: Clock };
 
 export interface ServerSnapshot {

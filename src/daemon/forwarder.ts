@@ -10,6 +10,7 @@ import { formatHostPort, type HostPort, readHostPort } from "../config/host_port
 import { isLoopback, isWildcard } from "../config/locality.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { Fields, Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import { connect } from "../process/connect.ts";
 import { StartError } from "./start_error.ts";
 
@@ -194,7 +195,7 @@ class Forwarder {
 
   /** Thousands of connections can have the same problem. */
   #warn(message: string, fields: Fields): void {
-    const now = performance.now();
+    const now = monotonicNow();
     if (now - (this.#warnedAt.get(message) ?? -Infinity) < WARNING_INTERVAL_MS) return;
     this.#warnedAt.set(message, now);
     this.#options.logger.warn(message, fields);

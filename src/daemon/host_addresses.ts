@@ -6,6 +6,7 @@ import { withLimit } from "../async/abortable.ts";
 import { isIPv6 } from "../config/ip_address.ts";
 import { normalHost } from "../config/locality.ts";
 import type { VirtualIp } from "../config/virtual_ip.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { Argv } from "../process/command_options.ts";
 
 /**
@@ -50,7 +51,7 @@ done
 ${BATCH_SCRIPT}`;
 
 /**
- * Adds or renews addresses, so that the kernel removes them before the deadline, a time of `performance.now()`. Returns
+ * Adds or renews addresses, so that the kernel removes them before the deadline, a time of `monotonicNow()`. Returns
  * their lifetime in milliseconds, or 0 if the deadline is too close and nothing was changed.
  */
 export async function addAddresses(
@@ -65,7 +66,7 @@ export async function addAddresses(
   });
   const seconds = await runScript(ADD_SCRIPT, commands, {
     answer: () => {
-      const leftMs = Math.max(0, deadline() - performance.now() - EXPIRY_SLACK_MS);
+      const leftMs = Math.max(0, deadline() - monotonicNow() - EXPIRY_SLACK_MS);
       return `${Math.floor(Math.min(leftMs, MAX_LIFETIME_S * 1000) / 10)}\n`;
     },
   });

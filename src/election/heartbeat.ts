@@ -12,6 +12,7 @@ import {
 } from "zookeeper";
 import { abortable } from "../async/abortable.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
   acknowledged,
@@ -90,7 +91,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   /**
-   * Until when the session is guaranteed to exist, on the clock of performance.now(); -Infinity
+   * Until when the session is guaranteed to exist, on the clock of monotonicNow(); -Infinity
    * while this is unknown.
    */
   deadline(): number {
@@ -175,7 +176,7 @@ export class Heartbeat implements AsyncDisposable {
 
   /** Resolves pending `confirm()` calls if more than `leftMs` of the lease is left. */
   #confirm(pending: readonly PromiseWithResolvers<void>[], { leftMs }: { leftMs: number }): void {
-    if (this.#lease.deadline - performance.now() <= leftMs) return;
+    if (this.#lease.deadline - monotonicNow() <= leftMs) return;
     for (const confirmation of pending) {
       confirmation.resolve();
       this.#confirmations.delete(confirmation);
@@ -187,7 +188,7 @@ export class Heartbeat implements AsyncDisposable {
     const { state } = this.#zk;
     if (state.kind !== "connected") return false;
     const latch = this.#latch;
-    const sentAt = performance.now();
+    const sentAt = monotonicNow();
     try {
       const steps = this.#steps(latch);
       await this.#answered(() => this.#zk.multi(steps, { signal }));
@@ -198,7 +199,7 @@ export class Heartbeat implements AsyncDisposable {
       return false;
     }
     this.#lastProblem = undefined;
-    const acknowledgedAt = performance.now();
+    const acknowledgedAt = monotonicNow();
     this.#observer?.heartbeatAnswered(acknowledgedAt - sentAt);
     // An acknowledgement proves nothing about another connection.
     if (this.#zk.state === state) this.#renew({ sentAt, acknowledgedAt });

@@ -11,6 +11,7 @@ import { AnySignal } from "../async/any_signal.ts";
 import { backoff } from "../async/backoff.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import { type LatchNode, LatchNodeGoneError, leaveLatch } from "./latch.ts";
 import {
@@ -76,7 +77,7 @@ export class LatchLeadership implements Leadership {
 
   constructor(options: LatchLeadershipOptions) {
     this.#options = options;
-    this.#now = options.now ?? (() => performance.now());
+    this.#now = options.now ?? (() => monotonicNow());
   }
 
   get epoch(): bigint {

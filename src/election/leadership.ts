@@ -72,7 +72,7 @@ export interface Leadership extends AsyncDisposable {
    */
   readonly handover: AbortSignal;
   /**
-   * Until when leadership is guaranteed, on the clock of performance.now(); Infinity if it cannot
+   * Until when leadership is guaranteed, on the clock of monotonicNow(); Infinity if it cannot
    * expire.
    */
   deadline(): number;

@@ -1,6 +1,7 @@
 import { delay } from "../async/delay.ts";
 import type { MasterRole } from "../cluster/snapshot.ts";
 import { formatHostPort } from "../config/host_port.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { ClusterDaemons } from "./cluster_control.ts";
 import type { ClusterMonitor, EnsembleState } from "./cluster_monitor.ts";
 import { OperationError } from "./errors.ts";
@@ -325,11 +326,11 @@ export class RollingRestart {
 
   async #until<T>(failure: string, read: () => Promise<T | false | undefined>): Promise<T> {
     const { timeoutMs, signal } = this.#options;
-    const deadline = performance.now() + timeoutMs;
+    const deadline = monotonicNow() + timeoutMs;
     while (true) {
       const value = await read();
       if (value) return value;
-      if (performance.now() >= deadline) {
+      if (monotonicNow() >= deadline) {
         throw new OperationError(`${failure} within ${timeoutMs / 1000} seconds.`);
       }
       await delay(POLL_INTERVAL_MS, { signal });

@@ -1,4 +1,5 @@
 import { delay } from "../async/delay.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { EventFeed, JournalFeed, StatePayload } from "./events_feed.ts";
 import { formatComment, formatEvent } from "./events_format.ts";
 import { EventStream } from "./events_stream.ts";
@@ -108,7 +109,7 @@ export class EventHub implements EventFeed, Disposable {
       journalNumber: this.journal.numberOf(lastEventId),
       seen: STATES.map((name) => name === "beat" ? this.#states.beat.version : 0),
       onEnd: () => this.#streams.delete(stream),
-      now: this.#options.now ?? (() => performance.now()),
+      now: this.#options.now ?? (() => monotonicNow()),
     });
     return stream;
   }

@@ -25,7 +25,7 @@ export interface MasterObserver {
 
 export interface ObservedHeartbeat {
   /**
-   * Since when the leader could not act, on the clock of performance.now(): since its last heartbeat if the next
+   * Since when the leader could not act, on the clock of monotonicNow(): since its last heartbeat if the next
    * one is overdue, or since the end of its lease if it sent heartbeats again later.
    */
   readonly silentSince: number | undefined;

@@ -8,6 +8,7 @@ import type {
   StateStatus,
   WorkerStatus,
 } from "../http/status.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { CommandState } from "../process/command_state.ts";
 import { isHeld, roleName, type RoleState } from "./role.ts";
 
@@ -73,7 +74,7 @@ function describeLeader(facts: NodeFacts): LeaderStatus | null {
   if (role.kind === "leading" && isHeld(role.leadership)) {
     const { leaderSessionId, epoch } = role.leadership;
     const address = leaderAddress(facts);
-    const leftMs = role.leadership.deadline() - performance.now();
+    const leftMs = role.leadership.deadline() - monotonicNow();
     const leaseLeftMs = leftMs === Infinity ? null : Math.floor(leftMs);
     return {
       address,
@@ -99,11 +100,11 @@ function describeLeader(facts: NodeFacts): LeaderStatus | null {
 /** The start of this process by both clocks. Their difference shows by how much the wall clock was changed. */
 export class StartTime {
   readonly at = new Date();
-  readonly #ticks = performance.now();
+  readonly #ticks = monotonicNow();
 
   /** In milliseconds. A suspended machine looks like a clock that was set forward. */
   clockStepMs(): number {
     const byWallClock = Date.now() - this.at.getTime();
-    return Math.round(byWallClock - (performance.now() - this.#ticks));
+    return Math.round(byWallClock - (monotonicNow() - this.#ticks));
   }
 }

@@ -1,5 +1,6 @@
 import type { Leadership } from "../election/leadership.ts";
 import type { Role } from "../http/status.ts";
+import { monotonicNow } from "../os/clock.ts";
 
 /** The role of a master. It is the leader from the publication of its address until leadership is lost. */
 export type RoleState =
@@ -76,5 +77,5 @@ export function roleName(state: RoleState): Role {
  * that was frozen may answer a request before the timer that aborts `lost` has fired.
  */
 export function isHeld(leadership: Pick<Leadership, "lost" | "deadline">): boolean {
-  return !leadership.lost.aborted && performance.now() < leadership.deadline();
+  return !leadership.lost.aborted && monotonicNow() < leadership.deadline();
 }

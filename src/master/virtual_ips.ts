@@ -14,6 +14,7 @@ import {
 } from "../daemon/host_addresses.ts";
 import type { Leadership } from "../election/leadership.ts";
 import { asError, describeError, type Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import { CoolDown } from "../process/cool_down.ts";
 import type { LeadershipEnd } from "./role.ts";
 
@@ -140,11 +141,11 @@ export class VirtualIps {
     const waitUntil = lease.deadline() + RENEWAL_INTERVAL_MS;
     do {
       signal.throwIfAborted();
-      const isLongEnough = lease.deadline() - performance.now() > UNUSABLE_LEASE_MS;
+      const isLongEnough = lease.deadline() - monotonicNow() > UNUSABLE_LEASE_MS;
       const lifetimeMs = isLongEnough ? await this.#add(lease) : 0;
       if (lifetimeMs > 0) return lifetimeMs;
       await delay(LEASE_POLL_MS, { signal });
-    } while (performance.now() < waitUntil);
+    } while (monotonicNow() < waitUntil);
     throw new Error("The session timeout that ZooKeeper grants is too short");
   }
 
@@ -152,7 +153,7 @@ export class VirtualIps {
     const deadline = (): number => {
       const time = Math.min(
         lease.deadline(),
-        performance.now() + MAX_LIFETIME_S * 1000 + EXPIRY_SLACK_MS,
+        monotonicNow() + MAX_LIFETIME_S * 1000 + EXPIRY_SLACK_MS,
       );
       this.#goneAt = Math.max(this.#goneAt, time);
       return time;
@@ -178,7 +179,7 @@ export class VirtualIps {
     const { ips, onHeld, logger } = this.#options;
     try {
       // Later, the addresses may belong to another master on this host.
-      if (performance.now() < this.#goneAt) {
+      if (monotonicNow() < this.#goneAt) {
         await removeAddresses(ips);
         logger.info("virtual IP address removed");
       }
@@ -187,7 +188,7 @@ export class VirtualIps {
         error: asError(error),
       });
       // Not even a shutdown may shorten this.
-      await delay(this.#goneAt - performance.now(), { signal: new AbortController().signal });
+      await delay(this.#goneAt - monotonicNow(), { signal: new AbortController().signal });
     }
     this.#goneAt = -Infinity;
     onHeld?.([]);

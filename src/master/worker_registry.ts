@@ -10,6 +10,7 @@ import type {
   WorkerRegistration,
 } from "../http/worker_calls.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import { isHeld } from "./role.ts";
 
 export interface WorkerRegistryOptions {
@@ -60,7 +61,7 @@ export class WorkerRegistry implements WorkerCalls {
 
   constructor(options: WorkerRegistryOptions) {
     this.#options = options;
-    this.#now = options.now ?? (() => performance.now());
+    this.#now = options.now ?? (() => monotonicNow());
     this.#maxWorkers = options.maxWorkers ?? MAX_WORKERS;
   }
 

@@ -27,7 +27,7 @@ export interface CommandOptions {
 /** The environment of a command and its deadline. For a leader, both depend on the leadership. */
 export interface RunContext {
   readonly environment: Readonly<Record<string, string>>;
-  /** The deadline of the command on the clock of performance.now(); Infinity without a limit. */
+  /** The deadline of the command on the clock of monotonicNow(); Infinity without a limit. */
   deadline(): number;
   /** Calls the listener whenever the deadline has moved; returns the unsubscribe function. */
   onRenewal(listener: () => void): () => void;

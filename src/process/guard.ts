@@ -1,6 +1,7 @@
 import { parseConnectString } from "zookeeper";
 import { abortable } from "../async/abortable.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import { formatSession } from "../relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "./command_options.ts";
@@ -128,7 +129,7 @@ class Guard implements AsyncDisposable {
   #execute(order: GuardOrder): void {
     switch (order.kind) {
       case "clock":
-        return this.#report({ kind: "clock", id: order.id, now: performance.now() });
+        return this.#report({ kind: "clock", id: order.id, now: monotonicNow() });
       case "run":
         if (this.#state.kind !== "idle") throw new Error("A guard runs one command only");
         return this.#run(order);
@@ -190,10 +191,10 @@ class Guard implements AsyncDisposable {
   /** The only function that changes the state. It immediately takes the actions that a new state requires. */
   #handle(event: GuardEvent): void {
     const before = this.#state;
-    this.#state = nextGuardState(before, event, performance.now());
+    this.#state = nextGuardState(before, event, monotonicNow());
     if (this.#state.kind !== before.kind) this.#enter(this.#state);
     clearTimeout(this.#timer);
-    const waitMs = changesAt(this.#state) - performance.now();
+    const waitMs = changesAt(this.#state) - monotonicNow();
     if (waitMs === Infinity) return;
     const wake = () => this.#handle({ kind: "time-passed" });
     this.#timer = setTimeout(wake, Math.min(Math.max(waitMs, 0), MAX_TIMER_MS));

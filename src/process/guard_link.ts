@@ -1,5 +1,6 @@
 import { abortable, withLimit } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
+import { monotonicNow } from "../os/clock.ts";
 import { decodeReport, encodeLine, type GuardOrder, type GuardReport } from "./guard_protocol.ts";
 import type { GuardProcess } from "./guard_system.ts";
 import { readLines } from "./lines.ts";
@@ -30,7 +31,7 @@ export class GuardLink {
     this.pid = process.pid;
     this.#process = process;
     this.#orders = process.stdin.getWriter();
-    this.#now = options.now ?? (() => performance.now());
+    this.#now = options.now ?? (() => monotonicNow());
     this.#exited = this.#serve();
   }
 

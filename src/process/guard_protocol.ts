@@ -4,7 +4,7 @@ import { isWorkloadId } from "./workload.ts";
 
 /**
  * Messages from the daemon to the stdin of a guard, one JSON document per line. Times are those of the guard's
- * own `performance.now()`, which "clock" requests; a deadline of null means no limit.
+ * own `monotonicNow()`, which "clock" requests; a deadline of null means no limit.
  */
 export type GuardOrder =
   | { kind: "clock"; id: number }

@@ -1,6 +1,6 @@
 import type { EndCause } from "./guard_protocol.ts";
 
-/** The time limit of a command, on the clock of `performance.now()`; Infinity without a limit. */
+/** The time limit of a command, on the clock of `monotonicNow()`; Infinity without a limit. */
 export interface TimeLimit {
   readonly deadline: number;
   /** The command gets SIGTERM this long before the deadline. */

@@ -1,5 +1,6 @@
 import { withLimit } from "../async/abortable.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { CommandEnd } from "./command_state.ts";
 import { ProcessGroup } from "./process_group.ts";
 import { killWorkload, type Workload } from "./workload.ts";
@@ -36,7 +37,7 @@ export const HOST: GuardSystem = {
   spawn: spawnGuard,
   openGroup: (pid) => new ProcessGroup(pid),
   killWorkload,
-  now: () => performance.now(),
+  now: () => monotonicNow(),
   limits: {
     readyMs: 10_000,
     answerMs: 5000,

@@ -1,6 +1,7 @@
 import { backoff } from "../async/backoff.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import { probe, type ProbeTarget } from "./probe.ts";
 
 /** How the readiness and the health of a command are checked. */
@@ -27,17 +28,17 @@ const READY_PAUSES = { initialMs: 20, maxMs: 500 };
 /** Checks until the command is ready or the timeout expires; returns whether it is ready. */
 export async function becomesReady(context: ProbeContext, signal: AbortSignal): Promise<boolean> {
   const { health: { target, readyTimeoutMs, timeoutMs }, environment, logger } = context;
-  const endsAt = performance.now() + readyTimeoutMs;
+  const endsAt = monotonicNow() + readyTimeoutMs;
   const pauses = backoff(READY_PAUSES);
   while (true) {
-    const leftMs = endsAt - performance.now();
+    const leftMs = endsAt - monotonicNow();
     const limitMs = Math.max(0, Math.min(timeoutMs, leftMs));
     try {
       await probe(target, { environment, timeoutMs: limitMs, signal });
       return true;
     } catch (error) {
       signal.throwIfAborted();
-      if (performance.now() >= endsAt) {
+      if (monotonicNow() >= endsAt) {
         logger.error("the command was not ready in time", {
           readyTimeoutMs,
           error: error as Error,

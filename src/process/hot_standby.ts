@@ -2,6 +2,7 @@ import { abortable } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import { describeError, type Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { RunContext } from "./command_options.ts";
 import { CommandStartError, type CommandState, type RunEnd } from "./command_state.ts";
 import { nextRestart, type RestartOptions } from "./restart_policy.ts";
@@ -79,9 +80,9 @@ export class HotStandby {
     let quickEnds = 0;
     let lastEnd: RunEnd | undefined;
     for (let restarts = 0; !signal.aborted; restarts++) {
-      const startedAt = performance.now();
+      const startedAt = monotonicNow();
       lastEnd = await this.#runOnce({ restarts, lastEnd }, signal);
-      const outcome = { kind: "ended", ranMs: performance.now() - startedAt } as const;
+      const outcome = { kind: "ended", ranMs: monotonicNow() - startedAt } as const;
       const decision = nextRestart(quickEnds, outcome, { ...restart, attempts: Infinity });
       if (signal.aborted || decision.kind !== "restart") return;
       const { pauseMs } = decision;

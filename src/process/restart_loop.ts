@@ -2,6 +2,7 @@ import { aborted } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import { describeError, type Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { RunContext } from "./command_options.ts";
 import {
   type CommandEnd,
@@ -113,9 +114,9 @@ async function runOnce(
   const { signal, logger } = options;
   try {
     const running = await supervisor.start(context, { signal });
-    const startedAt = performance.now();
+    const startedAt = monotonicNow();
     const { verdict, end } = await runUntilEnd(running, context, options);
-    const ranMs = performance.now() - startedAt;
+    const ranMs = monotonicNow() - startedAt;
     const isLate = end.cause === "deadline";
     const outcome: RunOutcome = isLate ? { kind: "out-of-time" } : { kind: "ended", ranMs };
     return { verdict, end, outcome, ranMs };

@@ -1,6 +1,7 @@
 import { type Acl, isFinal, OPEN_ACL } from "zookeeper";
 import { AnySignal } from "../async/any_signal.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { Bytes } from "../storage/storage.ts";
 import { PendingBlobs } from "./blobs.ts";
 import { type Collection, type CollectOptions, Collector } from "./garbage_collector.ts";
@@ -76,7 +77,7 @@ export class StateStore implements AsyncDisposable {
       fence,
       pending: this.#pending,
       finishDeletion: (name, pointer, identity) => this.#finishDeletion(name, pointer, identity),
-      now: options.now ?? (() => performance.now()),
+      now: options.now ?? (() => monotonicNow()),
     });
   }
 

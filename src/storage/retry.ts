@@ -1,5 +1,6 @@
 import { backoff } from "../async/backoff.ts";
 import { delay } from "../async/delay.ts";
+import { monotonicNow } from "../os/clock.ts";
 
 /** Limits for retries, with exponential backoff. */
 export interface RetryLimits {
@@ -24,7 +25,7 @@ export interface RetryOptions {
 /** Counts consecutive failures, and waits between attempts. */
 export class Attempts {
   readonly #options: RetryOptions;
-  #startedAt = performance.now();
+  #startedAt = monotonicNow();
   #delays: Generator<number, never, void>;
   #failures = 0;
 
@@ -45,7 +46,7 @@ export class Attempts {
     this.#failures += 1;
     if (!isRetriable(error) || this.#failures >= limits.attempts) throw error;
     const delayMs = this.#delays.next().value;
-    if (performance.now() + delayMs - this.#startedAt > limits.withinMs) throw error;
+    if (monotonicNow() + delayMs - this.#startedAt > limits.withinMs) throw error;
     await delay(delayMs, { signal });
   }
 
@@ -53,7 +54,7 @@ export class Attempts {
   progressed(): void {
     if (this.#failures > 0) this.#delays = backoff(this.#options.limits, this.#options.random);
     this.#failures = 0;
-    this.#startedAt = performance.now();
+    this.#startedAt = monotonicNow();
   }
 }
 

@@ -7,6 +7,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { StartError } from "../daemon/start_error.ts";
 import type { LeaderDetails, LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { TlsClientSettings } from "../security/tls/connect.ts";
 import { LeaderClient, type WorkerIdentity } from "./leader_client.ts";
 
@@ -173,15 +174,15 @@ async function keepAlive(
   signal: AbortSignal,
 ): Promise<void> {
   const { configuration: { heartbeat }, logger } = options;
-  let deadlineMs = performance.now() + heartbeat.timeoutMs;
-  while (performance.now() < deadlineMs) {
+  let deadlineMs = monotonicNow() + heartbeat.timeoutMs;
+  while (monotonicNow() < deadlineMs) {
     await delay(intervalMs, { signal });
-    const leftMs = Math.max(1, deadlineMs - performance.now());
+    const leftMs = Math.max(1, deadlineMs - monotonicNow());
     const timeoutMs = Math.min(leftMs, Math.max(intervalMs, MIN_HEARTBEAT_LIMIT_MS));
     const outcome = await client.heartbeat({ timeoutMs, signal });
     switch (outcome.kind) {
       case "alive":
-        deadlineMs = performance.now() + heartbeat.timeoutMs;
+        deadlineMs = monotonicNow() + heartbeat.timeoutMs;
         break;
       case "unknown":
         logger.warn("the leader does not know this worker: registering again");

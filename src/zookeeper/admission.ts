@@ -1,3 +1,4 @@
+import { monotonicNow } from "../os/clock.ts";
 import type { Login, PreparedLogin } from "./authentication.ts";
 import type { Server } from "./connect_string.ts";
 import type { Connection } from "./connection.ts";
@@ -42,7 +43,7 @@ export class Admission {
 
   /** False while a session that lost its connection may still be saved, so that each moment counts. */
   get mayGiveUp(): boolean {
-    return performance.now() >= this.#patientUntil;
+    return monotonicNow() >= this.#patientUntil;
   }
 
   async prepareLogin(
@@ -91,7 +92,7 @@ export class Admission {
    * nodes, so after one session timeout of these, this returns a refusal that ends the session.
    */
   connectionFailed(error: Error, sessionTimeoutMs: number): RefusedError | undefined {
-    const now = performance.now();
+    const now = monotonicNow();
     const { lastAt = now, forMs: beforeMs = 0 } = this.#unusable ?? {};
     const forMs = beforeMs + Math.min(now - lastAt, sessionTimeoutMs / MIN_UNUSABLE);
     this.#unusable = { lastAt: now, forMs };
@@ -105,7 +106,7 @@ export class Admission {
   disconnected(sessionTimeoutMs: number): void {
     this.#hadLogin ||= this.#state.kind === "optional";
     this.#failures = [];
-    this.#patientUntil = performance.now() + sessionTimeoutMs;
+    this.#patientUntil = monotonicNow() + sessionTimeoutMs;
   }
 
   /** Returns a refusal that ends the session: each server was tried, and one of them refused. */

@@ -1,3 +1,4 @@
+import { monotonicNow } from "../os/clock.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { asError, RefusedError, ZkError } from "./errors.ts";
 import { type Call, callError, PendingCalls } from "./pending_calls.ts";
@@ -54,8 +55,8 @@ export class Connection {
   #endReason: Error | undefined;
   #timeouts: ConnectionTimeouts | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #lastHeardAt = performance.now();
-  #lastSentAt = performance.now();
+  #lastHeardAt = monotonicNow();
+  #lastSentAt = monotonicNow();
   #nextXid = 1;
   #replyCount = 0;
   #lastZxid: bigint;
@@ -118,7 +119,7 @@ export class Connection {
   /** Starts reading replies and checking for silence; call it once, after the handshake. */
   start(negotiatedTimeoutMs: number): void {
     this.#timeouts = connectionTimeouts(negotiatedTimeoutMs);
-    this.#lastHeardAt = performance.now();
+    this.#lastHeardAt = monotonicNow();
     this.#tend();
     this.#readReplies().catch((error) => this.end(asError(error)));
   }
@@ -186,7 +187,7 @@ export class Connection {
   async #receive(): Promise<boolean> {
     const count = await this.#socket.read(this.#splitter.space());
     if (count === null) return false;
-    this.#lastHeardAt = performance.now();
+    this.#lastHeardAt = monotonicNow();
     this.#splitter.received(count);
     return true;
   }
@@ -239,7 +240,7 @@ export class Connection {
   }
 
   #send(frame: Uint8Array<ArrayBuffer>): void {
-    this.#lastSentAt = performance.now();
+    this.#lastSentAt = monotonicNow();
     this.#writer.send(frame);
   }
 
@@ -248,7 +249,7 @@ export class Connection {
   #tend(): void {
     if (this.#timeouts === undefined || this.#endReason !== undefined) return;
     const { readTimeoutMs, pingAfterMs } = this.#timeouts;
-    const now = performance.now();
+    const now = monotonicNow();
     const silentMs = now - this.#lastHeardAt;
     if (silentMs >= readTimeoutMs) {
       const server = formatServer(this.#server);

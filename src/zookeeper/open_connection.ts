@@ -1,3 +1,4 @@
+import { monotonicNow } from "../os/clock.ts";
 import type { AuthenticationChannel } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { Connection, type FrameLimits, type Notification } from "./connection.ts";
@@ -78,7 +79,7 @@ async function openAddress(
     lastZxid: request.lastZxidSeen,
     onNotification,
   });
-  const sentAt = performance.now();
+  const sentAt = monotonicNow();
   const response = await connection.handshake(request, signal).catch(async (error) => {
     if (signal.aborted) throw new NoResponseError(error.message, { cause: error });
     throw await options.explainClose?.(address, { serverName: server.hostname, signal }) ?? error;

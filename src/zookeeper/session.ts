@@ -1,3 +1,4 @@
+import { monotonicNow } from "../os/clock.ts";
 import { Admission, hasMultiRead, requireVersion } from "./admission.ts";
 import type { Authentication } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
@@ -190,7 +191,7 @@ export class Session {
       if (!signal.aborted) this.#attemptFailed(server, asError(error));
     });
     if (connection === undefined) return 0;
-    const connectedAt = performance.now();
+    const connectedAt = monotonicNow();
     const { replyCount } = connection;
     const error = await connection.ended;
     this.#connection = undefined;
@@ -205,7 +206,7 @@ export class Session {
     if (!isFinal(this.#state)) {
       this.#options.onEvent({ kind: "connection-lost", server: formatServer(server), error });
     }
-    return performance.now() - connectedAt;
+    return monotonicNow() - connectedAt;
   }
 
   async #establish(server: Server, signal: AbortSignal): Promise<Connection | undefined> {

@@ -22,7 +22,7 @@ export interface Connected {
   /** The connected server, `host:port`. */
   server: string;
   /**
-   * The monotonic clock (`performance.now()`) just before the ConnectRequest of this connection was
+   * The monotonic clock (`monotonicNow()`) just before the ConnectRequest of this connection was
    * sent.
    */
   attachSentAt: number;

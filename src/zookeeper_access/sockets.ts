@@ -8,6 +8,7 @@ import {
   writeAll,
 } from "zookeeper";
 import { abortable, withLimit } from "../async/abortable.ts";
+import { monotonicNow } from "../os/clock.ts";
 import type { TlsClientSettings } from "../security/tls/connect.ts";
 import { TlsError } from "../security/tls/errors.ts";
 
@@ -37,7 +38,7 @@ export function transport(tls: TlsClientSettings | undefined): Transport {
   const probes = new Map<string, { at: number; reason: Promise<string | undefined> }>();
   const explainClose: ExplainClose = async (...target) => {
     const name = formatServer(target[0]);
-    const at = performance.now();
+    const at = monotonicNow();
     if (at - (probes.get(name)?.at ?? -Infinity) > PROBE_INTERVAL_MS) {
       probes.set(name, { at, reason: findMismatch(target, tls) });
     }

@@ -25,8 +25,9 @@ const BELOW_DAEMON = [
   "deno.json",
 ];
 
-/** What each layer may import besides itself. ARCHITECTURE.md explains why. */
+/** What each layer may import besides itself and `os`. ARCHITECTURE.md explains why. */
 const LAYERS: Readonly<Record<string, readonly string[]>> = {
+  "os": [],
   "async": [],
   "log": [],
   "security": ["async", "log"],
@@ -73,7 +74,7 @@ export function importProblem(file: string, specifier: string): string | undefin
   const target = ALIASES[specifier] ?? targetPath(path, specifier);
   if (target === undefined) return packageProblem(layer, specifier);
   const targetLayer = layerOf(target) ?? target;
-  if (targetLayer === layer || allowed.includes(targetLayer)) return undefined;
+  if ([layer, "os", ...allowed].includes(targetLayer)) return undefined;
   const may = allowed.length === 0 ? "nothing of the project" : allowed.join(", ");
   return `Layer ${layer} may not import ${targetLayer}; it may import ${may}`;
 }

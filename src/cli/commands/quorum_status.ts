@@ -11,6 +11,7 @@ import {
   surveyQuorum,
 } from "../../cluster/ensemble/survey.ts";
 import { evaluateQuorum, type QuorumVerdict } from "../../cluster/ensemble/verdict.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { CommandContext } from "../command_context.ts";
 import { findDirectories, sourceFor } from "../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../exit_code.ts";
@@ -57,18 +58,16 @@ async function awaitQuorum(
   { waitMs, tls, signal }: { waitMs: number | undefined } & Pick<SurveyOptions, "tls" | "signal">,
 ): Promise<QuorumStatus> {
   const isLocal = localHostTest();
-  const deadline = performance.now() + (waitMs ?? 0);
+  const deadline = monotonicNow() + (waitMs ?? 0);
   let joinDeadline = Infinity;
   while (true) {
-    const leftMs = waitMs === undefined ? Infinity : Math.round(deadline - performance.now());
+    const leftMs = waitMs === undefined ? Infinity : Math.round(deadline - monotonicNow());
     const limitMs = Math.max(MIN_REQUEST_TIMEOUT_MS, Math.min(REQUEST_TIMEOUT_MS, leftMs));
     const servers = await surveyQuorum(zooCfg, { isLocal, limitMs, tls, signal });
     const verdict = evaluateQuorum(zooCfg, servers);
     const { hasQuorum, canChange, isGrowing } = verdict;
-    joinDeadline = hasQuorum
-      ? Math.min(joinDeadline, performance.now() + JOIN_TIMEOUT_MS)
-      : Infinity;
-    const isLast = performance.now() + INTERVAL_MS >= Math.min(deadline, joinDeadline);
+    joinDeadline = hasQuorum ? Math.min(joinDeadline, monotonicNow() + JOIN_TIMEOUT_MS) : Infinity;
+    const isLast = monotonicNow() + INTERVAL_MS >= Math.min(deadline, joinDeadline);
     if (hasQuorum && !isGrowing || !canChange || isLast) return { servers, verdict };
     await delay(INTERVAL_MS, { signal });
   }

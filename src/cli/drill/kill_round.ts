@@ -2,6 +2,7 @@ import { withLimit } from "../../async/abortable.ts";
 import type { HighAvailabilityServices } from "../../daemon/high_availability/services.ts";
 import { electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { DrilledLeader, RoundResult } from "./drill.ts";
 import { leaderName } from "./switchover_round.ts";
 
@@ -79,10 +80,10 @@ async function successor(
   for await (const seen of services.followLeader({ signal })) {
     if (killedAt === undefined) {
       if (seen?.leaderSessionId !== leaderSessionId) return undefined;
-      killedAt = performance.now();
+      killedAt = monotonicNow();
       kill(pid);
     } else if (seen !== undefined && seen.leaderSessionId !== leaderSessionId) {
-      return { leader: seen, gapMs: performance.now() - killedAt };
+      return { leader: seen, gapMs: monotonicNow() - killedAt };
     }
   }
   throw signal.reason;

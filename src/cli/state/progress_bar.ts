@@ -1,5 +1,6 @@
 // @ts-types="../../../types/cli_progress.d.ts"
 import cliProgress from "cli-progress";
+import { monotonicNow } from "../../os/clock.ts";
 import type { Terminal } from "../byte_streams.ts";
 import { formatSize } from "./table.ts";
 
@@ -10,7 +11,7 @@ const SHOW_AFTER_MS = 1000;
 /** A progress bar for operations that take some time. Disposing it removes it from the terminal. */
 export class ProgressBar {
   readonly #bar: InstanceType<typeof cliProgress.SingleBar>;
-  readonly #startedAt = performance.now();
+  readonly #startedAt = monotonicNow();
   #isShown = false;
 
   constructor(title: string, terminal: Terminal) {
@@ -26,7 +27,7 @@ export class ProgressBar {
 
   update(done: number, total: number): void {
     if (this.#isShown) return this.#bar.update(done);
-    const isLong = total > MIN_BYTES || performance.now() - this.#startedAt > SHOW_AFTER_MS;
+    const isLong = total > MIN_BYTES || monotonicNow() - this.#startedAt > SHOW_AFTER_MS;
     if (!isLong || done >= total) return;
     this.#isShown = true;
     this.#bar.start(total, done);

@@ -1,5 +1,6 @@
 import { RefusedError } from "zookeeper";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 
 const REPORT_EVERY_MS = 5000;
 
@@ -11,7 +12,7 @@ export class OutageLog {
   readonly #refusals = new Set<string>();
   #outage: { startedAt: number; reportedAt: number; attempts: number } | undefined;
 
-  constructor(logger: Logger, quorum: string, now: () => number = () => performance.now()) {
+  constructor(logger: Logger, quorum: string, now: () => number = () => monotonicNow()) {
     this.#logger = logger;
     this.#quorum = quorum;
     this.#now = now;

@@ -8,6 +8,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { Heartbeat } from "../heartbeat.ts";
 import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
@@ -135,7 +136,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
     if (this.#confirmed === request.id) return;
     this.#confirmed = request.id;
     clearTimeout(this.#lateTimer);
-    const leftMs = this.#options.reader.deadlineOf(request) - performance.now();
+    const leftMs = this.#options.reader.deadlineOf(request) - monotonicNow();
     this.#lateTimer = setTimeout(() => this.#releaseLate(), Math.max(0, leftMs));
   }
 
@@ -157,11 +158,11 @@ export class SwitchoverCandidate implements AsyncDisposable {
   }
 }
 
-/** Notifies the listener at a time on the clock of performance.now(), until disposed. */
+/** Notifies the listener at a time on the clock of monotonicNow(), until disposed. */
 export function notifyAt(changes: ChangeListener, time: number | undefined): Disposable {
   const timer = time === undefined
     ? undefined
-    : setTimeout(changes.notify, Math.max(0, Math.ceil(time - performance.now())));
+    : setTimeout(changes.notify, Math.max(0, Math.ceil(time - monotonicNow())));
   return { [Symbol.dispose]: () => clearTimeout(timer) };
 }
 

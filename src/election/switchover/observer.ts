@@ -9,6 +9,7 @@ import {
   type WatchEvent,
   type ZooKeeper,
 } from "zookeeper";
+import { monotonicNow } from "../../os/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readLeader } from "../leader_retrieval.ts";
 import type { LeaderInformation } from "../leadership.ts";
@@ -139,7 +140,7 @@ export class GapMeter {
   #vanishedAt: number | undefined;
   #appearedAt: number | undefined;
 
-  constructor(path: string, now: () => number = () => performance.now()) {
+  constructor(path: string, now: () => number = () => monotonicNow()) {
     this.#path = path;
     this.#now = now;
   }

@@ -1,5 +1,6 @@
 import { getDataIfExists, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { SwitchoverState } from "./action.ts";
 import { readCandidates } from "../candidates.ts";
@@ -22,9 +23,9 @@ export class SwitchoverReader {
     this.#logger = options.logger;
   }
 
-  /** Until when a request is valid, on the clock of performance.now(). */
+  /** Until when a request is valid, on the clock of monotonicNow(). */
   deadlineOf({ id, timeoutMs }: SwitchoverRequest): number {
-    if (this.#seen?.id !== id) this.#seen = { id, deadline: performance.now() + timeoutMs };
+    if (this.#seen?.id !== id) this.#seen = { id, deadline: monotonicNow() + timeoutMs };
     return this.#seen.deadline;
   }
 
@@ -35,7 +36,7 @@ export class SwitchoverReader {
     const { request: path, ready: readyPath } = this.#layout.switchover;
     const node = await getDataIfExists(this.#zk, path, options);
     const request = node && this.#decode(path, node);
-    if (request === undefined || performance.now() >= this.deadlineOf(request)) return undefined;
+    if (request === undefined || monotonicNow() >= this.deadlineOf(request)) return undefined;
     const [ready, queue] = await Promise.all([
       getDataIfExists(this.#zk, readyPath, options),
       readCandidates(this.#zk, this.#layout, options),

@@ -10,6 +10,7 @@ import {
 } from "zookeeper";
 import { withLimit } from "../../async/abortable.ts";
 import { AnySignal } from "../../async/any_signal.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { readLeader } from "../leader_retrieval.ts";
@@ -96,7 +97,7 @@ export async function switchOver(
     timeoutMs: options.timeoutMs,
   };
   using observer = new SwitchoverObserver(zk, { ...options, plan, requestId: request.id });
-  const startedAt = performance.now();
+  const startedAt = monotonicNow();
   let end: SwitchoverEnd | undefined;
   try {
     const refusal = await createRequest(zk, request, plan, options);
@@ -112,7 +113,7 @@ export async function switchOver(
   const leader = end?.kind === "switched"
     ? end.leader
     : await leaderAfterFailure(observer, plan, options);
-  const totalMs = performance.now() - startedAt;
+  const totalMs = monotonicNow() - startedAt;
   if (leader && switchoverEnd({ leader, isTargetPresent: true }, plan)?.kind === "switched") {
     return { kind: "switched", leader, gapMs: observer.gapMs, totalMs };
   }

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { withLimit } from "../../async/abortable.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import { OperationError } from "../errors.ts";
 
 /** The start time, in clock ticks since boot, distinguishes a process from a later one with the same PID. */
@@ -89,9 +90,9 @@ export async function isAlive(process: ProcessId): Promise<boolean> {
 
 /** Returns whether the process has exited within the time. */
 export async function awaitExit(process: ProcessId, timeoutMs: number): Promise<boolean> {
-  const deadline = performance.now() + timeoutMs;
+  const deadline = monotonicNow() + timeoutMs;
   while (await isAlive(process)) {
-    if (performance.now() >= deadline) return false;
+    if (monotonicNow() >= deadline) return false;
     await sleep(POLL_INTERVAL_MS);
   }
   return true;

@@ -1,6 +1,7 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { currentUser } from "../../daemon/local_host.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import { OperationError } from "../errors.ts";
 import { quoted } from "../ssh.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";
@@ -110,13 +111,13 @@ async function awaitReady(
   isReady: () => Promise<boolean>,
   { status, timeoutMs }: { status: Promise<Deno.CommandStatus>; timeoutMs: number },
 ): Promise<{ reason: string; exitCode: number } | undefined> {
-  const deadline = performance.now() + timeoutMs;
+  const deadline = monotonicNow() + timeoutMs;
   do {
     const exit = await Promise.race([status, sleep(POLL_INTERVAL_MS, undefined)]);
     // A daemon that exits during its start has failed, even with exit code 0.
     if (exit) return { reason: `it exited with code ${exit.code}`, exitCode: exit.code || 1 };
     if (await isReady()) return undefined;
-  } while (performance.now() < deadline);
+  } while (monotonicNow() < deadline);
   return { reason: `it was not ready within ${timeoutMs / 1000} seconds`, exitCode: 1 };
 }
 

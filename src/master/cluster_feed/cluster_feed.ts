@@ -10,6 +10,7 @@ import type { ClusterDocument } from "../../http/cluster_document.ts";
 import type { EventHub } from "../../http/events_hub.ts";
 import type { NodeStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { changeKey, clusterDocument, leaseOf } from "../../cluster/cluster_document.ts";
 import type { Candidates } from "../../cluster/collect/election_reader.ts";
@@ -136,14 +137,14 @@ export class ClusterFeed implements MasterObserver {
     await this.#untilComplete(FIRST_EVENT_MS, signal);
     while (viewers.check()) {
       const leader = this.#leaderKey();
-      const since = performance.now();
+      const since = monotonicNow();
       if (hub.size > 0) this.#send();
       else this.#forget();
       await this.#alarm.next(LEASE_EVERY_MS, signal);
       let leftMs = MIN_PAUSE_MS;
       while (leftMs > 0 && this.#leaderKey() === leader && !this.#isUnsent()) {
         await this.#alarm.next(leftMs, signal);
-        leftMs = MIN_PAUSE_MS - (performance.now() - since);
+        leftMs = MIN_PAUSE_MS - (monotonicNow() - since);
       }
     }
   }
@@ -198,7 +199,7 @@ export class ClusterFeed implements MasterObserver {
       pause: pause.value,
       configured,
     });
-    const ticks = performance.now();
+    const ticks = monotonicNow();
     const options = { own, now: new Date(), ticks, acceptsSwitchovers, web: this.#options.web };
     return {
       ticks,

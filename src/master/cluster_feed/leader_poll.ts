@@ -7,6 +7,7 @@ import { requestStatus } from "../../cluster/collect/master_status.ts";
 import { failureText } from "../../cluster/text.ts";
 import { HiddenMasterError, type WebClient } from "../../daemon/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
+import { monotonicNow } from "../../os/clock.ts";
 
 /** The result of the last request to the leader; `unasked`: there is no leader, or no other master. */
 export type LeaderAnswer = MasterView["leaderAnswer"];
@@ -51,7 +52,7 @@ async function answerOf(
   const { leaderSessionId, details: { host, webuiPort: port } } = leader;
   const self = own();
   if (host === self.host && port === self.webuiPort) return { kind: "unasked" };
-  const askedAt = performance.now();
+  const askedAt = monotonicNow();
   try {
     const limits = { web, maxWorkers: MAX_WORKERS, limitMs, signal };
     const { status } = await requestStatus({ host, port }, limits);

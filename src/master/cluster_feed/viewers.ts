@@ -1,5 +1,6 @@
 import { LatestValue } from "../../async/latest_value.ts";
 import { runTogether, type Service } from "../../async/run_together.ts";
+import { monotonicNow } from "../../os/clock.ts";
 
 /** Whether there are viewers of the cluster: open streams, or a recent request. */
 export class Viewers {
@@ -17,7 +18,7 @@ export class Viewers {
       now?: () => number;
     },
   ) {
-    const { streams, lastsMs = 10_000, now = () => performance.now() } = options;
+    const { streams, lastsMs = 10_000, now = () => monotonicNow() } = options;
     this.#options = { streams, lastsMs, now };
   }
 

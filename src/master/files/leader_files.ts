@@ -3,6 +3,7 @@ import { delay } from "../../async/delay.ts";
 import { FILE_PART_BYTES, type FilesConfiguration } from "../../config/state_configuration.ts";
 import type { FilesStatus } from "../../http/status.ts";
 import { asError, type Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { LeaderState, RecoveryOutcome } from "../state/leader_state.ts";
 import { encodeArchive, groupFiles, MAX_BYTES, MAX_FILES, partEntry } from "./archive.ts";
 import { ArchiveStore, type Entries, MAX_ARCHIVE_BYTES } from "./archive_store.ts";
@@ -66,7 +67,7 @@ export class LeaderFiles implements AsyncDisposable {
   get status(): FilesStatus | undefined {
     if (this.#lastSave === undefined) return undefined;
     const { startedAt, ...size } = this.#lastSave;
-    return { ...size, saveAgeMs: Math.round(performance.now() - startedAt) };
+    return { ...size, saveAgeMs: Math.round(monotonicNow() - startedAt) };
   }
 
   /** Why the latest save failed. */
@@ -122,7 +123,7 @@ export class LeaderFiles implements AsyncDisposable {
         size.bytes += content!.length;
       }
     }
-    this.#lastSave = { ...size, startedAt: performance.now() };
+    this.#lastSave = { ...size, startedAt: monotonicNow() };
     logger.info("files restored", size);
   }
 
@@ -154,7 +155,7 @@ export class LeaderFiles implements AsyncDisposable {
   /** Reads all changed files before it writes any, so that they are from nearly the same moment. */
   async #save(options: { signal: AbortSignal }): Promise<void> {
     const { owner } = this.#options;
-    const startedAt = performance.now();
+    const startedAt = monotonicNow();
     const found = await this.#scan(options);
     const size = measure([...found.values()].flat(), this.#options.maxTotalBytes);
     const manifest = new Map<string, (readonly string[])[]>();

@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { delay } from "../../async/delay.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { CommandUser } from "../../process/command_user.ts";
 import { MAX_BYTES, MAX_FILES, type SavedFile } from "./archive.ts";
 
@@ -59,13 +60,13 @@ export async function forEachFile<T>(
   step: (file: T) => void | Promise<void>,
   options: { signal: AbortSignal },
 ): Promise<void> {
-  let pausedAt = performance.now();
+  let pausedAt = monotonicNow();
   for (const file of files) {
     options.signal.throwIfAborted();
     await step(file);
-    if (performance.now() - pausedAt < SLICE_MS) continue;
+    if (monotonicNow() - pausedAt < SLICE_MS) continue;
     await delay(0, options);
-    pausedAt = performance.now();
+    pausedAt = monotonicNow();
   }
 }
 

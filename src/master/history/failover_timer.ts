@@ -1,4 +1,5 @@
 import type { LeaderInformation } from "../../election/leadership.ts";
+import { monotonicNow } from "../../os/clock.ts";
 
 /** A change from one leader to the next, as observed from this host. */
 export interface LeaderChange {
@@ -30,7 +31,7 @@ export class FailoverTimer {
   #leaderChange: LeaderChange | undefined;
 
   constructor(
-    now: () => number = () => performance.now(),
+    now: () => number = () => monotonicNow(),
     wallClock: () => Date = () => new Date(),
   ) {
     this.#now = now;

@@ -11,6 +11,7 @@ import { electionLayout } from "../../election/layout.ts";
 import { leaseBudget } from "../../election/lease.ts";
 import type { SessionSource } from "../../daemon/high_availability/services.ts";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";
 
@@ -47,7 +48,7 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
 
   constructor(options: LeaderHeartbeatOptions) {
     this.#options = options;
-    this.#now = options.now ?? (() => performance.now());
+    this.#now = options.now ?? (() => monotonicNow());
   }
 
   get silentSince(): number | undefined {

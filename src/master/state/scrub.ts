@@ -1,4 +1,5 @@
 import { delay } from "../../async/delay.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { BrokenEntry } from "../../state/entry.ts";
 import { isStateError } from "../../state/errors.ts";
 import type { StateReader } from "../../state/state_reader.ts";
@@ -21,7 +22,7 @@ const TURN_MS = 20;
  * @throws {StateError} if the storage or ZooKeeper is unreachable
  */
 export async function scrub(reader: ScrubbedReader, options: ScrubOptions): Promise<number> {
-  const { onBroken, signal, now = () => performance.now() } = options;
+  const { onBroken, signal, now = () => monotonicNow() } = options;
   const { entries } = await reader.list({ signal });
   const pace = new Pace(now, signal);
   let read = 0;

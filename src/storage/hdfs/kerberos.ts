@@ -1,5 +1,6 @@
 import { abortable, withLimit } from "../../async/abortable.ts";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import { Initiator } from "../../security/kerberos/context.ts";
 import { KerberosError } from "../../security/kerberos/errors.ts";
 import type { KerberosLogin } from "../../security/kerberos/login.ts";
@@ -22,7 +23,7 @@ const DEFAULT_LIFETIME_MS = 3_600_000;
 const MIN_REPLACEMENT_INTERVAL_MS = 10_000;
 const CANCEL_TIMEOUT_MS = 1000;
 
-/** A delegation token. Its times are those of `performance.now()`. */
+/** A delegation token. Its times are those of `monotonicNow()`. */
 interface Token {
   readonly text: string;
   /** What it had when it was new. */
@@ -62,9 +63,9 @@ export class KerberosIdentity extends Identity {
   override async parameters({ signal }: { signal: AbortSignal }): Promise<Fields> {
     if (!this.#isRequired) return await super.parameters();
     let token = this.#token;
-    if (token === undefined || performance.now() >= token.expiresAt) {
+    if (token === undefined || monotonicNow() >= token.expiresAt) {
       token = await abortable(this.#refresh(), signal);
-    } else if (performance.now() >= token.refreshAt) {
+    } else if (monotonicNow() >= token.refreshAt) {
       this.#refreshInBackground(token);
     }
     return { delegation: token.text };
@@ -74,8 +75,8 @@ export class KerberosIdentity extends Identity {
     if (delegation === undefined) return this.#isRequired ||= refusal === "kerberos-required";
     // Another request has already replaced it.
     if (delegation !== this.#token?.text) return true;
-    if (performance.now() - this.#refusedAt < MIN_REPLACEMENT_INTERVAL_MS) return false;
-    this.#refusedAt = performance.now();
+    if (monotonicNow() - this.#refusedAt < MIN_REPLACEMENT_INTERVAL_MS) return false;
+    this.#refusedAt = monotonicNow();
     this.#token = undefined;
     return true;
   }
@@ -96,12 +97,12 @@ export class KerberosIdentity extends Identity {
   }
 
   #refreshInBackground(token: Token): void {
-    this.#token = { ...token, refreshAt: performance.now() + token.lifetimeMs / 20 };
+    this.#token = { ...token, refreshAt: monotonicNow() + token.lifetimeMs / 20 };
     this.#refresh().catch((error: Error) => {
       if (this.#closing.signal.aborted) return;
       this.#logger.warn("delegation token could not be renewed", {
         reason: this.redact(error.message),
-        expiresInMs: Math.round(token.expiresAt - performance.now()),
+        expiresInMs: Math.round(token.expiresAt - monotonicNow()),
       });
     });
   }
@@ -114,7 +115,7 @@ export class KerberosIdentity extends Identity {
 
   async #renewOrReplace(): Promise<Token> {
     const old = this.#token;
-    if (old !== undefined && performance.now() < old.expiresAt) {
+    if (old !== undefined && monotonicNow() < old.expiresAt) {
       const remainingMs = await this.#renew(old.text) ?? 0;
       // Less means that it approaches its maximum age. It is not cancelled, because transfers may still use it.
       if (remainingMs > 0.75 * old.lifetimeMs) return { ...old, ...schedule(remainingMs) };
@@ -170,7 +171,7 @@ export class KerberosIdentity extends Identity {
 }
 
 function schedule(remainingMs: number): Pick<Token, "refreshAt" | "expiresAt"> {
-  const now = performance.now();
+  const now = monotonicNow();
   return { refreshAt: now + remainingMs / 2, expiresAt: now + 0.9 * remainingMs };
 }
 

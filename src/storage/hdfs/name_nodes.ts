@@ -1,6 +1,7 @@
 import { backoff } from "../../async/backoff.ts";
 import { delay } from "../../async/delay.ts";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { TlsFiles } from "../../security/tls/files.ts";
 import {
   describeExchange,
@@ -116,12 +117,12 @@ export class NameNodes {
   }
 
   async #askActive<T>(call: NameNodeCall<T>): Promise<T> {
-    const startedAt = performance.now();
+    const startedAt = monotonicNow();
     const delays = backoff(DELAYS);
     for (let round = 1;; round++) {
       const answer = await this.#askEach(call);
       if (answer.kind === "answered") return answer.value;
-      const isTimeout = performance.now() - startedAt >= this.#timeoutMs;
+      const isTimeout = monotonicNow() - startedAt >= this.#timeoutMs;
       const isAnyAlive = answer.failures.some(({ isAlive }) => isAlive);
       if (isTimeout || (!isAnyAlive && round >= ROUNDS_WITHOUT_ANSWER)) {
         throw this.#unavailable(call, answer.failures);

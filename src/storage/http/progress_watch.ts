@@ -1,3 +1,4 @@
+import { monotonicNow } from "../../os/clock.ts";
 import { StorageError } from "../errors.ts";
 
 /** A signal that aborts with the caller's signal, or after a timeout without progress. */
@@ -6,7 +7,7 @@ export class ProgressWatch implements Disposable {
   readonly #source: AbortSignal;
   readonly #stop = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  #progressedAt = performance.now();
+  #progressedAt = monotonicNow();
   #pauses = 0;
 
   constructor({ timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal }) {
@@ -26,7 +27,7 @@ export class ProgressWatch implements Disposable {
 
   /** Reports progress, which restarts the timeout. */
   progressed(): void {
-    this.#progressedAt = performance.now();
+    this.#progressedAt = monotonicNow();
   }
 
   /** Suspends the timeout until `resume`, while nobody waits for the server. Can be nested. */
@@ -55,7 +56,7 @@ export class ProgressWatch implements Disposable {
 
   // Progress does not restart the timer, because a new timer for each chunk would be expensive.
   #check(): void {
-    const leftMs = this.#progressedAt + this.#timeoutMs - performance.now();
+    const leftMs = this.#progressedAt + this.#timeoutMs - monotonicNow();
     if (leftMs > 0) return this.#arm(leftMs);
     this.#abort(new StorageError("timeout", `no progress for ${this.#timeoutMs} ms`));
   }
