@@ -1,5 +1,6 @@
 import { ConfigError, formatProblem } from "../config/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
+import { countSuspendedTime } from "../os/clock.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";
 import { JSON_OUTPUT } from "./common_options.ts";
@@ -7,7 +8,7 @@ import { EXIT_FAILED, EXIT_OK, exitCodeOf } from "./exit_code.ts";
 import { errorMessage, UsageError } from "./errors.ts";
 import { commandHelp, generalHelp, groupHelp } from "./help.ts";
 import { parseOptions } from "./options.ts";
-import { limitPermissions } from "./permissions.ts";
+import { limitPermissions, USES_LIBC } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
 import { styleFor } from "./style.ts";
 import { suggestion } from "./suggestion.ts";
@@ -93,6 +94,7 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
+    if (USES_LIBC.includes(name)) countSuspendedTime();
     const limitTo = context.revoke && limitPermissions(name, context.revoke);
     const action = await command.load();
     return await action(options, { ...context, limitTo });

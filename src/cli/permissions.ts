@@ -62,6 +62,15 @@ const NEEDS: Readonly<Record<string, Needs>> = {
   "completion": {},
 };
 
+/** These need `libc()`, which must be loaded before `ffi` is revoked. */
+export const USES_LIBC: readonly string[] = [
+  "jobmanager",
+  "taskmanager",
+  "guard",
+  "run",
+  "release",
+];
+
 export function featuresOf({ highAvailability, zookeeper, storage }: Configuration): Features {
   return {
     sasl: zookeeper.sasl !== undefined,

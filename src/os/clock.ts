@@ -1,4 +1,24 @@
+import { libc } from "./libc.ts";
+
+const CLOCK_BOOTTIME = 7;
+
+/** Timers stop while the host is suspended. Code that enforces a deadline reads the clock at least this often. */
+export const RESUME_CHECK_MS = 100;
+
+const timespec = new BigInt64Array(new ArrayBuffer(16));
+let originMs: number | undefined;
+
 /** Milliseconds since the start of this process. The clock of all deadlines. */
 export function monotonicNow(): number {
-  return performance.now();
+  return originMs === undefined ? performance.now() : sinceBootMs() - originMs;
+}
+
+/** Makes `monotonicNow()` include the time for which the host is suspended, because ZooKeeper keeps counting. */
+export function countSuspendedTime(): void {
+  originMs ??= sinceBootMs() - performance.now();
+}
+
+function sinceBootMs(): number {
+  libc().clock_gettime(CLOCK_BOOTTIME, timespec);
+  return Number(timespec[0]) * 1000 + Number(timespec[1]) / 1e6;
 }

@@ -1,0 +1,44 @@
+import { cString, libc, listKernelDirectory, readKernelFile, writeKernelFile } from "./libc.ts";
+
+const W_OK = 2;
+
+/** The directory of this process's cgroup (version 2), if it may move processes from there to a child cgroup. */
+export function delegatedCgroup(): string | undefined {
+  const own = /^0::(.*)$/m.exec(readKernelFile("/proc/self/cgroup") ?? "")?.[1];
+  for (const line of (readKernelFile("/proc/self/mountinfo") ?? "").split("\n")) {
+    if (own === undefined || !line.includes(" - cgroup2 ")) continue;
+    const [, , , root = "", mount] = line.split(" ");
+    const prefix = root.replace(/\/$/, "");
+    if (!`${own}/`.startsWith(`${prefix}/`)) continue;
+    const directory = `${mount}${own.slice(prefix.length)}`.replace(/\/$/, "");
+    if (isWritable(`${directory}/cgroup.procs`)) return directory;
+  }
+}
+
+/** Creates a cgroup if it can hold processes and kill them, which needs Linux 5.14. */
+export function createCgroup(path: string): boolean {
+  if (libc().mkdir(cString(path), 0o755) !== 0) return false;
+  const isUsable = isWritable(`${path}/cgroup.kill`) &&
+    readKernelFile(`${path}/cgroup.type`) === "domain\n";
+  if (!isUsable) removeCgroup(path);
+  return isUsable;
+}
+
+/** Sends SIGKILL to all its processes, of any user. */
+export function killCgroup(path: string): void {
+  writeKernelFile(`${path}/cgroup.kill`, "1");
+}
+
+export function isPopulated(path: string): boolean {
+  return readKernelFile(`${path}/cgroup.events`)?.includes("populated 1") ?? false;
+}
+
+/** Removes a cgroup and those below it, if they are empty. */
+export function removeCgroup(path: string): void {
+  for (const name of listKernelDirectory(path)) removeCgroup(`${path}/${name}`);
+  libc().rmdir(cString(path));
+}
+
+function isWritable(path: string): boolean {
+  return libc().access(cString(path), W_OK) === 0;
+}

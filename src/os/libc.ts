@@ -1,0 +1,96 @@
+/**
+ * System calls that Deno lacks. They also reach /proc and /sys, which Deno's own functions allow only together with
+ * all permissions. The constants are the same on x86_64 and arm64.
+ * @module
+ */
+
+const SYMBOLS = {
+  __errno_location: { parameters: [], result: "pointer" },
+  access: { parameters: ["buffer", "i32"], result: "i32" },
+  clock_gettime: { parameters: ["i32", "buffer"], result: "i32" },
+  close: { parameters: ["i32"], result: "i32" },
+  // getdents64 needs glibc 2.30.
+  getdirentries64: { parameters: ["i32", "buffer", "usize", "buffer"], result: "i32" },
+  kill: { parameters: ["i32", "i32"], result: "i32" },
+  mkdir: { parameters: ["buffer", "u32"], result: "i32" },
+  open: { parameters: ["buffer", "i32"], result: "i32" },
+  prctl: { parameters: ["i32", "usize"], result: "i32" },
+  prlimit: { parameters: ["i32", "i32", "buffer", "buffer"], result: "i32" },
+  read: { parameters: ["i32", "buffer", "usize"], result: "i32" },
+  rmdir: { parameters: ["buffer"], result: "i32" },
+  waitpid: { parameters: ["i32", "buffer", "i32"], result: "i32" },
+  write: { parameters: ["i32", "buffer", "usize"], result: "i32" },
+} as const;
+
+type Libc = Deno.DynamicLibrary<typeof SYMBOLS>["symbols"] & { errno(): number };
+
+let loaded: Libc | undefined;
+
+/** The first call needs the permission `ffi`. The functions keep working after it is revoked. */
+export function libc(): Libc {
+  if (loaded !== undefined) return loaded;
+  const { symbols } = Deno.dlopen("libc.so.6", SYMBOLS);
+  const errno = Deno.UnsafePointerView.getArrayBuffer(symbols.__errno_location()!, 4);
+  return loaded = { ...symbols, errno: () => new Int32Array(errno)[0]! };
+}
+
+const O_WRONLY = 1;
+const O_CLOEXEC = 0o2000000;
+const DT_DIR = 4;
+/** EPERM, ENOENT, ESRCH, EACCES and ENODEV. Other errors, such as too many open files, say nothing about the file. */
+const GONE_OR_HIDDEN = [1, 2, 3, 13, 19];
+
+const buffer = new Uint8Array(16 * 1024);
+const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
+
+export function cString(text: string): Uint8Array<ArrayBuffer> {
+  return encoder.encode(`${text}\0`);
+}
+
+/** Reads a file of /proc or /sys; undefined if it is gone or hidden from this user. */
+export function readKernelFile(path: string): string | undefined {
+  let text = "";
+  const isRead = readAll(path, (fd) => {
+    const length = libc().read(fd, buffer, BigInt(buffer.length));
+    if (length > 0) text += decoder.decode(buffer.subarray(0, length));
+    return length;
+  });
+  return isRead ? text : undefined;
+}
+
+/** The names of the subdirectories of a directory of /proc or /sys. */
+export function listKernelDirectory(path: string): string[] {
+  const names: string[] = [];
+  const view = new DataView(buffer.buffer);
+  readAll(path, (fd) => {
+    const length = libc().getdirentries64(fd, buffer, BigInt(buffer.length), new Uint8Array(8));
+    // struct dirent64: the length of the record at 16, the type at 18, the name at 19.
+    for (let at = 0; at < length; at += view.getUint16(at + 16, true)) {
+      if (buffer[at + 18] !== DT_DIR) continue;
+      names.push(decoder.decode(buffer.subarray(at + 19, buffer.indexOf(0, at + 19))));
+    }
+    return length;
+  });
+  return names.filter((name) => name !== "." && name !== "..");
+}
+
+/** Returns whether the kernel has accepted the text. */
+export function writeKernelFile(path: string, text: string): boolean {
+  const fd = libc().open(cString(path), O_WRONLY | O_CLOEXEC);
+  if (fd < 0) return false;
+  const bytes = encoder.encode(text);
+  const written = libc().write(fd, bytes, BigInt(bytes.length));
+  libc().close(fd);
+  return written === bytes.length;
+}
+
+function readAll(path: string, readNext: (fd: number) => number): boolean {
+  const { open, close, errno } = libc();
+  const fd = open(cString(path), O_CLOEXEC);
+  let result = fd < 0 ? -1 : 1;
+  while (result > 0) result = readNext(fd);
+  const error = errno();
+  if (fd >= 0) close(fd);
+  if (result === 0 || GONE_OR_HIDDEN.includes(error)) return result === 0;
+  throw new Error(`Cannot read ${path} (os error ${error})`);
+}

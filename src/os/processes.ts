@@ -1,0 +1,104 @@
+import { libc, listKernelDirectory, readKernelFile } from "./libc.ts";
+
+export interface ProcessStatus {
+  readonly pid: number;
+  readonly name: string;
+  readonly parent: number;
+  readonly group: number;
+  readonly session: number;
+  /** False for a zombie. */
+  readonly isAlive: boolean;
+  readonly isKernelThread: boolean;
+}
+
+const PF_KTHREAD = 0x200000;
+const PR_SET_CHILD_SUBREAPER = 36;
+const RLIMIT_LOCKS = 10;
+const WNOHANG = 1;
+const EPERM = 1;
+
+/** The processes that this user may see, in ascending order. Throws rather than return an unreliable list. */
+export function listProcesses(): number[] {
+  if (parseInt(readKernelFile("/proc/self/stat") ?? "") !== Deno.pid) {
+    throw new Error("Cannot list processes: /proc is not mounted for this PID namespace");
+  }
+  return listKernelDirectory("/proc").map(Number).filter(Number.isInteger);
+}
+
+/** The children of this process, even those that `hidepid` hides. Undefined if the kernel lacks these lists. */
+export function listChildren(): number[] | undefined {
+  const lists = listKernelDirectory("/proc/self/task")
+    .flatMap((thread) => readKernelFile(`/proc/self/task/${thread}/children`) ?? []);
+  return lists.length === 0 ? undefined : lists.join("").split(" ").filter(Boolean).map(Number);
+}
+
+/** Undefined if the process is gone or hidden. */
+export function readProcess(pid: number): ProcessStatus | undefined {
+  const stat = readKernelFile(`/proc/${pid}/stat`);
+  if (!stat) return undefined;
+  // The name may contain any character.
+  const nameEnd = stat.lastIndexOf(")");
+  const fields = stat.slice(nameEnd + 2).split(" ", 18);
+  return {
+    pid,
+    name: stat.slice(stat.indexOf("(") + 1, nameEnd),
+    parent: Number(fields[1]),
+    group: Number(fields[2]),
+    session: Number(fields[3]),
+    // The state is that of the first thread, which can exit before the others.
+    isAlive: !"ZX".includes(fields[0]!) || Number(fields[17]) > 1,
+    isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,
+  };
+}
+
+/** Whether the initial environment of a process still contains this `NAME=VALUE`. */
+export function hasVariable(pid: number, entry: string): boolean {
+  return `\0${readKernelFile(`/proc/${pid}/environ`)}`.includes(`\0${entry}\0`);
+}
+
+/** The soft RLIMIT_LOCKS of a process of any user; undefined if the process is gone. */
+export function readLockLimit(pid: number): number | undefined {
+  const limits = new BigUint64Array(2);
+  if (libc().prlimit(pid, RLIMIT_LOCKS, null, limits) === 0) return fromLimit(limits[0]!);
+  const text = /^Max file locks +(\w+)/m.exec(readKernelFile(`/proc/${pid}/limits`) ?? "")?.[1];
+  if (text === undefined) return undefined;
+  return text === "unlimited" ? Infinity : Number(text);
+}
+
+/** Sets the soft RLIMIT_LOCKS; false if the process belongs to another user or its hard limit is lower. */
+export function setLockLimit(pid: number, limit: number): boolean {
+  const limits = new BigUint64Array(2);
+  if (libc().prlimit(pid, RLIMIT_LOCKS, null, limits) !== 0) return false;
+  limits[0] = limit === Infinity ? -1n : BigInt(limit);
+  return libc().prlimit(pid, RLIMIT_LOCKS, limits, null) === 0;
+}
+
+function fromLimit(limit: bigint): number {
+  return BigInt.asIntN(64, limit) === -1n ? Infinity : Number(limit);
+}
+
+/** From now on, descendants whose parent exits become children of this process instead of init. */
+export function becomeSubreaper(): void {
+  if (libc().prctl(PR_SET_CHILD_SUBREAPER, 1n) === 0) return;
+  throw new Error(`Cannot become a child subreaper (os error ${libc().errno()})`);
+}
+
+/** Removes a child if it has exited. Never use it for a child that Deno has started, which would lose its exit code. */
+export function reap(pid: number): boolean {
+  return libc().waitpid(pid, null, WNOHANG) === pid;
+}
+
+/** Whether the process exists, but this user may not signal it. */
+export function isForbidden(pid: number): boolean {
+  return libc().kill(pid, 0) !== 0 && libc().errno() === EPERM;
+}
+
+/** Signals a process, or a process group by its negative ID, unless it is gone or forbidden. */
+export function trySignal(pid: number, signal: Deno.Signal): void {
+  try {
+    Deno.kill(pid, signal);
+  } catch (error) {
+    const { NotFound, PermissionDenied } = Deno.errors;
+    if (!(error instanceof NotFound || error instanceof PermissionDenied)) throw error;
+  }
+}
