@@ -1,15 +1,12 @@
 import { delay } from "../async/delay.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { ClusterCollector, CollectOptions } from "./collect/cluster_collector.ts";
-import { mayBeTransient, notesOf, problemsOf } from "./diagnosis/problems.ts";
-import type { Problem } from "./diagnosis/finding.ts";
+import { applyRules, type Diagnosis } from "./diagnosis/diagnosis.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";
 
-/** A snapshot and what is wrong with the cluster, for `masterd status`. */
-export interface ClusterStatus {
+/** A snapshot and what is wrong with the cluster. */
+export interface ClusterStatus extends Diagnosis {
   snapshot: ClusterSnapshot;
-  problems: readonly Problem[];
-  notes: readonly string[];
 }
 
 export type SnapshotSource = Pick<ClusterCollector, "collect">;
@@ -20,6 +17,8 @@ const SHORT_LIMIT_MS = 2000;
 /** Enough for an answer, even when little time is left. */
 const LEAST_LIMIT_MS = 1000;
 const INTERVAL_MS = 400;
+/** Enough for a failover in progress to finish. */
+const SECOND_TRY_MS = 1000;
 
 /** Collects the status, a second time if leadership may have changed meanwhile. */
 export async function collectStatus(
@@ -28,17 +27,17 @@ export async function collectStatus(
 ): Promise<ClusterStatus> {
   const options = { limitMs: LIMIT_MS, signal };
   const first = await collectOnce(cluster, options);
-  if (!mayBeTransient(first.problems)) return first;
-  await delay(INTERVAL_MS, { signal });
+  if (!first.mayBeTransient) return first;
+  await delay(SECOND_TRY_MS, { signal });
   return await collectOnce(cluster, options);
 }
 
-/** Collects the status until there is no problem or `waitMs` has passed; returns the last status. */
+/** Collects the status until there is no obstacle or `waitMs` has passed; returns the last status. */
 export async function waitUntilHealthy(
   cluster: SnapshotSource,
   { waitMs, onStatus, signal }: {
     waitMs: number;
-    /** Called with each status that has problems. */
+    /** Called with each status that has obstacles. */
     onStatus: (status: ClusterStatus) => void;
     signal: AbortSignal;
   },
@@ -48,7 +47,7 @@ export async function waitUntilHealthy(
   while (true) {
     const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));
     const status = await collectOnce(cluster, { limitMs, signal });
-    if (status.problems.length === 0 || leftMs() <= 0) return status;
+    if (status.obstacles.length === 0 || leftMs() <= 0) return status;
     onStatus(status);
     await delay(Math.min(INTERVAL_MS, leftMs()), { signal });
   }
@@ -62,5 +61,5 @@ async function collectOnce(
 }
 
 export function statusOf(snapshot: ClusterSnapshot): ClusterStatus {
-  return { snapshot, problems: problemsOf(snapshot), notes: notesOf(snapshot) };
+  return { snapshot, ...applyRules(snapshot) };
 }

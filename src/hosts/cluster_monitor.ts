@@ -47,14 +47,14 @@ export async function monitorCluster(
       return masters.filter(({ expected }) => expected).map(({ answer }) => masterRole(answer));
     },
     async problems(waitMs) {
-      const { problems } = waitMs === undefined
+      const { obstacles } = waitMs === undefined
         ? await collectStatus(collector, { signal })
         : await waitUntilHealthy(collector, {
           waitMs,
-          onStatus: ({ problems }) => output.progress(`waiting: ${problems[0]!.message}`),
+          onStatus: ({ obstacles }) => output.progress(`waiting: ${obstacles[0]!.sentence}`),
           signal,
         });
-      return problems.map(({ message }) => message);
+      return obstacles.map(({ sentence }) => sentence);
     },
     async ensemble() {
       const zooCfg = await loadZooCfg(installation.confDir, installation);

@@ -1,7 +1,7 @@
 import { formatHostPort, parseHostPort } from "../../config/host_port.ts";
 import { diagnoseCandidate } from "../../cluster/diagnosis/candidate.ts";
 import { diagnose } from "../../cluster/diagnosis/diagnosis.ts";
-import { isUnreachable } from "../../cluster/diagnosis/problems.ts";
+import { isUnreachable } from "../../cluster/diagnosis/unreachable_masters.ts";
 import { collectEverything } from "../../cluster/collect/doctor_collector.ts";
 import { createLogger } from "../../log/logger.ts";
 import { openClusterStorage } from "../../master/state/open_state.ts";

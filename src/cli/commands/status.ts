@@ -4,14 +4,14 @@ import {
   waitUntilHealthy,
 } from "../../cluster/cluster_status.ts";
 import { ClusterCollector } from "../../cluster/collect/cluster_collector.ts";
-import { isUnreachable } from "../../cluster/diagnosis/problems.ts";
+import { isUnreachable } from "../../cluster/diagnosis/unreachable_masters.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { formatJson, formatRoles, formatTables } from "../status/report.ts";
+import { formatJson, formatRoles, formatTables, notesOf, problemLines } from "../status/report.ts";
 import { styleFor } from "../style.ts";
 import { ProgressLine } from "../screen.ts";
 import { showWaiting } from "../status/waiting.ts";
@@ -37,7 +37,8 @@ export async function status(options: Options, context: CommandContext): Promise
     const status = await collect(cluster, { waitMs, context, signal });
     const code = exitCode(status, { waitMs, isForRoles: options.flag("roles") });
     print(status, options, context);
-    if (code !== EXIT_OK && !options.flag("json")) printProblems(status, { waitMs, context });
+    const isQuiet = options.flag("json") || options.flag("roles") && code === EXIT_OK;
+    if (!isQuiet) printProblems(status, { waitMs, context });
     return code;
   } catch (error) {
     return interruption.exitCodeFor(error, context);
@@ -63,25 +64,25 @@ function print(status: ClusterStatus, options: Options, context: CommandContext)
   else if (options.flag("roles")) context.print(formatRoles(status));
   else {
     context.print(formatTables(status, styleFor(context)));
-    for (const note of status.notes) context.printError(`masterd: note: ${note}`);
+    for (const note of notesOf(status.snapshot)) context.printError(`masterd: note: ${note}`);
   }
 }
 
 function printProblems(
-  { problems }: ClusterStatus,
+  status: ClusterStatus,
   { waitMs, context }: { waitMs: number | undefined; context: CommandContext },
 ): void {
-  for (const { message } of problems) context.printError(`masterd: ${message}`);
-  if (waitMs === undefined) return;
+  for (const line of problemLines(status)) context.printError(`masterd: ${line}`);
+  if (waitMs === undefined || status.obstacles.length === 0) return;
   context.printError(`masterd: there are still problems after ${waitMs / 1000} s`);
 }
 
 function exitCode(
-  { snapshot, problems }: ClusterStatus,
+  { snapshot, problems, obstacles }: ClusterStatus,
   { waitMs, isForRoles }: { waitMs: number | undefined; isForRoles: boolean },
 ): number {
   if (problems.length === 0) return EXIT_OK;
-  if (waitMs !== undefined) return EXIT_TRY_AGAIN;
+  if (waitMs !== undefined) return obstacles.length === 0 ? EXIT_OK : EXIT_TRY_AGAIN;
   if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
   return isForRoles ? EXIT_OK : EXIT_FAILED;
 }

@@ -1,6 +1,6 @@
 import { commandOf, stateProblem } from "../../cluster/diagnosis/command.ts";
 import type { Finding, Severity } from "../../cluster/diagnosis/finding.ts";
-import { remarksOf } from "../../cluster/diagnosis/problems.ts";
+import { applyRules } from "../../cluster/diagnosis/diagnosis.ts";
 import {
   type ClusterSnapshot,
   type MasterAnswer,
@@ -9,7 +9,7 @@ import {
 } from "../../cluster/snapshot.ts";
 import type { Style } from "../style.ts";
 
-export interface Diagnosis {
+export interface DoctorReport {
   snapshot: ClusterSnapshot;
   /** The most severe one first. If there is no problem, one finding says so. */
   findings: readonly Finding[];
@@ -17,13 +17,13 @@ export interface Diagnosis {
   candidate: Finding | undefined;
 }
 
-export function isWell({ findings, candidate }: Diagnosis): boolean {
+export function isWell({ findings, candidate }: DoctorReport): boolean {
   return [...findings, ...(candidate ? [candidate] : [])].every(({ severity }) =>
     severity === "ok"
   );
 }
 
-export function formatDiagnosis({ findings, candidate }: Diagnosis, style: Style): string {
+export function formatDiagnosis({ findings, candidate }: DoctorReport, style: Style): string {
   const paint: Record<Severity, (text: string) => string> = {
     ok: style.good,
     warning: style.doubtful,
@@ -36,7 +36,7 @@ export function formatDiagnosis({ findings, candidate }: Diagnosis, style: Style
   ]).join("\n");
 }
 
-export function diagnosisJson(diagnosis: Diagnosis): string {
+export function diagnosisJson(diagnosis: DoctorReport): string {
   const { snapshot, findings, candidate } = diagnosis;
   return JSON.stringify({
     isWell: isWell(diagnosis),
@@ -60,7 +60,8 @@ function factsJson(snapshot: ClusterSnapshot) {
     clocks,
     storage,
     host,
-    remarks: remarksOf(snapshot),
+    remarks: applyRules(snapshot).problems.filter(({ name }) => name === "remarks")
+      .map(({ sentence }) => sentence),
   };
 }
 

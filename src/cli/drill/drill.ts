@@ -86,9 +86,9 @@ async function runRound(
 }
 
 /** Why no failover can be started now; undefined if it can. */
-function obstacleOf({ snapshot, problems: [first, ...more] }: ClusterStatus): string | undefined {
+function obstacleOf({ snapshot, obstacles: [first, ...more] }: ClusterStatus): string | undefined {
   if (first !== undefined) {
-    return `the cluster is not healthy: ${first.message}${
+    return `the cluster is not healthy: ${first.sentence}${
       more.length === 0 ? "" : `, and ${more.length} more`
     }`;
   }

@@ -1,5 +1,7 @@
 import type { ClusterStatus } from "../../cluster/cluster_status.ts";
 import type { Failover } from "../../cluster/collect/failovers.ts";
+import { sharingNote } from "../../cluster/diagnosis/standby_state.ts";
+import { stateName } from "../../cluster/ensemble/server_state.ts";
 import {
   actingLeader,
   type ClusterSnapshot,
@@ -7,11 +9,13 @@ import {
   masterRole,
   type MasterSnapshot,
   publishedLeader,
+  type ServerSnapshot,
   withEpoch,
 } from "../../cluster/snapshot.ts";
 import { counted, shortText } from "../../cluster/text.ts";
 import type { WorkerCount } from "../../cluster/collect/worker_count.ts";
 import { formatHostPort } from "../../config/host_port.ts";
+import { ADD_COMMAND } from "../../daemon/missing_command.ts";
 import type { FilesStatus } from "../../http/status.ts";
 import { formatSize, type Paint, styledTitles, table } from "../state/table.ts";
 import { PLAIN, type Style } from "../style.ts";
@@ -21,16 +25,17 @@ export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN):
   return [...tables(snapshot, style), summary(snapshot)].join("\n\n");
 }
 
-/** The masters, the workers, the last failovers and the saved files. */
+/** The masters, the workers, the ZooKeeper servers, the last failovers and the saved files. */
 export function tables(
   snapshot: ClusterSnapshot,
   style: Style,
 ): string[] {
-  const { masters, workers, failovers = [] } = snapshot;
+  const { masters, workers, servers, failovers = [] } = snapshot;
   const files = actingLeader(snapshot)?.status.state?.files;
   return [
     table(MASTER_TITLES, masters.map(masterRow), masterPaint(masters, style)),
     ...(workers === undefined ? [] : [workerTable(workers, style)]),
+    ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
     ...(files === undefined ? [] : [filesLine(files)]),
   ];
@@ -69,7 +74,8 @@ export function formatRoles({ snapshot: { masters } }: ClusterStatus): string {
   }).join("\n");
 }
 
-export function formatJson({ snapshot, problems, notes }: ClusterStatus): string {
+export function formatJson(status: ClusterStatus): string {
+  const { snapshot, findings, problems } = status;
   const { clusterId, mode, election: { pause }, masters, workers, failovers } = snapshot;
   return JSON.stringify({
     isWell: problems.length === 0,
@@ -85,9 +91,45 @@ export function formatJson({ snapshot, problems, notes }: ClusterStatus): string
     },
     failovers: failovers ?? null,
     files: actingLeader(snapshot)?.status.state?.files,
-    problems,
-    notes,
+    servers: snapshot.servers?.map(({ name, state }) => ({ name, state: stateName(state) })),
+    verdict: findings[0],
+    findings,
+    problems: problemsJson(status),
+    notes: notesOf(snapshot),
   });
+}
+
+function problemsJson({ snapshot, problems }: ClusterStatus): { kind: string; message: string }[] {
+  const all = problems.map(({ name, kind = name, sentence }) => ({ kind, message: sentence }));
+  if (snapshot.workers !== undefined || !snapshot.expectedWorkers) return all;
+  const message = "workers: no leader reports which are registered";
+  return [...all, { kind: "workers-unknown", message }];
+}
+
+/** The findings as `masterd doctor` prints them, without the advice. */
+export function problemLines({ findings }: ClusterStatus): string[] {
+  return findings.filter(({ severity }) => severity !== "ok")
+    .map(({ severity, sentence }) => `${severity}: ${sentence}`);
+}
+
+/** Facts that operators should know, although they are not problems. */
+export function notesOf(snapshot: ClusterSnapshot): string[] {
+  const { workers } = snapshot;
+  const idle = actingLeader(snapshot)?.status.command === null
+    ? [`the leader runs no command. ${ADD_COMMAND}`]
+    : [];
+  const assumptions = (workers?.hosts ?? []).filter(({ assumed }) => assumed.length > 0).map(
+    ({ host, assumed }) =>
+      `worker host ${host}: assumed to be the one that registered as ${assumed.join(", ")}, ` +
+      "a name that cannot be resolved here",
+  );
+  const sharing = sharingNote(snapshot);
+  return [...idle, ...(sharing === undefined ? [] : [sharing]), ...assumptions];
+}
+
+function serverTable(servers: readonly ServerSnapshot[], style: Style): string {
+  const rows = servers.map(({ name, state }) => [name, stateName(state)]);
+  return table(["ZOOKEEPER", "STATE"], rows, styledTitles(style));
 }
 
 function masterRow(master: MasterSnapshot): string[] {

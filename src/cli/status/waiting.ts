@@ -3,9 +3,9 @@ import type { ProgressLine } from "../screen.ts";
 
 /** Shows the first problem, and how many others there are. */
 export function showWaiting(
-  { problems: [first, ...more] }: ClusterStatus,
+  { obstacles: [first, ...more] }: Pick<ClusterStatus, "obstacles">,
   line: ProgressLine,
 ): void {
   if (first === undefined) return;
-  line.show(`waiting: ${first.message}`, more.length === 0 ? "" : ` (and ${more.length} more)`);
+  line.show(`waiting: ${first.sentence}`, more.length === 0 ? "" : ` (and ${more.length} more)`);
 }

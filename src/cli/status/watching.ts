@@ -8,7 +8,7 @@ import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { LiveScreen } from "../screen.ts";
 import { type Style, styleFor } from "../style.ts";
-import { formatJson, summary, tables } from "./report.ts";
+import { formatJson, notesOf, problemLines, summary, tables } from "./report.ts";
 
 const INTERVAL_MS = 1000;
 
@@ -75,20 +75,20 @@ function withoutTimes(document: string): string {
   return document.replace(/"(leaseLeftMs|saveAgeMs)":\d+/g, '"$1":0');
 }
 
-function changeLine({ snapshot, problems }: ClusterStatus): string {
-  const messages = problems.map(({ message }) => message);
-  return [summary(snapshot), ...messages].join("; ");
+function changeLine(status: ClusterStatus): string {
+  return [summary(status.snapshot), ...problemLines(status)].join("; ");
 }
 
 /** The tables are last, because the end is cut off if the terminal is too small. */
-function screenLines({ snapshot, problems, notes }: ClusterStatus, style: Style): string[] {
+function screenLines(status: ClusterStatus, style: Style): string[] {
+  const { snapshot } = status;
   const time = new Date().toISOString().replace(/\.\d+Z$/, "Z");
   return [
     style.faint(`masterd status, ${time}; Ctrl-C ends`),
     "",
     summary(snapshot),
-    ...problems.map(({ message }) => style.bad(message)),
-    ...notes.map((note) => style.doubtful(`note: ${note}`)),
+    ...problemLines(status).map((line) => style.bad(line)),
+    ...notesOf(snapshot).map((note) => style.doubtful(`note: ${note}`)),
     "",
     ...tables(snapshot, style).join("\n\n").split("\n"),
   ];

@@ -1,14 +1,10 @@
-import { delay } from "../../async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
-import { formatHostPort } from "../../config/host_port.ts";
 import { localHostTest } from "../../daemon/local_host.ts";
 import { collectStatus } from "../cluster_status.ts";
 import { ClusterCollector } from "./cluster_collector.ts";
-import { diagnose } from "../diagnosis/diagnosis.ts";
 import { checkHost, type HostOptions } from "../checks/host.ts";
-import { stateOf } from "../ensemble/server_state.ts";
-import type { ClusterSnapshot, Election, Refusal, ServerSnapshot } from "../snapshot.ts";
+import type { ClusterSnapshot, Election, Refusal } from "../snapshot.ts";
 import { failureText } from "../text.ts";
 import type { OpenStorage } from "../checks/storage.ts";
 import { checkZooKeeper, type ZooKeeperCheck } from "../checks/zookeeper.ts";
@@ -18,52 +14,24 @@ export interface FullOptions extends Omit<HostOptions, "masters"> {
   signal: AbortSignal;
 }
 
-const SERVER_LIMIT_MS = 3000;
-/** Enough for a failover in progress to finish. */
-const SECOND_TRY_MS = 1000;
-
-/** Findings that also occur briefly during a failover. */
-const TRANSIENT: ReadonlySet<string> = new Set([
-  ...["no-leader", "zombie-latch", "leader-silent", "rivals", "leader-unreadable"],
-]);
-
-/**
- * Collects everything for `masterd doctor`: also the ZooKeeper servers, permissions, clocks, the
- * storage and this host. Repeats that once if a failover may have caused the findings.
- */
+/** Collects everything for `masterd doctor`: also permissions, ZooKeeper's clock, the storage and this host. */
 export async function collectEverything(
-  loaded: LoadedConfiguration,
-  options: FullOptions,
-): Promise<ClusterSnapshot> {
-  const first = await collectOnce(loaded, options);
-  if (!diagnose(first).some(({ name }) => TRANSIENT.has(name))) return first;
-  await delay(SECOND_TRY_MS, options);
-  return await collectOnce(loaded, options);
-}
-
-async function collectOnce(
   loaded: LoadedConfiguration,
   options: FullOptions,
 ): Promise<ClusterSnapshot> {
   const { signal } = options;
   const { configuration } = loaded;
-  const [snapshot, check, servers] = await Promise.all([
+  const [snapshot, check] = await Promise.all([
     collectCluster(configuration, signal),
     checkZooKeeper(configuration, options),
-    askServers(configuration, signal),
   ]);
   const isLocal = localHostTest();
   const masters = snapshot.masters.map((master) => ({ ...master, isLocal: isLocal(master.host) }));
-  const clocks = [
-    check.clock,
-    ...masters.map(({ answer }) => answer.kind === "master" ? answer.clock : undefined),
-  ];
   return {
     ...snapshot,
     election: withCheck(snapshot.election, check),
     masters,
-    ...(servers === undefined ? {} : { servers }),
-    clocks: clocks.filter((clock) => clock !== undefined),
+    clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     ...(check.storage === undefined ? {} : { storage: check.storage }),
     host: await checkHost(loaded, { ...options, masters }),
   };
@@ -90,15 +58,4 @@ function withCheck(
     all.set(`${refusal.act} ${refusal.path}`, refusal);
   }
   return { ...election, refusals: [...all.values()] };
-}
-
-async function askServers(
-  { highAvailability: { mode }, zookeeper: { servers, tls } }: Configuration,
-  signal: AbortSignal,
-): Promise<ServerSnapshot[] | undefined> {
-  if (mode.kind !== "zookeeper") return undefined;
-  return await Promise.all(servers.map(async (server) => {
-    const state = await stateOf(server, { limitMs: SERVER_LIMIT_MS, tls, signal });
-    return { name: formatHostPort(server), state };
-  }));
 }

@@ -12,7 +12,7 @@ import {
 } from "../snapshot.ts";
 import { isSameName, listed } from "../text.ts";
 import { type Finding, printable } from "./finding.ts";
-import { VIRTUAL_IP_ADVICE, virtualIpFailure } from "./problems.ts";
+import { VIRTUAL_IP_ADVICE, virtualIpFailure } from "./master_rules.ts";
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */

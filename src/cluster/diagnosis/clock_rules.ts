@@ -11,6 +11,7 @@ export const CLOCK_RULES: readonly Rule[] = [
   rule({
     name: "clock-jump",
     severity: "warning",
+    isTolerated: true,
     when: ({ clocks = [] }) => some(clocks.filter(({ stepMs = 0 }) => Math.abs(stepMs) >= STEP_MS)),
     sentence: (jumped) => `Clocks were set: ${listed(jumped.map(jumpOf))}`,
     advice: () =>
@@ -20,6 +21,7 @@ export const CLOCK_RULES: readonly Rule[] = [
   rule({
     name: "clocks-apart",
     severity: "warning",
+    isTolerated: true,
     when: ({ clocks = [] }) => some(clocks.filter(isApart)),
     sentence: (apart) => `Clocks differ: ${listed(apart.map(differenceOf))}`,
     advice: () =>

@@ -4,29 +4,55 @@ import { ELECTION_RULES } from "./election_rules.ts";
 import type { Finding, Rule, Severity } from "./finding.ts";
 import { HOST_RULES } from "./host_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
+import { LEADER_RULES } from "./leader_rules.ts";
+import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
 
 export type { Finding, Severity } from "./finding.ts";
 
 const ORDER: readonly Severity[] = ["critical", "warning", "ok"];
 
-/** All rules, the most severe first; rules of equal severity keep their order, with causes first. */
+/** All rules. Findings of equal severity keep this order, with causes first. */
 export const RULES: readonly Rule[] = [
   ...ZOOKEEPER_RULES,
-  ...CLOCK_RULES,
   ...ELECTION_RULES,
+  ...LEADER_RULES,
   ...HOST_RULES,
   ...MASTER_RULES,
-].sort((one, other) => ORDER.indexOf(one.severity) - ORDER.indexOf(other.severity));
+  ...WORKER_RULES,
+  ...CLOCK_RULES,
+];
+
+/** What the rules say about a snapshot. Views only display it. Each list has the most severe first. */
+export interface Diagnosis {
+  /** The causes of all problems; without problems, one `ok` finding. The first is the verdict. */
+  findings: readonly Finding[];
+  /** The causes, then their consequences. */
+  problems: readonly Finding[];
+  /** The causes for which `--wait` waits, and operations are refused. */
+  obstacles: readonly Finding[];
+  /** Whether a second snapshot may show that a problem was only a change of the leader. */
+  mayBeTransient: boolean;
+}
+
+export function applyRules(snapshot: ClusterSnapshot): Diagnosis {
+  const found = RULES.flatMap((rule) => {
+    const finding = rule.check(snapshot);
+    return finding === undefined ? [] : [{ rule, finding }];
+  }).sort((a, b) => ORDER.indexOf(a.finding.severity) - ORDER.indexOf(b.finding.severity));
+  const explained = new Set(found.flatMap(({ rule }) => rule.explains));
+  const problems = found.filter(({ finding }) => finding.severity !== "ok");
+  const causes = problems.filter(({ rule }) => !explained.has(rule.name));
+  const findingsOf = (list: typeof found) => list.map(({ finding }) => finding);
+  return {
+    findings: findingsOf(causes.length > 0 ? causes : found),
+    problems: findingsOf([...new Set([...causes, ...problems])]),
+    obstacles: findingsOf(causes.filter(({ rule }) => !rule.isTolerated)),
+    mayBeTransient: causes.some(({ rule }) => rule.isTransient),
+  };
+}
 
 /** Returns the problems of a cluster, the most severe first; without problems, one `ok` finding. */
 export function diagnose(snapshot: ClusterSnapshot): readonly Finding[] {
-  const found = RULES.flatMap((rule) => rule.check(snapshot) ?? []);
-  const explained = new Set(
-    RULES.filter(({ name }) => found.some((finding) => finding.name === name))
-      .flatMap(({ explains }) => explains),
-  );
-  const causes = found.filter(({ name }) => !explained.has(name));
-  const problems = causes.filter(({ severity }) => severity !== "ok");
-  return problems.length > 0 ? problems : causes;
+  return applyRules(snapshot).findings;
 }

@@ -13,8 +13,6 @@ import {
 } from "../snapshot.ts";
 import { counted, describePause, listed } from "../text.ts";
 import { type Rule, rule, some } from "./finding.ts";
-import { problemsOfKinds, sentenceOf } from "./problems.ts";
-import { connectAdvice } from "./unreachable_masters.ts";
 
 const OWN_CLUSTER_ID = "If that program should run next to masterd, give one of them another " +
   "high-availability.cluster-id and restart it";
@@ -24,6 +22,8 @@ export const ELECTION_RULES: readonly Rule[] = [
   rule({
     name: "rivals",
     severity: "critical",
+    kind: "leaders-disagree",
+    isTransient: true,
     when: (snapshot) =>
       reportedLeaders(snapshot).length > 1 ? reportedLeaders(snapshot) : undefined,
     sentence: (rivals) => `${listed(namesOf(rivals))} each report that they are the leader`,
@@ -47,6 +47,7 @@ export const ELECTION_RULES: readonly Rule[] = [
   rule({
     name: "zombie-latch",
     severity: "critical",
+    isTransient: true,
     when: blocker,
     sentence: ({ candidate, why }) =>
       `No master can become leader: the first in the queue, ${withPath(candidate)}, ` +
@@ -75,42 +76,18 @@ export const ELECTION_RULES: readonly Rule[] = [
     explains: ["no-leader"],
   }),
   rule({
-    name: "leader-unreadable",
-    severity: "critical",
-    when: (snapshot) => some(problemsOfKinds(snapshot, "leader-unreadable")),
-    sentence: sentenceOf,
-    advice: () =>
-      "Another program writes to the path of this cluster in ZooKeeper: find and stop it; " +
-      "the leader then publishes its address again",
-    explains: ["no-leader", "remarks"],
-  }),
-  rule({
-    name: "leader-silent",
-    severity: "critical",
-    when: (snapshot) => some(problemsOfKinds(snapshot, "leader-silent")),
-    sentence: sentenceOf,
-    advice: (_, snapshot) => {
-      const leader = publishedMaster(snapshot);
-      if (leader?.answer.kind === "unreachable" && leader.answer.isUnknownHost) {
-        return connectAdvice([leader]);
-      }
-      return "If its process is dead, a standby takes over after the session timeout, or " +
-        "immediately if you run `masterd release` on its host. If it is frozen, kill it. If it " +
-        "is running, check the network and rest.bind-address";
-    },
-  }),
-  rule({
     name: "no-leader",
     severity: "critical",
+    isTransient: true,
     when: (snapshot) => {
-      const isKnown = snapshot.election.kind !== "unreachable" &&
-        seenElection(snapshot)?.damage === undefined;
       const hasLeader = leaderName(snapshot) !== undefined || reportedLeaders(snapshot).length > 0;
-      return isKnown && !hasLeader ? some(snapshot.masters.filter(isRunning)) : undefined;
+      return hasLeader ? undefined : snapshot.masters.filter(isRunning);
     },
     sentence: (masters, snapshot) =>
-      `There is no leader, although ${counted(masters.length, "master")} ` +
-      `${masters.length === 1 ? "is" : "are"} running${nextInQueue(snapshot)}`,
+      masters.length === 0
+        ? "There is no leader"
+        : `There is no leader, although ${counted(masters.length, "master")} ` +
+          `${masters.length === 1 ? "is" : "are"} running${nextInQueue(snapshot)}`,
     advice: () =>
       "Run this command again in a moment; if nothing changed, read the logs of the masters, " +
       "and run `masterd doctor HOST:PORT` to see why that master does not lead",
@@ -134,6 +111,7 @@ export const ELECTION_RULES: readonly Rule[] = [
   rule({
     name: "foreign-candidates",
     severity: "warning",
+    isTolerated: true,
     when: (snapshot) => some(foreignCandidates(snapshot)),
     sentence: (found, { clusterId }) =>
       `Another program, for example Flink, uses the cluster ID ${clusterId} and waits for ` +
@@ -146,6 +124,7 @@ export const ELECTION_RULES: readonly Rule[] = [
   rule({
     name: "paused",
     severity: "warning",
+    isTolerated: true,
     when: (snapshot) =>
       publishedLeader(snapshot) === undefined ? undefined : seenElection(snapshot)?.pause,
     sentence: (pause, snapshot) =>
@@ -156,6 +135,7 @@ export const ELECTION_RULES: readonly Rule[] = [
   rule({
     name: "unlisted-masters",
     severity: "warning",
+    isTolerated: true,
     when: (snapshot) => some(unlisted(snapshot)),
     sentence: (found, { clusterId }) =>
       `${listed(namesOf(found))} ${found.length === 1 ? "takes" : "take"} part in the election, ` +

@@ -12,12 +12,21 @@ export interface Finding {
   sentence: string;
   /** What to do; null if nothing. */
   advice: string | null;
+  /** Its category in the `problems` of `masterd status --json`, if that is not its name. */
+  kind?: string;
 }
 
 /** One kind of finding, and how to detect and describe it. */
 export interface RuleSpec<Case> {
   name: string;
+  kind?: string;
   severity: Severity;
+  /** Whether this case of a critical rule is only a warning. */
+  onlyWarns?: (found: Case, snapshot: ClusterSnapshot) => boolean;
+  /** All views show it, but `--wait`, rolling restarts, upgrades and drills continue. */
+  isTolerated?: boolean;
+  /** It also occurs briefly during a failover, so the facts are collected once more. */
+  isTransient?: boolean;
   /** Returns the data for the sentence; undefined if the problem does not exist. */
   when: (snapshot: ClusterSnapshot) => Case | undefined;
   sentence: (found: Case, snapshot: ClusterSnapshot) => string;
@@ -26,7 +35,7 @@ export interface RuleSpec<Case> {
   explains?: readonly string[];
 }
 
-export interface Rule {
+export interface Rule extends Pick<RuleSpec<unknown>, "kind" | "isTolerated" | "isTransient"> {
   readonly name: string;
   readonly severity: Severity;
   readonly explains: readonly string[];
@@ -34,16 +43,24 @@ export interface Rule {
 }
 
 export function rule<Case>(spec: RuleSpec<Case>): Rule {
-  const { name, severity, explains = [] } = spec;
+  const { name, kind, severity, explains = [], isTolerated, isTransient } = spec;
   return {
     name,
     severity,
+    kind,
     explains,
+    isTolerated,
+    isTransient,
     check(snapshot) {
       const found = spec.when(snapshot);
       if (found === undefined) return undefined;
-      const advice = spec.advice?.(found, snapshot) ?? null;
-      return printable({ name, severity, sentence: spec.sentence(found, snapshot), advice });
+      return printable({
+        name,
+        severity: spec.onlyWarns?.(found, snapshot) ? "warning" : severity,
+        sentence: spec.sentence(found, snapshot),
+        advice: spec.advice?.(found, snapshot) ?? null,
+        ...(kind && { kind }),
+      });
     },
   };
 }
@@ -64,23 +81,3 @@ export function printable(finding: Finding): Finding {
 export function some<T>(items: readonly T[]): readonly T[] | undefined {
   return items.length > 0 ? items : undefined;
 }
-
-/** One thing that is missing or contradictory, as `masterd status` lists it. */
-export interface Problem {
-  kind: ProblemKind;
-  message: string;
-}
-
-export type ProblemKind =
-  | "election-unreachable"
-  | "leader-unreadable"
-  | "no-leader"
-  | "foreign-leader"
-  | "leader-silent"
-  | "leaders-disagree"
-  | "follows-another"
-  | "master-unreachable"
-  | "master-foreign"
-  | "master-not-ready"
-  | "workers-unknown"
-  | "workers-missing";

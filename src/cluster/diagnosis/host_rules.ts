@@ -10,7 +10,6 @@ import {
 import { counted, listed } from "../text.ts";
 import { stateProblem } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
-import { remarksOf } from "./problems.ts";
 import { blindStandbys, describeBlind, sharingNote } from "./standby_state.ts";
 
 /** Findings about the state storage, and about this host. */
@@ -18,6 +17,8 @@ export const HOST_RULES: readonly Rule[] = [
   rule({
     name: "web-ui-port-taken",
     severity: "critical",
+    kind: "master-foreign",
+    onlyWarns: hasLeader,
     when: ({ host, masters }) => {
       const here = host?.takenPorts ?? [];
       const elsewhere = masters.flatMap(({ name, isListed, answer }) =>
@@ -36,6 +37,7 @@ export const HOST_RULES: readonly Rule[] = [
   rule({
     name: "port-range-full",
     severity: "critical",
+    onlyWarns: hasLeader,
     when: ({ host }) => some(host?.fullRanges ?? []),
     sentence: (full) =>
       listed(
@@ -52,6 +54,24 @@ export const HOST_RULES: readonly Rule[] = [
     explains: ["masters-missing"],
   }),
   rule({
+    name: "state-degraded",
+    severity: "critical",
+    when: (snapshot) =>
+      some(answering(snapshot).filter(({ status }) => stateProblem(status) !== undefined)),
+    // A storage that fails is critical, whether the leader or doctor finds that out.
+    onlyWarns: (masters) => masters.every(({ status }) => status.state?.lastError === undefined),
+    sentence: (masters) =>
+      listed(
+        masters.map(({ name, status }) =>
+          `${name} reports a problem with its state: ${stateProblem(status)}`
+        ),
+      ),
+    advice: (masters) =>
+      masters.some(({ status: { state } }) => state?.files && state.lastError)
+        ? "Fix this before the leader changes: the next one gets the files of the last save"
+        : "Run `masterd state fsck` to list the broken entries",
+  }),
+  rule({
     name: "storage-unreachable",
     severity: "critical",
     when: ({ storage }) => storage?.problem?.kind === "unreachable" ? storage : undefined,
@@ -59,7 +79,6 @@ export const HOST_RULES: readonly Rule[] = [
     advice: () =>
       "The leader keeps running, but cannot write state, and the next leader cannot read it: " +
       "make the storage available, or correct high-availability.storageDir",
-    explains: ["state-degraded"],
   }),
   rule({
     name: "wrong-storage",
@@ -74,23 +93,6 @@ export const HOST_RULES: readonly Rule[] = [
     when: ({ storage }) => storage?.problem?.kind === "failing" ? storage : undefined,
     sentence: ({ url, problem }) => `The storage ${url} fails: ${problem!.text}`,
     advice: () => "Free space, or correct the permissions; then check it with `masterd state fsck`",
-    explains: ["state-degraded"],
-  }),
-  rule({
-    name: "state-degraded",
-    severity: "warning",
-    when: (snapshot) =>
-      some(answering(snapshot).filter(({ status }) => stateProblem(status) !== undefined)),
-    sentence: (masters) =>
-      listed(
-        masters.map(({ name, status }) =>
-          `${name} reports a problem with its state: ${stateProblem(status)}`
-        ),
-      ),
-    advice: (masters) =>
-      masters.some(({ status: { state } }) => state?.files && state.lastError)
-        ? "Fix this before the leader changes: the next one gets the files of the last save"
-        : "Run `masterd state fsck` to list the broken entries",
   }),
   rule({
     name: "state-unreadable",
@@ -128,13 +130,6 @@ export const HOST_RULES: readonly Rule[] = [
     advice: () => "Protect the cluster by other means, then remove these lines",
   }),
   rule({
-    name: "remarks",
-    severity: "warning",
-    when: (snapshot) => some(remarksOf(snapshot)),
-    sentence: (remarks) => remarks.join("; "),
-    advice: () => "Run `masterd status` to see the whole cluster",
-  }),
-  rule({
     name: "well",
     severity: "ok",
     when: (snapshot) => snapshot,
@@ -162,6 +157,11 @@ function takenPort({ master, port, fact }: TakenPort): string {
   return fact === undefined
     ? `port ${port} of master ${master}, by a program on this host that is not a master or hangs`
     : `that of master ${master} (${fact})`;
+}
+
+/** While another master leads, a master that cannot start is as severe as any missing one. */
+function hasLeader(_: unknown, snapshot: ClusterSnapshot): boolean {
+  return leaderName(snapshot) !== undefined;
 }
 
 function runsNoCommand(snapshot: ClusterSnapshot): boolean {

@@ -1,3 +1,4 @@
+import type { MasterStatus } from "../collect/master_status.ts";
 import {
   answering,
   type AnsweringMaster,
@@ -5,7 +6,6 @@ import {
   isConnected,
   leaderName,
   type MasterSnapshot,
-  publishedMaster,
   reportedLeaders,
   standbys,
 } from "../snapshot.ts";
@@ -13,14 +13,12 @@ import { listed } from "../text.ts";
 import { commandFailure, commandOf, STOPPED_FOR_LEASE } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import {
-  describeRejection,
-  problemsOfKinds,
-  rejectingLeader,
-  sentenceOf,
-  VIRTUAL_IP_ADVICE,
-  virtualIpFailure,
-} from "./problems.ts";
-import { connectAdvice, isAway, isCutOff } from "./unreachable_masters.ts";
+  connectAdvice,
+  isAway,
+  isCutOff,
+  missingMasters,
+  unreachableReason,
+} from "./unreachable_masters.ts";
 
 /** Findings about the masters, and about the leader's command. */
 export const MASTER_RULES: readonly Rule[] = [
@@ -44,7 +42,7 @@ export const MASTER_RULES: readonly Rule[] = [
       `${listed(cutOff.map(({ name }) => name))} ${cutOff.length === 1 ? "is" : "are"} ` +
       `registered in ZooKeeper, but no master answers this host: ${listed(masters.map(absence))}`,
     advice: connectAdvice,
-    explains: ["masters-missing", "leader-silent"],
+    explains: ["masters-missing", "leader-silent", "no-leader"],
   }),
   rule({
     name: "no-lines",
@@ -52,6 +50,7 @@ export const MASTER_RULES: readonly Rule[] = [
     when: ({ masters }) => masters.length === 0 ? true : undefined,
     sentence: () => "No master is known: conf/masters is empty, and none is registered",
     advice: () => "Add the masters to conf/masters, one line host:port for each",
+    explains: ["no-leader"],
   }),
   rule({
     name: "command-failing",
@@ -67,12 +66,15 @@ export const MASTER_RULES: readonly Rule[] = [
   rule({
     name: "masters-missing",
     severity: "warning",
-    when: (snapshot) => some(problemsOfKinds(snapshot, "master-unreachable", "master-foreign")),
-    sentence: (missing, snapshot) => `${sentenceOf(missing)}${standbyWarning(snapshot)}`,
-    advice: (_, snapshot) => {
-      const away = snapshot.masters.filter((master) =>
-        master.isListed && isAway(master) && master !== publishedMaster(snapshot)
+    kind: "master-unreachable",
+    when: (snapshot) => some(missingMasters(snapshot)),
+    sentence: (missing, snapshot) => {
+      const reasons = missing.map((master) =>
+        `${master.name} ${unreachableReason(master, snapshot)}`
       );
+      return `Master ${reasons.join("; master ")}${standbyWarning(snapshot)}`;
+    },
+    advice: (away) => {
       const cutOff = away.filter(isCutOff);
       return [
         ...(cutOff.length === 0 ? [] : [connectAdvice(cutOff)]),
@@ -83,6 +85,7 @@ export const MASTER_RULES: readonly Rule[] = [
   rule({
     name: "masters-disconnected",
     severity: "warning",
+    kind: "master-not-ready",
     when: (snapshot) => some(answering(snapshot).filter(({ status }) => !isConnected(status))),
     sentence: (masters) => listed(masters.map(disconnection)),
     advice: () => "Check the network between that host and the ZooKeeper servers, and its log",
@@ -101,6 +104,7 @@ export const MASTER_RULES: readonly Rule[] = [
   rule({
     name: "virtual-ip-unusable",
     severity: "warning",
+    kind: "master-not-ready",
     when: (snapshot) => some(answering(snapshot).filter(({ status }) => status.virtualIpProblem)),
     sentence: (masters) =>
       listed(masters.map(({ name, status }) => `${name} ${virtualIpFailure(status)}`)),
@@ -109,6 +113,7 @@ export const MASTER_RULES: readonly Rule[] = [
   rule({
     name: "masters-busy",
     severity: "warning",
+    kind: "master-not-ready",
     when: (snapshot) =>
       some(
         answering(snapshot).filter(({ status: { role } }) =>
@@ -127,15 +132,19 @@ export const MASTER_RULES: readonly Rule[] = [
       "Run this command again in a moment; if nothing changed, read the log of that master",
   }),
   rule({
-    name: "workers-rejected",
+    name: "cannot-lead",
+    kind: "master-not-ready",
     severity: "warning",
-    when: rejectingLeader,
-    sentence: describeRejection,
-    advice: () => "Stop workers that are not needed, or divide the workers among several clusters",
+    isTransient: true,
+    when: (snapshot) => some(answering(snapshot).filter(hasOtherObstacle)),
+    sentence: (masters) =>
+      listed(masters.map(({ name, status }) => `${name} cannot lead: ${status.cannotLead}`)),
+    advice: () => "Read its log, and run `masterd check-config` on its host",
   }),
   rule({
     name: "different-versions",
     severity: "warning",
+    isTolerated: true,
     when: (snapshot) => {
       const versions = new Set(answering(snapshot).map(({ status }) => status.node.version));
       return versions.size > 1 ? [...versions].sort() : undefined;
@@ -155,6 +164,20 @@ export const MASTER_RULES: readonly Rule[] = [
 
 const START = "Start the missing masters (bin/jobmanager.sh start on that host, or " +
   "bin/start-cluster.sh); `masterd doctor HOST:PORT` on that host checks its ports";
+
+export const VIRTUAL_IP_ADVICE = "Run `masterd check-config` on that host, and fix what it reports";
+
+/** Completes a sentence about a master; undefined if it has no problem with the address. */
+export function virtualIpFailure({ virtualIpProblem }: MasterStatus): string | undefined {
+  return virtualIpProblem && `cannot use the virtual IP address: ${virtualIpProblem}`;
+}
+
+/** Whether a standby cannot take over for a reason that has no rule of its own. */
+function hasOtherObstacle(master: AnsweringMaster): boolean {
+  const { cannotLead, virtualIpProblem, stateAccess } = master.status;
+  return isConnected(master.status) && !isCoolingDown(master) &&
+    ![undefined, virtualIpProblem, stateAccess?.problem].includes(cannotLead);
+}
 
 function absence({ name, answer }: MasterSnapshot): string {
   switch (answer.kind) {

@@ -1,4 +1,4 @@
-import type { MasterSnapshot } from "../snapshot.ts";
+import { type ClusterSnapshot, type MasterSnapshot, publishedMaster } from "../snapshot.ts";
 
 /** Whether no master answers at its address. */
 export function isAway({ answer: { kind } }: MasterSnapshot): boolean {
@@ -20,4 +20,33 @@ export function connectAdvice(masters: readonly MasterSnapshot[]): string {
       "name that all hosts know"
     : "Check the process and its log on that host, rest.bind-address, and firewalls. If the " +
       "process has died, its registration disappears after the session timeout";
+}
+
+/** Whether neither ZooKeeper nor any master answered. */
+export function isUnreachable({ election, masters }: ClusterSnapshot): boolean {
+  return election.kind !== "seen" && masters.every(({ answer }) => answer.kind !== "master");
+}
+
+/** The masters of conf/masters that do not answer, except for the published leader. */
+export function missingMasters(snapshot: ClusterSnapshot): MasterSnapshot[] {
+  const leader = publishedMaster(snapshot);
+  return snapshot.masters.filter((master) =>
+    master.isListed && isAway(master) && master !== leader
+  );
+}
+
+/** Completes a sentence about a missing master. */
+export function unreachableReason(
+  { port, isRegistered, answer }: MasterSnapshot,
+  { mode, election }: ClusterSnapshot,
+): string {
+  if (answer.kind === "absent") return "is not registered in ZooKeeper";
+  if (answer.kind === "foreign") return `is not there: ${answer.fact}`;
+  if (port === undefined) {
+    return "is not found: its port is not fixed, and it is not registered in ZooKeeper";
+  }
+  const cause = answer.kind === "unreachable" ? `: ${answer.cause}` : "";
+  const text = `does not answer${cause}`;
+  if (mode !== "zookeeper" || election.kind !== "seen") return text;
+  return `${text} (${isRegistered ? "registered" : "not registered"} in ZooKeeper)`;
 }

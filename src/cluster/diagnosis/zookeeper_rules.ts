@@ -98,6 +98,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
   rule({
     name: "connections-exhausted",
     severity: "warning",
+    isTolerated: true,
     when: ({ election, servers = [] }) =>
       election.kind === "seen" ? some(servers.filter(isAtLimit)) : undefined,
     sentence: (full) =>
@@ -117,6 +118,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
   rule({
     name: "zookeeper-unreachable",
     severity: "critical",
+    kind: "election-unreachable",
     when: ({ election }) => election.kind === "unreachable" ? election.cause : undefined,
     sentence: (cause, { servers = [] }) => {
       const serving = servers.filter((server) => modeOf(server) !== undefined);
@@ -130,6 +132,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
   rule({
     name: "wrong-acl",
     severity: "critical",
+    kind: "election-unreachable",
     when: (snapshot) => some(seenElection(snapshot)?.refusals ?? []),
     sentence: (refusals) =>
       "ZooKeeper does not allow the configured user to " +
@@ -138,6 +141,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       "Another user created these nodes, or with other permissions: compare " +
       "high-availability.zookeeper.client.acl, .authorization and the SASL user on all hosts, or correct the " +
       "permissions (zkCli.sh setAcl -R) as the user that created the nodes",
+    explains: ["cannot-lead"],
   }),
   rule({
     name: "servers-missing",

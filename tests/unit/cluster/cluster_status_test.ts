@@ -6,11 +6,11 @@ import {
 } from "../../../src/cluster/cluster_status.ts";
 import type { CollectOptions } from "../../../src/cluster/collect/cluster_collector.ts";
 import type { ClusterSnapshot } from "../../../src/cluster/snapshot.ts";
-import { cluster, master, silent } from "./snapshots.ts";
+import { cluster, LEADER, master, silent } from "./snapshots.ts";
 
 const signal = new AbortController().signal;
 const WELL = cluster();
-const SILENT = cluster({ masters: [master("a:8081", silent())], workers: undefined });
+const SILENT = cluster({ masters: [LEADER, master("b:8081", silent())] });
 const CHANGING = cluster({ masters: [master("a:8081")] });
 
 /** Returns these snapshots in turn, and then repeats the last one. */
@@ -36,7 +36,7 @@ Deno.test("collectStatus() collects again if leadership may have changed meanwhi
 
 Deno.test("collectStatus() collects once if a daemon is missing", async () => {
   const source = collecting(SILENT, WELL);
-  assert.equal((await collectStatus(source, { signal })).problems[0]?.kind, "leader-silent");
+  assert.equal((await collectStatus(source, { signal })).problems[0]?.kind, "master-unreachable");
   assert.equal(source.limits.length, 1);
 });
 
@@ -52,7 +52,7 @@ Deno.test("waitUntilHealthy() waits until there is no problem, and reports each 
 Deno.test("waitUntilHealthy() returns the last status at its timeout", async () => {
   const source = collecting(SILENT);
   const status = await waitUntilHealthy(source, { waitMs: 1, onStatus: () => {}, signal });
-  assert.equal(status.problems[0]?.kind, "leader-silent");
+  assert.equal(status.problems[0]?.kind, "master-unreachable");
   // Long enough for a response, however little time remains.
   assert.equal(source.limits[0], 1000);
 });

@@ -27,6 +27,7 @@ export interface Reported {
   stateProblem?: string;
   stateAccess?: StateAccess;
   virtualIpProblem?: string;
+  cannotLead?: string;
   rejectedWorkers?: number;
   version?: string;
   pid?: number;
@@ -76,6 +77,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
       lastError: stateProblem,
     },
     ...(virtualIpProblem === undefined ? {} : { virtualIpProblem }),
+    ...(more.cannotLead && { cannotLead: more.cannotLead }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),
   };

@@ -73,7 +73,7 @@ Deno.test("runDrill() changes nothing if the cluster is not healthy or has no st
   assert.equal(broken.end.kind, "refused");
   assert.match(
     (broken.end as { reason: string }).reason,
-    /^the cluster is not healthy: master b:8081 does/,
+    /^the cluster is not healthy: Master b:8081 does/,
   );
   const single = await drilling([cluster({ masters: [leading("a:8081")] })]);
   const reason = "there is no standby that could take over";
@@ -87,7 +87,7 @@ Deno.test("runDrill() stops after the first round that leaves the cluster unheal
   assert.ok(end.kind === "bad" && end.round === 1);
   assert.match(
     end.reason,
-    /^the cluster is not healthy: master b:8081 .*, 0\.001 s after the failover$/,
+    /^the cluster is not healthy: Master b:8081 .*, 0\.001 s after the failover$/,
   );
 });
 

@@ -124,7 +124,7 @@ Deno.test("formatJson() contains every field", () => {
   assert.equal(json.isWell, false);
   assert.deepEqual(json.workers.hosts[0], { host: "v", expected: 1, registered: 0, assumed: [] });
   assert.deepEqual(json.workers.others, [{ host: "x", registered: 1 }]);
-  assert.deepEqual(json.problems[0].kind, "master-unreachable");
+  assert.ok(json.problems.some(({ kind }: { kind: string }) => kind === "master-unreachable"));
   assert.deepEqual(
     masters.map((master: Record<string, unknown>) => [master.role, master.epoch, master.isListed]),
     [

@@ -1,15 +1,21 @@
 import assert from "node:assert/strict";
 import { ProgressLine } from "../../../../src/cli/screen.ts";
 import { showWaiting } from "../../../../src/cli/status/waiting.ts";
-import { cluster } from "../../cluster/snapshots.ts";
 
 function waitingLine(columns: number): string[] {
   const written: string[] = [];
   const write = (text: string) => void written.push(text);
-  const problems = [{ kind: "no-leader", message: "no leader is known" } as const];
+  const problems = [
+    {
+      name: "no-leader",
+      severity: "critical",
+      advice: null,
+      sentence: "no leader is known",
+    } as const,
+  ];
   {
     using line = new ProgressLine({ isTTY: true, columns, write });
-    showWaiting({ snapshot: cluster(), problems: [...problems, ...problems], notes: [] }, line);
+    showWaiting({ obstacles: [...problems, ...problems] }, line);
   }
   return written;
 }
@@ -25,5 +31,5 @@ Deno.test("showWaiting() shows missing daemons on one line of the terminal, and 
 
 Deno.test("showWaiting() writes nothing without a terminal or without missing daemons", () => {
   using line = new ProgressLine(undefined);
-  showWaiting({ snapshot: cluster(), problems: [], notes: [] }, line);
+  showWaiting({ obstacles: [] }, line);
 });

@@ -56,7 +56,7 @@ Deno.test("watchCluster() writes a line for each change if the output is not a t
     "cluster /cluster_one: a:8081 leads (epoch 7); workers: 1 registered, 1 expected";
   assert.equal(lines.length, 3);
   assert.equal(lines[0], `${sentence}\n`);
-  assert.match(lines[1]!, /expected; master b:8081 does not answer: Connection refused/);
+  assert.match(lines[1]!, /expected; warning: Master b:8081 does not answer: Connection refused/);
   assert.equal(lines[2], lines[0]);
 });
 
@@ -70,12 +70,15 @@ Deno.test("watchCluster() redraws a terminal, and leaves the last status on it",
   assert.deepEqual(out, []);
   assert.equal(screen.length, 4);
   assert.match(screen[1]!, /a:8081 leads \(epoch 7\).*MASTER.*a:8081/s);
-  assert.ok(screen[2]!.includes("\x1b[31mmaster b:8081 does not answer"));
+  assert.ok(screen[2]!.includes("\x1b[31mwarning: Master b:8081 does not answer"));
   assert.equal(screen[3], "\x1b[?25h\x1b[?1049l");
-  assert.match(printed.join("\n"), /master b:8081 does not answer/);
+  assert.match(printed.join("\n"), /warning: Master b:8081 does not answer/);
 });
 
 Deno.test("watchCluster() shows the summary and the problems on a terminal that is too small for the tables", async () => {
   const { screen } = await watching([SILENT], { isTerminal: true, rows: 6 });
-  assert.match(screen[1]!, /a:8081 leads \(epoch 7\).*master b:8081 does not answer.*more lines/s);
+  assert.match(
+    screen[1]!,
+    /a:8081 leads \(epoch 7\).*warning: Master b:8081 does not answer.*more lines/s,
+  );
 });

@@ -54,7 +54,7 @@ Deno.test("diagnose() reports a healthy cluster whose storage is not shared whil
 Deno.test("Every rule has a situation in which it applies", () => {
   const shown = new Set(SITUATIONS.map(([name]) => name));
   assert.deepEqual(RULES.map(({ name }) => name).filter((name) => !shown.has(name)), []);
-  assert.equal(new Set(RULES.map(({ name }) => name)).size, RULES.length);
+  assert.equal(new Set(RULES.map(({ name, kind }) => `${name} ${kind}`)).size, RULES.length);
 });
 
 Deno.test("Every finding that a rule explains belongs to a rule", () => {

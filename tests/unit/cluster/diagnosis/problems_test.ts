@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
-import {
-  isUnreachable,
-  mayBeTransient,
-  notesOf,
-  problemsOf,
-} from "../../../../src/cluster/diagnosis/problems.ts";
+import { notesOf } from "../../../../src/cli/status/report.ts";
+import { applyRules } from "../../../../src/cluster/diagnosis/diagnosis.ts";
+import { isUnreachable } from "../../../../src/cluster/diagnosis/unreachable_masters.ts";
 import { countWorkers } from "../../../../src/cluster/collect/worker_count.ts";
 import {
   cluster,
@@ -18,7 +15,7 @@ import {
 } from "../snapshots.ts";
 
 function messages(...[more]: Parameters<typeof cluster>): string[] {
-  return problemsOf(cluster(more)).map(({ message }) => message);
+  return applyRules(cluster(more)).problems.flatMap(({ sentence }) => sentence.split("; "));
 }
 
 function counted(expected: string[], registered: string[]) {
@@ -27,11 +24,11 @@ function counted(expected: string[], registered: string[]) {
 
 const NAMED = (host: string) => ({ isLocal: false, addresses: [host] });
 
-Deno.test("problemsOf() finds none in a healthy cluster", () => {
+Deno.test("applyRules() finds none in a healthy cluster", () => {
   assert.deepEqual(messages(), []);
 });
 
-Deno.test("problemsOf() reports each master of conf/masters that does not answer", () => {
+Deno.test("applyRules() reports each master of conf/masters that does not answer", () => {
   const masters = [
     leading("a:8081"),
     master("b:8081", silent()),
@@ -40,14 +37,15 @@ Deno.test("problemsOf() reports each master of conf/masters that does not answer
     master("e:8081", silent(), { port: undefined, isRegistered: false }),
   ];
   assert.deepEqual(messages({ masters: masters.map((master) => ({ ...master })) }), [
-    "master b:8081 does not answer: Connection refused (registered in ZooKeeper)",
+    "Other programs use web UI ports: that of master d:8081 (nginx)",
+    "Master b:8081 does not answer: Connection refused (registered in ZooKeeper)",
     "master c:8081 does not answer: no answer in time (not registered in ZooKeeper)",
     "master d:8081 is not there: nginx",
     "master e is not found: its port is not fixed, and it is not registered in ZooKeeper",
   ]);
 });
 
-Deno.test("problemsOf() reports masters that answer, but cannot lead", () => {
+Deno.test("applyRules() reports masters that answer, but cannot lead", () => {
   const masters = [
     leading("a:8081"),
     master("b:8081", reports({ role: "starting" })),
@@ -56,36 +54,33 @@ Deno.test("problemsOf() reports masters that answer, but cannot lead", () => {
     master("e:8081", reports({ connection: "suspended" })),
   ];
   assert.deepEqual(messages({ masters }), [
-    "master b:8081 is starting",
-    "master c:8081 is stopping",
-    "master d:8081 has a role that this version of masterd does not know",
-    "master e:8081 cannot lead: its connection to ZooKeeper is suspended",
+    "e:8081 has no connection to ZooKeeper (suspended) and cannot lead",
+    "b:8081 is starting, c:8081 is stopping and d:8081 has a role that this version of masterd does not know",
   ]);
 });
 
-Deno.test("problemsOf() does not require masters missing from conf/masters", () => {
-  const other = master("z:8081", silent(), { isListed: false });
+Deno.test("applyRules() does not require masters missing from conf/masters", () => {
+  const other = master("z:8081", silent(), { isListed: false, isRegistered: false });
   assert.deepEqual(messages({ masters: [leading("a:8081"), other] }), []);
 });
 
-Deno.test("problemsOf() reports once that the leader does not answer", () => {
+Deno.test("applyRules() reports once that the leader does not answer", () => {
   const masters = [master("a:8081", silent()), master("b:8081")];
-  assert.equal(messages({ masters, workers: undefined }).length, 2);
+  assert.equal(messages({ masters, workers: undefined }).length, 1);
 });
 
-Deno.test("problemsOf() reports each host with missing workers, and unexpected ones", () => {
+Deno.test("applyRules() reports each host with missing workers, and unexpected ones", () => {
   const workers = countWorkers(["v", "w", "w"], ["w", "x"], NAMED);
   assert.deepEqual(messages({ workers }), [
-    "worker host v: its worker is not registered (registered, but not in conf/workers: x)",
+    "worker host v: its worker is not registered",
     "worker host w: 1 of its 2 workers are registered (registered, but not in conf/workers: x)",
   ]);
 });
 
-Deno.test("problemsOf() reports that the registered workers are unknown", () => {
-  const received = "workers: no leader reports which are registered";
-  const lone = { election: vacant(), masters: [], workers: undefined };
-  assert.deepEqual(messages(lone), ["there is no leader", received]);
-  assert.deepEqual(messages({ ...lone, expectedWorkers: 0 }), ["there is no leader"]);
+Deno.test("applyRules() lists consequences only among the problems", () => {
+  const { findings, problems } = applyRules(cluster({ election: vacant(), masters: [] }));
+  assert.deepEqual(findings.map(({ name }) => name), ["no-lines"]);
+  assert.deepEqual(problems.map(({ name }) => name), ["no-lines", "no-leader"]);
 });
 
 Deno.test("notesOf() reports which worker was assumed to be which", () => {
@@ -106,7 +101,7 @@ Deno.test("notesOf() reports a leader without a command, if the leader says so",
   assert.deepEqual(notesOf(leader({ kind: "running" })), []);
 });
 
-Deno.test("notesOf() reports standbys that cannot read the state, and rejected workers", () => {
+Deno.test("A standby that cannot read the state is an obstacle only if the state is needed", () => {
   const blind = (isNeeded: boolean) =>
     reports({ stateAccess: { kind: "unreadable", isNeeded, problem: "permission denied" } });
   const snapshot = cluster({
@@ -117,26 +112,25 @@ Deno.test("notesOf() reports standbys that cannot read the state, and rejected w
     ],
   });
   assert.deepEqual(notesOf(snapshot), [
-    "a:8081 has 0 workers, the maximum, and rejects 1 other",
-    "b:8081 cannot read the state of the leader: permission denied",
     "c:8081 cannot read the high-availability.storageDir of the leader; " +
     "share it among all masters before your command uses the state of masterd",
   ]);
-  assert.deepEqual(problemsOf(snapshot), []);
+  assert.deepEqual(applyRules(snapshot).obstacles.map(({ sentence }) => sentence), [
+    "b:8081 cannot read the state of the leader: permission denied",
+  ]);
 });
 
-Deno.test("notesOf() reports paused failovers, which are no problem while there is a leader", () => {
+Deno.test("Paused failovers are a warning, but no obstacle while there is a leader", () => {
   const pause = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: null };
   const paused = cluster({ election: election({ pause }) });
-  assert.deepEqual(notesOf(paused), [
-    "failovers are paused since 2025-01-02T03:04:05.678Z by root@host; run `masterd resume` to end that",
-  ]);
-  assert.deepEqual(problemsOf(paused), []);
+  const { findings, obstacles } = applyRules(paused);
+  assert.deepEqual([findings[0]?.severity, obstacles], ["warning", []]);
 });
 
-Deno.test("mayBeTransient() is true for the symptoms of a leader change", () => {
-  assert.ok(mayBeTransient(problemsOf(cluster({ masters: [master("a:8081")] }))));
-  assert.ok(!mayBeTransient(problemsOf(cluster({ masters: [master("a:8081", silent())] }))));
+Deno.test("applyRules() recognizes the symptoms of a leader change", () => {
+  assert.ok(applyRules(cluster({ masters: [master("a:8081")] })).mayBeTransient);
+  const masters = [leading("a:8081"), master("b:8081", silent())];
+  assert.ok(!applyRules(cluster({ masters })).mayBeTransient);
 });
 
 Deno.test("isUnreachable() is true if neither ZooKeeper nor a master answers", () => {

@@ -388,7 +388,6 @@ export const SITUATIONS: readonly [
     "storage-unreachable",
     {
       storage: { url: "file:///x", problem: { kind: "unreachable", text: "no answer" } },
-      masters: [master("a:8081", reports({ role: "leader", stateProblem: "no answer" }))],
     },
     /^The storage file:\/\/\/x is unreachable from here: no answer$/,
   ],
@@ -427,4 +426,7 @@ export const SITUATIONS: readonly [
     { workers: countWorkers(["w"], [], () => ({ isLocal: false, addresses: [] })) },
     /^worker host w/,
   ],
+  ["cannot-lead", {
+    masters: [LEADER, master("b:8081", reports({ cannotLead: "app is missing" }))],
+  }, /^b:8081 cannot lead: app is missing$/],
 ];

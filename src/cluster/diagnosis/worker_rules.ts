@@ -1,0 +1,47 @@
+import type { WorkerCount } from "../collect/worker_count.ts";
+import { actingLeader } from "../snapshot.ts";
+import { counted } from "../text.ts";
+import { type Rule, rule, some } from "./finding.ts";
+
+/** Findings about the workers. */
+export const WORKER_RULES: readonly Rule[] = [
+  rule({
+    name: "remarks",
+    kind: "workers-missing",
+    severity: "warning",
+    when: ({ workers }) =>
+      some(workers?.hosts.filter(({ registered, expected }) => registered < expected) ?? []),
+    sentence: (hosts, { workers }) => hosts.map(shortage).join("; ") + unlistedHosts(workers!),
+    advice: () =>
+      "Start the missing workers (bin/start-cluster.sh), or remove them from conf/workers",
+  }),
+  rule({
+    name: "workers-rejected",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => {
+      const leader = actingLeader(snapshot);
+      return leader?.status.rejectedWorkers ? leader : undefined;
+    },
+    sentence: ({ name, status: { workersCount, rejectedWorkers = 0 } }) =>
+      `${name} has ${workersCount} workers, the maximum, and rejects ` +
+      counted(rejectedWorkers, "other"),
+    advice: () => "Stop workers that are not needed, or divide the workers among several clusters",
+  }),
+];
+
+function shortage({ host, expected, registered }: WorkerCount["hosts"][number]): string {
+  const count = expected === 1
+    ? "its worker is not registered"
+    : `${registered} of its ${expected} workers are registered`;
+  return `worker host ${host}: ${count}`;
+}
+
+const MAX_NAMED = 3;
+
+function unlistedHosts({ others }: WorkerCount): string {
+  if (others.size === 0) return "";
+  const names = [...others.keys()].slice(0, MAX_NAMED).join(", ");
+  const more = others.size > MAX_NAMED ? ", …" : "";
+  return ` (registered, but not in conf/workers: ${names}${more})`;
+}
