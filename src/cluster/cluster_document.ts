@@ -12,6 +12,7 @@ import type { PastLeadership as RecordedLeadership } from "../election/history.t
 import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../http/status.ts";
 import { diagnose } from "./diagnosis/diagnosis.ts";
+import { stateName } from "./ensemble/server_state.ts";
 import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
 import type { MasterStatus } from "./collect/master_status.ts";
 import type { ClusterSnapshot, MasterSnapshot } from "./snapshot.ts";
@@ -37,7 +38,7 @@ export function clusterDocument(
   snapshot: ClusterSnapshot,
   { own, now, ticks, acceptsSwitchovers, web }: DocumentOptions,
 ): ClusterDocument {
-  const { clusterId, election: { history = [], pause }, masters } = snapshot;
+  const { clusterId, election: { history = [], pause }, masters, servers } = snapshot;
   const leader = leaderStatus(snapshot, own);
   return {
     clusterId,
@@ -55,6 +56,8 @@ export function clusterDocument(
     hasLeaderAnswered: leader !== undefined,
     history: history.map(pastLeadership),
     paused: pause ?? null,
+    ...(servers &&
+      { servers: servers.map(({ name, state }) => ({ name, state: stateName(state) })) }),
     verdict: verdictOf(snapshot, own),
     switchover: acceptsSwitchovers,
   };
@@ -67,8 +70,8 @@ function verdictOf(snapshot: ClusterSnapshot, { role, node }: MasterStatus): Clu
     const sentence = `${name} is stopping, and no longer observes the cluster`;
     return { severity: "warning", sentence, advice: "Open the page of another master" };
   }
-  const { severity, sentence, advice } = diagnose(snapshot)[0]!;
-  return { severity, sentence, advice };
+  const { name, severity, sentence, advice } = diagnose(snapshot)[0]!;
+  return { name, severity, sentence, advice };
 }
 
 /** The remaining lease of the leader, minus the time since another master reported it. */

@@ -116,7 +116,14 @@ export interface MasterSnapshot {
 /** The result of a request for the status of a master. */
 export type MasterAnswer =
   | { kind: "unasked" }
-  | { kind: "unreachable"; cause: string; isDenied?: boolean; isUnknownHost?: boolean }
+  | {
+    kind: "unreachable";
+    cause: string;
+    isDenied?: boolean;
+    isUnknownHost?: boolean;
+    /** It listens on the loopback interface of another host. */
+    isHidden?: boolean;
+  }
   /** It was not asked, because it is not registered in ZooKeeper. */
   | { kind: "absent" }
   /** Another program, or a master of another cluster, answers. */

@@ -27,6 +27,8 @@ export interface ClusterDocument {
   /** Newest first, at most 50. */
   history: PastLeadership[];
   paused: Pause | null;
+  /** The ZooKeeper servers, with their state as in `masterd quorum-status`; absent while unknown. */
+  servers?: { name: string; state: string }[];
   verdict: ClusterVerdict;
   /** Whether the master that answers accepts `POST /api/v1/switchover`. */
   switchover: boolean;
@@ -82,6 +84,8 @@ export type PastLeadership = Omit<RecordedLeadership, "ending" | "process">;
 
 /** The most severe finding about the cluster, and what to do. */
 export interface ClusterVerdict {
+  /** The name of the finding; absent if the master is stopping. */
+  name?: string;
   severity: "ok" | "warning" | "critical";
   sentence: string;
   advice: string | null;

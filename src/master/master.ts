@@ -3,7 +3,6 @@ import { LatestValue } from "../async/latest_value.ts";
 import { runTogether } from "../async/run_together.ts";
 import { MAX_WORKERS } from "../cluster/cluster_document.ts";
 import type { Configuration } from "../config/configuration.ts";
-import type { HostPort } from "../config/host_port.ts";
 import { serviceAddressOn } from "../config/service_keys.ts";
 import { leaderConfinement } from "../daemon/command_confinement.ts";
 import { loadHighAvailability } from "../daemon/high_availability/open.ts";
@@ -58,8 +57,6 @@ export interface MasterOptions {
   configuration: Configuration;
   /** The possible addresses of the web UI, in order of preference; at least one. */
   addresses: readonly NodeAddress[];
-  /** The masters of conf/masters; absent if the file was not read. */
-  masters?: readonly HostPort[];
   logger: Logger;
   /** Called with the status URL once this master serves and takes part in elections. */
   ready?: (statusUrl: string) => Promise<void>;
@@ -98,7 +95,6 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const watch = await openClusterWatch({
     ...options,
     web: webClient,
-    configured: options.masters,
     acceptsSwitchovers: switchovers !== undefined,
     own: () => master.measure({ maxWorkers: MAX_WORKERS }),
     role: () => master.role.name,
@@ -123,7 +119,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       status: (options) => master.status(options),
       role: () => master.role.name,
       cluster: watch.calls,
-      metrics: () => metrics.read(),
+      metrics: async () => metrics.read(await watch.findings()),
       switchovers,
       access,
     }),

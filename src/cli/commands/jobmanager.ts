@@ -27,10 +27,6 @@ export function jobmanager(options: Options, context: CommandContext): Promise<n
       runMaster({
         ...daemon,
         addresses,
-        masters: masters?.map(({ host, webuiPort: port = configuration.rest.port }) => ({
-          host,
-          port,
-        })),
         sessionFile,
       }, signal);
   });

@@ -2,7 +2,7 @@ import type { ResolveHost } from "zookeeper";
 import { withLimit } from "../../async/abortable.ts";
 import { AnySignal } from "../../async/any_signal.ts";
 import { formatHostPort, type HostPort } from "../../config/host_port.ts";
-import type { WebClient, WebPort } from "../../daemon/web_client.ts";
+import { HiddenMasterError, type WebClient, type WebPort } from "../../daemon/web_client.ts";
 import { TokenError } from "../../http/token_header.ts";
 import { type MasterStatus, requestStatus } from "./master_status.ts";
 import type { Clock, MasterAnswer } from "../snapshot.ts";
@@ -33,6 +33,7 @@ export async function askMaster(place: HostPort, options: AskOptions): Promise<M
     if (signal.aborted) throw signal.reason;
     const isUnknownHost = error instanceof UnknownHostError;
     const cause = failureText(error);
+    if (error instanceof HiddenMasterError) return { kind: "unreachable", cause, isHidden: true };
     if (error instanceof TokenError) return { kind: "unreachable", cause, isDenied: true };
     return { kind: "unreachable", cause, ...(isUnknownHost ? { isUnknownHost } : {}) };
   }

@@ -4,7 +4,7 @@ import { WebClient } from "../../daemon/web_client.ts";
 import { READ_DENIED, TokenError } from "../../http/token_header.ts";
 import { ElectionSource } from "./election_source.ts";
 import { type ConfiguredCluster, loadConfiguredCluster } from "./configured_cluster.ts";
-import { askFailovers, type Failover } from "./failovers.ts";
+import { askFailovers, type Failover, parseFailovers } from "./failovers.ts";
 import { type CollectOptions, NODE_LIMIT_MS, NodeSurvey } from "./node_survey.ts";
 import { actingLeader, answering, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
 
@@ -53,11 +53,12 @@ export class ClusterCollector implements AsyncDisposable {
     await this.#election[Symbol.asyncDispose]();
   }
 
-  /** Asks any master if no leader answers: standbys know the past failovers, too. */
+  /** Asks a master only if ZooKeeper has not told them, because that master then asks all others. */
   async #askFailovers(
     seen: ClusterSnapshot,
     { signal, limitMs }: CollectOptions,
   ): Promise<readonly Failover[] | undefined> {
+    if (seen.election.history?.length) return parseFailovers(seen.election);
     const master = actingLeader(seen) ?? answering(seen)[0];
     if (seen.mode !== "zookeeper" || master === undefined) return undefined;
     const limits = { signal, limitMs: Math.min(limitMs, NODE_LIMIT_MS) };

@@ -34,6 +34,16 @@ export async function loadConfiguredCluster(
   return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
 }
 
+/** For a running master, which needs neither file: one that cannot be read lists nothing. */
+export async function reloadConfiguredCluster(
+  configuration: Configuration,
+): Promise<ConfiguredCluster> {
+  const { confDir, highAvailability: { mode, clusterId } } = configuration;
+  const masters = mode.kind === "none" ? [] : await electedMasters(configuration).catch(() => []);
+  const workers = await loadWorkers(confDir).catch(() => []);
+  return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
+}
+
 function singleMaster({ rest, jobmanager }: Configuration): ConfiguredMaster {
   const { address: host = jobmanager.rpcAddress, port: linePort } = rest;
   const range = rest.bindPort ?? rest.portRange;

@@ -1,4 +1,4 @@
-import { formatHostPort, type HostPort, isIPv6 } from "../../config/host_port.ts";
+import { formatHostPort, isIPv6 } from "../../config/host_port.ts";
 import { type LeaderInformation, serviceOf } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
 import type { Candidates } from "./election_reader.ts";
@@ -12,9 +12,9 @@ import type {
   MasterSnapshot,
   Registration,
 } from "../snapshot.ts";
-import { shortText } from "../text.ts";
+import { isSameName, shortText } from "../text.ts";
 
-/** What a running master knows about its cluster without requests to all other masters. */
+/** What a running master knows about its cluster. */
 export interface MasterView {
   own: MasterStatus;
   /** The published leader. */
@@ -24,26 +24,29 @@ export interface MasterView {
   /** The answer of the leader, if that is another master; `pending` before the first request. */
   leaderAnswer: MasterAnswer | { kind: "pending" };
   pause: Pause | undefined;
-  /** The masters of conf/masters; undefined if that file cannot be read. */
-  configured: readonly HostPort[] | undefined;
+  /** Undefined before the first survey. */
+  survey: Survey | undefined;
 }
+
+/** The facts that a master gets by asking all nodes at intervals. */
+export type Survey = Pick<ClusterSnapshot, "masters" | "servers" | "workers" | "clocks">;
 
 /** The snapshot of a running master, for the HTTP API and the web page. */
 export function masterSnapshot(view: MasterView): ClusterSnapshot {
   const { own } = view;
   const leader = knownLeader(view);
   return {
+    ...view.survey,
     clusterId: own.clusterId,
     mode: own.connection.kind === "none" ? "none" : "zookeeper",
-    election: electionOf(view, leader),
+    election: electionOf(view),
     masters: mastersOf(view, leader),
   };
 }
 
-function electionOf(
-  { own: { connection }, candidates, pause }: MasterView,
-  leader: LeaderInformation | undefined,
-): Election {
+export function electionOf(view: Omit<MasterView, "survey">): Election {
+  const { own: { connection }, candidates, pause } = view;
+  const leader = knownLeader(view);
   const facts = {
     ...candidates,
     ...(leader === undefined ? {} : { leader }),
@@ -55,7 +58,9 @@ function electionOf(
 }
 
 /** Prefers this master while it leads: the published information arrives a little later. */
-function knownLeader({ own, leader }: MasterView): LeaderInformation | undefined {
+function knownLeader(
+  { own, leader }: Pick<MasterView, "own" | "leader">,
+): LeaderInformation | undefined {
   if (own.role !== "leader" || !own.leader?.own) return leader && printableLeader(leader);
   const { address, leaderSessionId, epoch } = own.leader;
   const { host, webuiPort, rpcPort, version } = own.node;
@@ -65,7 +70,7 @@ function knownLeader({ own, leader }: MasterView): LeaderInformation | undefined
 
 /** All candidates in the order of the queue, then other known masters by name. */
 function mastersOf(view: MasterView, leader: LeaderInformation | undefined): MasterSnapshot[] {
-  const { own: { node }, candidates, configured } = view;
+  const { own: { node }, candidates, survey } = view;
   const { registrations = [], queue = [] } = candidates ?? {};
   const { details } = leader ?? {};
   const names = new Set([
@@ -75,10 +80,12 @@ function mastersOf(view: MasterView, leader: LeaderInformation | undefined): Mas
     ...(details === undefined
       ? []
       : [formatHostPort({ host: details.host, port: details.webuiPort })]),
-    ...(configured ?? []).map(formatHostPort),
   ]);
+  const missing = (survey?.masters ?? []).filter(({ name, isListed }) =>
+    isListed && !names.values().some((known) => isSameName(known, name))
+  );
   const placeOf = (master: MasterSnapshot) => queuePlace(master, queue) ?? Infinity;
-  return [...names]
+  return [...names, ...missing.map(({ name }) => name)]
     .map((name) => toMaster(name, view, leader))
     .sort((one, other) => {
       const [left, right] = [placeOf(one), placeOf(other)];
@@ -92,16 +99,16 @@ function toMaster(
   view: MasterView,
   leader: LeaderInformation | undefined,
 ): MasterSnapshot {
-  const { own: { node }, candidates, configured } = view;
+  const { own: { node }, candidates, survey } = view;
   const registration = candidates?.registrations.find(({ participant }) => participant === name);
   const { host, port } = parsePlace(name);
+  const surveyed = survey?.masters.find((master) => isSameName(master.name, name));
   const master = {
     name,
     host,
     port,
-    ...(configured === undefined
-      ? {}
-      : { isListed: configured.some((line) => formatHostPort(line) === name) }),
+    isListed: surveyed?.isListed,
+    answer: surveyed?.answer ?? { kind: "unasked" } as const,
     isRegistered: registration !== undefined,
     ...(registration === undefined ? {} : { registration }),
   };
@@ -115,7 +122,7 @@ function toMaster(
 }
 
 function answerOf(
-  master: Omit<MasterSnapshot, "answer">,
+  master: MasterSnapshot,
   { leaderAnswer, candidates }: MasterView,
   leader: LeaderInformation | undefined,
 ): MasterAnswer {
@@ -125,6 +132,10 @@ function answerOf(
     const isCurrent = leaderAnswer.kind === "master" &&
       leaderAnswer.status.leader?.leaderSessionId === leader?.leaderSessionId;
     return isCurrent ? leaderAnswer : { kind: "unasked" };
+  }
+  const { answer } = master;
+  if (answer.kind !== "unasked" && !(answer.kind === "unreachable" && answer.isHidden)) {
+    return answer;
   }
   const isPresent = master.isRegistered || queuePlace(master, queue) !== undefined;
   if (isPresent || candidates === undefined) return { kind: "unasked" };

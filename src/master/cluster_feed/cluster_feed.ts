@@ -2,7 +2,7 @@ import { withLimit } from "../../async/abortable.ts";
 import { delay } from "../../async/delay.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import { runTogether } from "../../async/run_together.ts";
-import type { HostPort } from "../../config/host_port.ts";
+import { diagnose, type Finding } from "../../cluster/diagnosis/diagnosis.ts";
 import type { WebClient } from "../../daemon/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
@@ -14,15 +14,20 @@ import { monotonicNow } from "../../os/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { changeKey, clusterDocument, leaseOf } from "../../cluster/cluster_document.ts";
 import type { Candidates } from "../../cluster/collect/election_reader.ts";
-import { masterSnapshot } from "../../cluster/collect/master_snapshot.ts";
+import {
+  electionOf,
+  masterSnapshot,
+  type MasterView,
+} from "../../cluster/collect/master_snapshot.ts";
 import { ownStatus } from "../../cluster/collect/master_status.ts";
 import { type Viewers, whileTrue } from "./viewers.ts";
+import { type CollectSurvey, SURVEY_LIMIT_MS, SurveyPoll } from "./survey_poll.ts";
 import { askLeader, type LeaderAnswer } from "./leader_poll.ts";
 
 export interface ClusterFeedOptions {
   /** The status of this master with its first workers, and the number of all. */
   own: () => { status: NodeStatus; workersCount: number };
-  configured: readonly HostPort[] | undefined;
+  collect: CollectSurvey;
   acceptsSwitchovers: boolean;
   /** Undefined if ZooKeeper is not used. */
   candidates: LatestValue<Candidates | undefined> | undefined;
@@ -37,8 +42,8 @@ export interface ClusterFeedOptions {
 const REFRESH_MS = 5000;
 const LEASE_EVERY_MS = 1000;
 const MIN_PAUSE_MS = 250;
-/** How long the first request waits for ZooKeeper and the leader. */
-const FIRST_ANSWER_MS = 1000;
+/** How long the first request waits for the other nodes. */
+const FIRST_ANSWER_MS = SURVEY_LIMIT_MS + 500;
 const FIRST_EVENT_MS = 300;
 const FAILURE_PAUSE_MS = 5000;
 
@@ -51,19 +56,33 @@ export class ClusterFeed implements MasterObserver {
   /** Contains the last known leader when this master has stopped. */
   #leader: LatestValue<LeaderInformation | undefined> | undefined;
   #isFollowing = false;
+  readonly #survey: SurveyPoll;
+  #lastFindings: readonly Finding[] = [];
   #sent: { key: string; at: number; leaseAt: number } | undefined;
 
   constructor(options: ClusterFeedOptions) {
     this.#options = options;
+    this.#survey = new SurveyPoll(options.collect);
   }
 
   published(): void {}
 
-  /** The current document. The first request waits for ZooKeeper and the leader, for a limited time. */
+  /** The current document. The first request waits for the other nodes, for a limited time. */
   async document(): Promise<ClusterDocument> {
     this.#options.viewers.asked();
     if (this.#isFollowing) await this.#untilComplete(FIRST_ANSWER_MS);
     return this.#snapshot().document();
+  }
+
+  /**
+   * The findings for the metrics. While nodes are slow, these are from the end of the previous collection, because a
+   * late response would make this master look down.
+   */
+  async findings(): Promise<readonly Finding[]> {
+    if (!this.#isFollowing) return [];
+    this.#options.viewers.asked();
+    await this.#untilComplete(FIRST_EVENT_MS);
+    return this.#isComplete.value ? this.#snapshot().findings() : this.#lastFindings;
   }
 
   /** Something may have changed. */
@@ -97,6 +116,8 @@ export class ClusterFeed implements MasterObserver {
     try {
       await runTogether([
         (signal) => askLeader(this.#answer, { leader, own, web }, signal),
+        (signal) => this.#askNodes(signal),
+        (signal) => this.#ringAt(this.#survey.last, signal),
         (signal) => this.#ringAt(leader, signal),
         (signal) => this.#ringAt(this.#answer, signal),
         (signal) => this.#ringAt(pause, signal),
@@ -113,11 +134,23 @@ export class ClusterFeed implements MasterObserver {
     }
   }
 
-  async #ringAt(value: LatestValue<unknown>, signal: AbortSignal): Promise<void> {
+  async #askNodes(signal: AbortSignal): Promise<void> {
     const { candidates } = this.#options;
+    const election = () => electionOf(this.#view());
+    if (candidates !== undefined && election().kind === "seen") {
+      // A survey without the registrations would be out of date immediately.
+      const limit = { act: "Reading the candidates", timeoutMs: SURVEY_LIMIT_MS, signal };
+      await withLimit((signal) => candidates.until(Boolean, { signal }), limit).catch(() =>
+        signal.throwIfAborted()
+      );
+    }
+    await this.#survey.run(election, signal);
+  }
+
+  async #ringAt(value: LatestValue<unknown>, signal: AbortSignal): Promise<void> {
     for await (const _ of value.changes({ signal })) {
-      const hasCandidates = candidates === undefined || candidates.value !== undefined;
-      this.#isComplete.set(hasCandidates && this.#answer.value.kind !== "pending");
+      const hasSurvey = this.#survey.last.value !== undefined;
+      this.#isComplete.set(hasSurvey && this.#answer.value.kind !== "pending");
       this.#alarm.ring();
     }
   }
@@ -138,6 +171,7 @@ export class ClusterFeed implements MasterObserver {
     while (viewers.check()) {
       const leader = this.#leaderKey();
       const since = monotonicNow();
+      if (this.#isComplete.value) this.#lastFindings = this.#snapshot().findings();
       if (hub.size > 0) this.#send();
       else this.#forget();
       await this.#alarm.next(LEASE_EVERY_MS, signal);
@@ -188,22 +222,28 @@ export class ClusterFeed implements MasterObserver {
     return `${role} ${leader?.leaderSessionId ?? ""}`;
   }
 
-  #snapshot() {
-    const { configured, acceptsSwitchovers, candidates, pause } = this.#options;
-    const own = ownStatus(this.#options.own());
-    const snapshot = masterSnapshot({
-      own,
+  #view(): Omit<MasterView, "survey"> {
+    const { own, candidates, pause } = this.#options;
+    return {
+      own: ownStatus(own()),
       leader: this.#leader?.value,
       candidates: candidates?.value,
       leaderAnswer: this.#answer.value,
       pause: pause.value,
-      configured,
-    });
+    };
+  }
+
+  #snapshot() {
+    const { acceptsSwitchovers } = this.#options;
+    const view = this.#view();
+    const { own } = view;
+    const snapshot = masterSnapshot({ ...view, survey: this.#survey.validFor(electionOf(view)) });
     const ticks = monotonicNow();
     const options = { own, now: new Date(), ticks, acceptsSwitchovers, web: this.#options.web };
     return {
       ticks,
       document: () => clusterDocument(snapshot, options),
+      findings: () => diagnose(snapshot),
       lease: () => leaseOf(snapshot, options),
     };
   }

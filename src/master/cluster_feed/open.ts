@@ -1,4 +1,6 @@
 import { LatestValue } from "../../async/latest_value.ts";
+import { reloadConfiguredCluster } from "../../cluster/collect/configured_cluster.ts";
+import type { NodeSurvey } from "../../cluster/collect/node_survey.ts";
 import { requestStatus } from "../../cluster/collect/master_status.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Pause } from "../../election/pause.ts";
@@ -14,8 +16,8 @@ import { ClusterFeed, type ClusterFeedOptions } from "./cluster_feed.ts";
 import { Viewers } from "./viewers.ts";
 
 export interface ClusterWatchOptions
-  extends Pick<ClusterFeedOptions, "own" | "web" | "configured" | "acceptsSwitchovers"> {
-  configuration: Pick<Configuration, "highAvailability" | "zookeeper">;
+  extends Pick<ClusterFeedOptions, "own" | "web" | "acceptsSwitchovers"> {
+  configuration: Configuration;
   role: () => Role;
   logger: Logger;
 }
@@ -25,6 +27,7 @@ export interface ClusterWatch extends AsyncDisposable {
   readonly observer: MasterObserver;
   readonly calls: ClusterCalls;
   readonly audit: AuditLog;
+  readonly findings: ClusterFeed["findings"];
   /** Makes the readers of events connect again. */
   readonly endStreams: () => void;
   /** The health of the stored state has changed. */
@@ -33,7 +36,7 @@ export interface ClusterWatch extends AsyncDisposable {
 
 /** Loads the code for ZooKeeper only if it is used. */
 export async function openClusterWatch(options: ClusterWatchOptions): Promise<ClusterWatch> {
-  const { own, web, configured, acceptsSwitchovers, role, logger } = options;
+  const { own, web, acceptsSwitchovers, role, logger } = options;
   const journal = new Journal();
   const audit = new AuditLog(journal, logger);
   const pause = new LatestValue<Pause | undefined>(undefined);
@@ -44,7 +47,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
   const feed = new ClusterFeed({
     own,
     web,
-    configured,
+    collect: surveyor(options),
     acceptsSwitchovers,
     candidates,
     pause,
@@ -63,6 +66,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
     observer: observeTogether([journalWriter, ...others, feed], logger),
     calls: { document: () => feed.document(), events: hub },
     audit,
+    findings: () => feed.findings(),
     endStreams: () => hub.endStreams(),
     stateChanged: (state) => journalWriter.stateChanged(state),
     async [Symbol.asyncDispose]() {
@@ -72,6 +76,16 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
       election?.watch[Symbol.dispose]();
       await election?.recorder[Symbol.asyncDispose]();
     },
+  };
+}
+
+/** Reads conf/masters and conf/workers each time, because hosts are added without a restart of the others. */
+function surveyor({ configuration, web }: ClusterWatchOptions): ClusterFeedOptions["collect"] {
+  let survey: NodeSurvey | undefined;
+  return async (election, options) => {
+    const { NodeSurvey } = await import("../../cluster/collect/node_survey.ts");
+    survey ??= new NodeSurvey(configuration, web);
+    return await survey.collect(election, await reloadConfiguredCluster(configuration), options);
   };
 }
 

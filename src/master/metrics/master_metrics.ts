@@ -1,5 +1,6 @@
 import { Gauge, Registry } from "prom-client";
 import { runTogether } from "../../async/run_together.ts";
+import type { Finding } from "../../cluster/diagnosis/finding.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { MetricsText } from "../../http/metrics.ts";
 import type { SessionObserver } from "../../daemon/high_availability/services.ts";
@@ -13,7 +14,7 @@ import { type MeasuredFacts, StatusGauges } from "./status_gauges.ts";
 
 /**
  * The metrics of a master for Prometheus. No label contains names or texts of other programs, so
- * the number of time series is fixed.
+ * the number of time series is limited.
  */
 export class MasterMetrics implements SessionObserver, MasterObserver {
   readonly commandMemory: CommandMemory = new CommandMemory();
@@ -22,6 +23,12 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
   readonly #statusGauges = new StatusGauges(this.#registry);
   readonly #processGauges = new ProcessGauges(this.#registry);
   readonly #failoverTimer = new FailoverTimer();
+  readonly #findings = new Gauge({
+    name: "masterd_finding",
+    help: "1 for each current finding about the cluster, as in masterd status.",
+    labelNames: ["name", "severity"],
+    registers: [this.#registry],
+  });
   readonly #facts: () => MeasuredFacts;
 
   constructor(facts: () => MeasuredFacts) {
@@ -34,9 +41,11 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     }).set({ version: VERSION, deno: Deno.version.deno }, 1);
   }
 
-  async read(): Promise<MetricsText> {
+  async read(findings: readonly Finding[] = []): Promise<MetricsText> {
     await this.#processGauges.update();
     this.#statusGauges.update(this.#facts());
+    this.#findings.reset();
+    for (const { name, severity } of findings) this.#findings.set({ name, severity }, 1);
     const { contentType } = this.#registry;
     return { contentType, text: await this.#registry.metrics() };
   }

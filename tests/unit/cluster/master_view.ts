@@ -4,6 +4,7 @@ import {
   leaseOf,
 } from "../../../src/cluster/cluster_document.ts";
 import type { Candidates } from "../../../src/cluster/collect/election_reader.ts";
+import { master } from "./snapshots.ts";
 import { masterSnapshot, type MasterView } from "../../../src/cluster/collect/master_snapshot.ts";
 import { ownStatus, parseMasterStatus } from "../../../src/cluster/collect/master_status.ts";
 import type { MasterAnswer } from "../../../src/cluster/snapshot.ts";
@@ -92,6 +93,11 @@ export function answered(status: NodeStatus, ageMs = 0): MasterAnswer {
   return { kind: "master", status: parsed, askedAt: TICKS - ageMs };
 }
 
+/** A survey that contains only the lines of conf/masters. */
+export function listing(...names: string[]): MasterView["survey"] {
+  return { masters: names.map((name) => master(name, { kind: "unasked" })) };
+}
+
 /** The information of b:8082. */
 export function viewOfStandby(more: Partial<MasterView> = {}): MasterView {
   return {
@@ -100,7 +106,7 @@ export function viewOfStandby(more: Partial<MasterView> = {}): MasterView {
     candidates: CANDIDATES,
     leaderAnswer: answered(leading(), 100),
     pause: undefined,
-    configured: [{ host: "a", port: 8081 }, { host: "b", port: 8082 }],
+    survey: listing("a:8081", "b:8082"),
     ...more,
   };
 }

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { diagnose } from "../../../../src/cluster/diagnosis/diagnosis.ts";
 import { masterSnapshot, parsePlace } from "../../../../src/cluster/collect/master_snapshot.ts";
 import { ownStatus } from "../../../../src/cluster/collect/master_status.ts";
-import { parseHostPort } from "../../../../src/config/host_port.ts";
 import type { NodeStatus } from "../../../../src/http/status.ts";
 import {
   answered,
@@ -10,6 +9,7 @@ import {
   documentOf,
   LEADER,
   leading,
+  listing,
   standby,
   viewOfLeader,
   viewOfStandby,
@@ -32,19 +32,19 @@ Deno.test("masterSnapshot() describes a healthy cluster on the leader and on a s
 });
 
 Deno.test("masterSnapshot() lists masters of the queue, then those that are only configured", () => {
-  const configured = [{ host: "c", port: 8083 }, { host: "a", port: 8081 }];
-  const view = viewOfStandby({ configured });
+  const survey = listing("c:8083", "a:8081");
+  const view = viewOfStandby({ survey });
   assert.deepEqual(masters(view), [
     ["a", "leader", 0, true],
     ["b", "standby", 1, true],
     ["c", "unknown", null, false],
   ]);
   const lines = masterSnapshot(view).masters.map(({ isListed }) => isListed);
-  assert.deepEqual(lines, [true, false, true]);
+  assert.deepEqual(lines, [true, undefined, true]);
 });
 
 Deno.test("masterSnapshot() contains this master and the leader before ZooKeeper has answered", () => {
-  const view = viewOfStandby({ candidates: undefined, configured: undefined });
+  const view = viewOfStandby({ candidates: undefined, survey: undefined });
   assert.deepEqual(masters(view), [["a", "leader", null, false], ["b", "standby", null, false]]);
   assert.equal(masterSnapshot(view).masters[0]!.isListed, undefined);
 });
@@ -107,17 +107,17 @@ Deno.test("masterSnapshot() contains the reason why a master does not answer", (
     masterSnapshot(viewOfStandby({ leaderAnswer })).masters[0]!.answer,
     leaderAnswer,
   );
-  const configured = [{ host: "c", port: 8083 }];
-  const missing = masterSnapshot(viewOfStandby({ configured })).masters.at(-1);
+  const survey = listing("c:8083");
+  const missing = masterSnapshot(viewOfStandby({ survey })).masters.at(-1);
   assert.deepEqual(missing?.answer, { kind: "absent" });
-  const early = masterSnapshot(viewOfStandby({ configured, candidates: undefined }));
+  const early = masterSnapshot(viewOfStandby({ survey, candidates: undefined }));
   assert.deepEqual(early.masters.at(-1)?.answer, { kind: "unasked" });
 });
 
 Deno.test("masterSnapshot() leads to findings that agree with the queue", () => {
-  const configured = ["a:8081", "b:8082", "c:8083"].map((name) => parseHostPort(name));
+  const survey = listing("a:8081", "b:8082", "c:8083");
   const sentenceOf = (view: Parameters<typeof viewOfLeader>[0]) =>
-    diagnose(masterSnapshot(viewOfLeader({ configured, ...view })))[0]!.sentence;
+    diagnose(masterSnapshot(viewOfLeader({ survey, ...view })))[0]!.sentence;
   const missing = "Master c:8083 is not registered in ZooKeeper";
   assert.equal(sentenceOf({}), missing);
   const alone = { ...CANDIDATES, queue: CANDIDATES.queue.slice(0, 1) };

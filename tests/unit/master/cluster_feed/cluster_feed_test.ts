@@ -13,6 +13,7 @@ import type { NodeStatus } from "../../../../src/http/status.ts";
 import { until } from "../../../support/until.ts";
 import { request } from "../../http/requests.ts";
 import { recordedLog } from "../../daemon/fakes.ts";
+import { cluster } from "../../cluster/snapshots.ts";
 import { CANDIDATES, LEADER, leading, standby } from "../../cluster/master_view.ts";
 
 /** A ClusterFeed with its input, and a reader of its stream. */
@@ -25,7 +26,7 @@ function start(own: NodeStatus = leading()) {
   const log = recordedLog();
   const view = new ClusterFeed({
     own: () => node,
-    configured: undefined,
+    collect: (election) => Promise.resolve(cluster({ election, masters: [] })),
     acceptsSwitchovers: false,
     candidates,
     pause: new LatestValue<Pause | undefined>(undefined),

@@ -1,0 +1,65 @@
+import { delay } from "../../async/delay.ts";
+import { LatestValue } from "../../async/latest_value.ts";
+import type { Survey } from "../../cluster/collect/master_snapshot.ts";
+import { applyRules } from "../../cluster/diagnosis/diagnosis.ts";
+import type { ClusterSnapshot, Election } from "../../cluster/snapshot.ts";
+import { monotonicNow } from "../../os/clock.ts";
+
+export type CollectSurvey = (
+  election: Election,
+  options: { limitMs: number; signal: AbortSignal },
+) => Promise<ClusterSnapshot>;
+
+/** How long each node may take to answer. */
+export const SURVEY_LIMIT_MS = 2000;
+const INTERVAL_MS = 2000;
+const MIN_INTERVAL_MS = 250;
+
+/** Asks all masters and ZooKeeper servers at intervals, as `masterd status` does. */
+export class SurveyPoll {
+  /** Undefined before the first survey of a run. */
+  readonly last: LatestValue<ClusterSnapshot | undefined> = new LatestValue<
+    ClusterSnapshot | undefined
+  >(undefined);
+  readonly #collect: CollectSurvey;
+
+  constructor(collect: CollectSurvey) {
+    this.#collect = collect;
+  }
+
+  /** The last survey, without answers from before a change of the election: those would look like contradictions. */
+  validFor(election: Election): Survey | undefined {
+    const last = this.last.value;
+    if (last === undefined || keyOf(last.election) === keyOf(election)) return last;
+    return {
+      masters: last.masters.map((master) => ({ ...master, answer: { kind: "unasked" } })),
+      servers: last.election.kind === election.kind ? last.servers : undefined,
+    };
+  }
+
+  async run(election: () => Election, signal: AbortSignal): Promise<void> {
+    try {
+      for (let wasTransient = false;;) {
+        const snapshot = await this.#collect(election(), { limitMs: SURVEY_LIMIT_MS, signal });
+        const { mayBeTransient } = applyRules(snapshot);
+        const isConfirmed = !mayBeTransient || wasTransient || this.last.value === undefined;
+        if (isConfirmed) this.last.set(snapshot);
+        const nextAt = monotonicNow() + (mayBeTransient && !wasTransient ? 0 : INTERVAL_MS);
+        wasTransient = mayBeTransient;
+        do await delay(MIN_INTERVAL_MS, { signal }); while (
+          monotonicNow() < nextAt && keyOf(election()) === keyOf(snapshot.election)
+        );
+      }
+    } finally {
+      this.last.set(undefined);
+    }
+  }
+}
+
+function keyOf({ kind, leader, queue = [], registrations = [] }: Election): string {
+  return [
+    kind,
+    leader?.leaderSessionId,
+    ...[...queue, ...registrations].map(({ session }) => session),
+  ].join();
+}
