@@ -101,6 +101,8 @@ export interface ZooKeeperConfiguration extends AccessSettings {
   readonly acl: "open" | "creator";
   readonly authorization: readonly Authorization[];
   readonly tolerateSuspendedConnections: boolean;
+  /** Whether promises of the other masters extend the lease of this one. */
+  readonly isFailsafe?: boolean;
 }
 
 /** The settings that begin with `env.`; the scripts in bin use them, too. */

@@ -120,6 +120,13 @@ export const KEYS = {
       "Whether a leader that is disconnected from ZooKeeper keeps leadership until its lease expires. If false, it loses leadership immediately, as in Flink.",
     parse: parseBoolean,
   }),
+  failsafe: defaulted({
+    name: "masterd.failsafe",
+    default: "false",
+    description:
+      "Whether the leader continues without ZooKeeper while all other masters promise not to take over.",
+    parse: parseBoolean,
+  }),
   rpcAddress: defaulted({
     name: "jobmanager.rpc.address",
     default: "localhost",
