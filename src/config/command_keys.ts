@@ -5,7 +5,7 @@ import { parseDuration, parsePositiveDuration } from "./duration.ts";
 import { defaulted, optional } from "./key.ts";
 import { parsePort } from "./host_port.ts";
 import { parseMemorySize } from "./memory_size.ts";
-import { parseBoolean, parseChoice, parseInteger, splitList } from "./plain_values.ts";
+import { parseBoolean, parseChoice, parseInteger, parsePath, splitList } from "./plain_values.ts";
 import { parseProbeTarget } from "./probe_target.ts";
 import { parseServerChoice } from "./zookeeper_server.ts";
 
@@ -52,6 +52,12 @@ export const COMMAND_KEYS = {
     description:
       "Health check of the leader's command: a port, an HTTP URL, or exec: and a command. Workers find the leader after the first successful check.",
     parse: parseProbeTarget,
+  }),
+  jobmanagerReadyCaFile: optional({
+    name: "masterd.jobmanager.ready-ca-file",
+    description:
+      "PEM file with the CAs or the self-signed certificate of an HTTPS health check. Default: the CAs of the host.",
+    parse: parsePath,
   }),
   jobmanagerReadyTimeout: defaulted({
     name: "masterd.jobmanager.ready-timeout",

@@ -1,4 +1,5 @@
 import type { Argv } from "../process/command_options.ts";
+import type { ProbeTarget } from "../process/probe.ts";
 import type { RestartOptions } from "../process/restart_policy.ts";
 import type { JobmanagerCommand, TaskmanagerCommand } from "./command_configuration.ts";
 import { COMMAND_KEYS as KEYS } from "./command_keys.ts";
@@ -52,7 +53,7 @@ function resolveJobmanager(
   const argv = resolver.get(KEYS.jobmanagerCommand);
   const command = {
     standby: resolver.get(KEYS.jobmanagerStandby),
-    ready: resolver.get(KEYS.jobmanagerReady),
+    ready: resolveHealthCheck(resolver),
     readyTimeoutMs: resolver.get(KEYS.jobmanagerReadyTimeout),
     health: {
       intervalMs: resolver.get(KEYS.jobmanagerHealthInterval),
@@ -70,6 +71,17 @@ function resolveJobmanager(
     zookeeperPort: resolver.get(KEYS.jobmanagerZookeeperPort),
   };
   return argv && { argv, ...command };
+}
+
+function resolveHealthCheck(resolver: SettingResolver): ProbeTarget | undefined {
+  const target = resolver.get(KEYS.jobmanagerReady);
+  const caFile = resolver.get(KEYS.jobmanagerReadyCaFile);
+  if (target?.kind === "http" && target.url.startsWith("https:")) return { ...target, caFile };
+  resolver.warnOfUnused(
+    [KEYS.jobmanagerReadyCaFile],
+    `an https URL in ${KEYS.jobmanagerReady.name}`,
+  );
+  return target;
 }
 
 function resolveTaskmanager(

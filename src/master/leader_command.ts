@@ -14,7 +14,10 @@ import type { CommandState } from "../process/command_state.ts";
 import { type Confinement, guardOptions } from "../process/confinement.ts";
 import { CoolDown } from "../process/cool_down.ts";
 import { type GuardSystem, HOST } from "../process/guard_system.ts";
+import { findForeignListeners } from "../process/health_checks.ts";
 import { HotStandby } from "../process/hot_standby.ts";
+import type { Listener } from "../process/listeners.ts";
+import { describeProbe } from "../process/probe.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../process/restart_loop.ts";
 import { Supervisor } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
@@ -74,6 +77,7 @@ export class LeaderCommand implements AsyncDisposable {
   #hotStandby: HotStandby | undefined;
   #workload: Workload | undefined;
   #sessions: readonly SessionCredentials[] = [];
+  #foreignListeners: readonly Listener[] = [];
   #closing: Promise<void> = Promise.resolve();
 
   constructor(options: LeaderCommandOptions) {
@@ -99,8 +103,7 @@ export class LeaderCommand implements AsyncDisposable {
         }
       },
       onSessions: (sessions) => this.#sessionsChanged(sessions),
-      // A program that is restarted must not find its own ephemeral nodes.
-      beforeStart: () => this.#closing,
+      beforeStart: (signal = new AbortController().signal) => this.#beforeStart(signal),
     });
   }
 
@@ -132,7 +135,8 @@ export class LeaderCommand implements AsyncDisposable {
     const starter = this.#hotStandby ?? this.#supervisor;
     const end = runWithRestarts(starter, this.#contextOf(leadership, options), {
       restart,
-      health: target && { target, readyTimeoutMs, ...health },
+      health: target &&
+        { target, readyTimeoutMs, ...health, foreignListeners: () => this.#foreignListeners },
       coolDown: this.#coolDown,
       onState: (state) => {
         this.#show(state);
@@ -165,6 +169,19 @@ export class LeaderCommand implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#supervisor[Symbol.asyncDispose]();
     await this.#closing;
+  }
+
+  async #beforeStart(signal: AbortSignal): Promise<void> {
+    const { command: { ready, health: { timeoutMs } }, logger } = this.#options;
+    // A program that is restarted must not find its own ephemeral nodes.
+    await this.#closing;
+    if (ready === undefined) return;
+    this.#foreignListeners = await findForeignListeners(ready, { timeoutMs, signal });
+    signal.throwIfAborted();
+    if (this.#foreignListeners.length === 0) return;
+    logger.warn("another process has the port of the health check; its answers are ignored", {
+      check: describeProbe(ready),
+    });
   }
 
   #show(state: CommandState): void {
@@ -268,9 +285,10 @@ export async function openLeaderCommand(
   await createDirectory(logDir);
   // Without high availability, no other master can take over, so this one never stops restarting the command.
   const attempts = mode.kind === "none" ? Infinity : command.restart.attempts;
-  const ready = command.ready?.kind === "command"
-    ? { ...command.ready, confinement }
-    : command.ready;
+  const virtualIps = configuration.service.virtualIps?.map(({ address }) => address);
+  let { ready } = command;
+  if (ready?.kind === "command") ready = { ...ready, confinement };
+  if (ready?.kind === "tcp" && ready.host === "localhost") ready = { ...ready, virtualIps };
   return new LeaderCommand({
     ...callbacks,
     command: { ...command, ready, restart: { ...command.restart, attempts } },

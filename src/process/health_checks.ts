@@ -1,8 +1,11 @@
+import { AnySignal } from "../async/any_signal.ts";
 import { backoff } from "../async/backoff.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
-import { probe, type ProbeTarget } from "./probe.ts";
+import { type Listener, listListeners } from "./listeners.ts";
+import { portOf } from "./network_probe.ts";
+import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
 
 /** How the readiness and the health of a command are checked. */
 export interface HealthOptions {
@@ -15,6 +18,8 @@ export interface HealthOptions {
   timeoutMs: number;
   /** The command is unhealthy after this many failed checks in a row. */
   failures: number;
+  /** The result of `findForeignListeners` for the current process. */
+  foreignListeners?: () => readonly Listener[];
 }
 
 export interface ProbeContext {
@@ -24,40 +29,65 @@ export interface ProbeContext {
 }
 
 const READY_PAUSES = { initialMs: 20, maxMs: 500 };
+/** A local port accepts or refuses at once. That of another host must not delay the start. */
+const LOCAL_CONNECT_MS = 50;
+
+/**
+ * The sockets of this host that pass the check although the command has not started yet. A proxy in front of
+ * the command is not among them, because its URL fails without the command.
+ */
+export async function findForeignListeners(
+  target: ProbeTarget,
+  options: { timeoutMs: number; signal: AbortSignal },
+): Promise<Listener[]> {
+  if (target.kind === "command") return [];
+  const failureOf = (target: ProbeTarget, timeoutMs: number) =>
+    probe(target, { ...options, environment: {}, timeoutMs })
+      .then(() => undefined, (error: Error) => error);
+  const port = portOf(target);
+  // The usual case, and faster than listing the sockets.
+  const failure = await failureOf(port, LOCAL_CONNECT_MS);
+  if (failure?.cause instanceof Deno.errors.ConnectionRefused) return [];
+  const listeners = listListeners(port.port);
+  if (target.kind === "tcp" || listeners.length === 0) return listeners;
+  return await failureOf(target, options.timeoutMs) ? [] : listeners;
+}
 
 /** Checks until the command is ready or the timeout expires; returns whether it is ready. */
 export async function becomesReady(context: ProbeContext, signal: AbortSignal): Promise<boolean> {
-  const { health: { target, readyTimeoutMs, timeoutMs }, environment, logger } = context;
-  const endsAt = monotonicNow() + readyTimeoutMs;
+  const { health: { target, readyTimeoutMs }, logger } = context;
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), readyTimeoutMs);
+  using _ = { [Symbol.dispose]: () => clearTimeout(timer) };
+  using either = new AnySignal([signal, late.signal]);
   const pauses = backoff(READY_PAUSES);
-  while (true) {
-    const leftMs = endsAt - monotonicNow();
-    const limitMs = Math.max(0, Math.min(timeoutMs, leftMs));
+  let error = new Error(`The first check of ${describeProbe(target)} has not finished`);
+  let lastCheckPendingMs: number | undefined;
+  while (!either.signal.aborted) {
+    const startedAt = monotonicNow();
     try {
-      await probe(target, { environment, timeoutMs: limitMs, signal });
+      await check(context, either.signal);
       return true;
-    } catch (error) {
-      signal.throwIfAborted();
-      if (monotonicNow() >= endsAt) {
-        logger.error("the command was not ready in time", {
-          readyTimeoutMs,
-          error: error as Error,
-        });
-        return false;
-      }
+    } catch (failure) {
+      // A check that was interrupted does not know why the command is not ready.
+      if (either.signal.aborted) lastCheckPendingMs = Math.round(monotonicNow() - startedAt);
+      else error = failure as Error;
     }
-    await delay(Math.min(pauses.next().value, leftMs), { signal });
+    await delay(pauses.next().value, { signal: either.signal }).catch(() => {});
   }
+  signal.throwIfAborted();
+  logger.error("the command was not ready in time", { readyTimeoutMs, error, lastCheckPendingMs });
+  return false;
 }
 
 /** Checks repeatedly: resolves when the command is unhealthy, rejects when the signal aborts. */
 export async function becomesUnhealthy(context: ProbeContext, signal: AbortSignal): Promise<void> {
-  const { health: { target, intervalMs, timeoutMs, failures }, environment, logger } = context;
+  const { health: { intervalMs, failures }, logger } = context;
   let failed = 0;
   while (failed < failures) {
     await delay(intervalMs, { signal });
     try {
-      await probe(target, { environment, timeoutMs, signal });
+      await check(context, signal);
       failed = 0;
     } catch (error) {
       signal.throwIfAborted();
@@ -65,4 +95,9 @@ export async function becomesUnhealthy(context: ProbeContext, signal: AbortSigna
       logger.warn("health check failed", { failed, error: error as Error });
     }
   }
+}
+
+function check({ health, environment }: ProbeContext, signal: AbortSignal): Promise<void> {
+  const { target, timeoutMs, foreignListeners } = health;
+  return probe(target, { environment, timeoutMs, foreignListeners: foreignListeners?.(), signal });
 }

@@ -1,28 +1,47 @@
-import { connect } from "./connect.ts";
+import { abortable } from "../async/abortable.ts";
+import { connectTls } from "../security/tls/connect.ts";
+import { type ByteSocket, connectTcp } from "../security/tls/socket.ts";
+import { connectFirst, resolve } from "./connect.ts";
+import { type Listener, listenersOf, listListeners } from "./listeners.ts";
+
+export interface PortTarget {
+  readonly kind: "tcp";
+  readonly host: string;
+  readonly port: number;
+  /** Addresses on which the command may listen instead. */
+  readonly virtualIps?: readonly string[];
+}
+
+export interface UrlTarget {
+  readonly kind: "http";
+  readonly url: string;
+  /** The trusted certificates; by default, the CAs of the host. */
+  readonly caFile?: string;
+}
+
+export interface NetworkProbeOptions {
+  /** Sockets of other processes, whose answers say nothing about the command. */
+  foreignListeners?: readonly Listener[];
+  signal: AbortSignal;
+}
 
 const MAX_LINE_LENGTH = 64 * 1024;
 
 /** Succeeds if the port accepts a connection. */
-export async function probeTcp(
-  { host: hostname, port }: { host: string; port: number },
-  signal: AbortSignal,
-): Promise<void> {
-  const connection = await connect({ hostname, port }, { signal });
-  connection.close();
+export async function probeTcp(target: PortTarget, options: NetworkProbeOptions): Promise<void> {
+  (await open(target, options)).close();
 }
 
 /**
  * Succeeds with a status of 200 to 299; the rest of the response is not read. Does not use `fetch`, which would
  * use a proxy from the environment.
  */
-export async function probeHttp(url: string, signal: AbortSignal): Promise<void> {
-  const target = new URL(url);
-  const connection = await open(target, signal);
+export async function probeHttp(target: UrlTarget, options: NetworkProbeOptions): Promise<void> {
+  const { signal } = options;
+  const connection = await open(target, options);
   using _ = closedBy(connection, signal);
   try {
-    // Closing the connection ends a pending handshake, but not a write that waits for it.
-    if ("handshake" in connection) await connection.handshake();
-    await writeAll(connection, requestBytes(target));
+    await writeAll(connection, requestBytes(new URL(target.url)));
     requireSuccess(await readStatusLine(connection));
   } catch (error) {
     signal.throwIfAborted();
@@ -30,16 +49,37 @@ export async function probeHttp(url: string, signal: AbortSignal): Promise<void>
   }
 }
 
-async function open(target: URL, signal: AbortSignal): Promise<Deno.TcpConn | Deno.TlsConn> {
-  const hostname = target.hostname.replace(/^\[(.*)\]$/, "$1");
-  const isSecure = target.protocol === "https:";
-  const port = Number(target.port || (isSecure ? 443 : 80));
-  const connection = await connect({ hostname, port }, { signal });
-  return isSecure ? await Deno.startTls(connection, { hostname }) : connection;
+/** The port to which a check connects. */
+export function portOf(target: PortTarget | UrlTarget): PortTarget {
+  if (target.kind === "tcp") return target;
+  const { hostname, port, protocol } = new URL(target.url);
+  const host = hostname.replace(/^\[(.*)\]$/, "$1");
+  return { kind: "tcp", host, port: Number(port || (protocol === "https:" ? 443 : 80)) };
+}
+
+async function open(
+  target: PortTarget | UrlTarget,
+  { foreignListeners = [], signal }: NetworkProbeOptions,
+): Promise<ByteSocket> {
+  const { host, port, virtualIps = [] } = portOf(target);
+  const addresses = [...await abortable(resolve(host), signal), ...virtualIps];
+  const listeners = foreignListeners.length > 0 ? listListeners(port) : [];
+  const isForeign = ({ inode }: Listener) => foreignListeners.some((old) => old.inode === inode);
+  return await connectFirst<ByteSocket>(addresses, async (address, signal) => {
+    if (listeners.length > 0 && listenersOf(address, listeners).some(isForeign)) {
+      throw new Error(
+        `Port ${port} belongs to a process that had it before the command started; ` +
+          `find it with ss -ltnp sport = ${port} and stop it`,
+      );
+    }
+    return target.kind === "http" && target.url.startsWith("https:")
+      ? await connectTls({ address, port, serverName: host }, { caFile: target.caFile, signal })
+      : await connectTcp({ hostname: address, port, signal });
+  }, { signal });
 }
 
 /** Closes the connection at the end of its scope, or as soon as the signal aborts. */
-function closedBy(connection: Deno.Conn, signal: AbortSignal): Disposable {
+function closedBy(connection: ByteSocket, signal: AbortSignal): Disposable {
   let isOpen = true;
   const close = () => {
     if (isOpen) connection.close();
@@ -68,12 +108,12 @@ function requestBytes(target: URL): Uint8Array {
   return new TextEncoder().encode(lines.join("\r\n"));
 }
 
-async function writeAll(connection: Deno.Conn, bytes: Uint8Array): Promise<void> {
+async function writeAll(connection: ByteSocket, bytes: Uint8Array): Promise<void> {
   let written = 0;
   while (written < bytes.length) written += await connection.write(bytes.subarray(written));
 }
 
-async function readStatusLine(connection: Deno.Conn): Promise<string> {
+async function readStatusLine(connection: ByteSocket): Promise<string> {
   const decoder = new TextDecoder();
   const chunk = new Uint8Array(4096);
   let text = "";

@@ -2,30 +2,35 @@ import { abortable, withLimit } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
 import type { Argv } from "./command_options.ts";
 import { confined, type Confinement } from "./confinement.ts";
-import { probeHttp, probeTcp } from "./network_probe.ts";
+import {
+  type NetworkProbeOptions,
+  type PortTarget,
+  probeHttp,
+  probeTcp,
+  type UrlTarget,
+} from "./network_probe.ts";
 
 /** The port, URL or command of a health check. */
 export type ProbeTarget =
-  | { readonly kind: "tcp"; readonly host: string; readonly port: number }
-  | { readonly kind: "http"; readonly url: string }
+  | PortTarget
+  | UrlTarget
   | { readonly kind: "command"; readonly argv: Argv; readonly confinement?: Confinement };
 
-export interface ProbeOptions {
+export interface ProbeOptions extends NetworkProbeOptions {
   /** The environment of the checked command; a check command gets it, too. */
   environment: Readonly<Record<string, string>>;
   timeoutMs: number;
-  signal: AbortSignal;
 }
 
 /** Checks once: rejects with the problem, after the timeout, or with the signal's reason. */
 export async function probe(target: ProbeTarget, options: ProbeOptions): Promise<void> {
-  const { environment, timeoutMs, signal } = options;
+  const { timeoutMs, signal } = options;
   const late = new AbortController();
   const limit = () => late.abort(new Error(`No answer within ${timeoutMs} ms`));
   const timer = setTimeout(limit, timeoutMs);
   using either = new AnySignal([signal, late.signal]);
   try {
-    await ask(target, environment, either.signal);
+    await ask(target, { ...options, signal: either.signal });
   } catch (cause) {
     signal.throwIfAborted();
     throw new Error(`The check of ${describeProbe(target)} failed`, { cause });
@@ -46,18 +51,14 @@ export function describeProbe(target: ProbeTarget): string {
   }
 }
 
-function ask(
-  target: ProbeTarget,
-  environment: Readonly<Record<string, string>>,
-  signal: AbortSignal,
-): Promise<void> {
+function ask(target: ProbeTarget, options: ProbeOptions): Promise<void> {
   switch (target.kind) {
     case "tcp":
-      return probeTcp(target, signal);
+      return probeTcp(target, options);
     case "http":
-      return probeHttp(target.url, signal);
+      return probeHttp(target, options);
     case "command":
-      return probeCommand(confined(target.argv, target.confinement ?? {}), { environment, signal });
+      return probeCommand(confined(target.argv, target.confinement ?? {}), options);
   }
 }
 

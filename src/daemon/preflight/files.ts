@@ -5,6 +5,7 @@ import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { type CommandUser, findUser, requirePrivileges } from "../../process/command_user.ts";
 import { findProgramProblem } from "../../process/program_check.ts";
+import { readCredentials } from "../../security/tls/files.ts";
 import type { TokenRole } from "../../security/tokens.ts";
 import { readTokens } from "../token_file.ts";
 import { StartError } from "../start_error.ts";
@@ -54,6 +55,12 @@ function masterNeeds(installation: Installation, options: { signal?: AbortSignal
   };
   if (command !== undefined) addProgram(KEYS.jobmanagerCommand, command.argv);
   if (command?.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
+  if (command?.ready?.kind === "http" && command.ready.caFile !== undefined) {
+    const { caFile } = command.ready;
+    const problem = Promise.try(() => void readCredentials({ caFile }))
+      .catch((error: Error) => error.message);
+    needs.push({ key: KEYS.jobmanagerReadyCaFile, value: caFile, problem });
+  }
   if (command?.user !== undefined) {
     const problem = findUser(command.user).then(() => undefined, (error: Error) => error.message);
     needs.push({ key: KEYS.jobmanagerUser, value: command.user, problem });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { call } from "../../../src/http/call.ts";
 import type { NodeStatus } from "../../../src/http/status.ts";
+import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
@@ -94,6 +95,42 @@ Deno.test("a leader is published only when its command is ready", async () => {
   await Deno.writeTextFile(`${home.homeDir}/ready-now`, "");
   await says(master, LEADING);
   assert.equal((await leader()).status, 200);
+});
+
+Deno.test("a command that is not ready in time is reported with the result of the last complete check", async () => {
+  await using home = await commandHome(
+    RUNS_ON,
+    `masterd.jobmanager.ready: "exec: sh -c 'mkdir checked && exit 7; sleep 100'"
+masterd.jobmanager.ready-timeout: 2 s\n`,
+  );
+  const master = home.start("jobmanager");
+  await says(master, "gave up running");
+  assert.match(master.text, /not ready in time.*Its exit code is 7/);
+});
+
+Deno.test("a process that had the port before the start does not make the command ready", async () => {
+  using old = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using home = await commandHome(
+    RUNS_ON,
+    `masterd.jobmanager.ready: ${old.addr.port}\nmasterd.jobmanager.ready-timeout: 2 s\n`,
+  );
+  const master = home.start("jobmanager");
+  await says(master, "gave up running");
+  assert.match(master.text, /not ready in time.*had it before the command started/);
+  assert.doesNotMatch(master.text, new RegExp(LEADING));
+});
+
+Deno.test("an HTTPS health check trusts the configured CA", async () => {
+  const port = freePort();
+  await using home = await commandHome(
+    `exec openssl s_server -quiet -www -accept 127.0.0.1:${port} -cert app.pem -key app.key`,
+    `masterd.jobmanager.ready: https://localhost:${port}/\nmasterd.jobmanager.ready-ca-file: ca.pem\n`,
+  );
+  const refused = home.start("check-config");
+  await says(refused, "ready-ca-file: cannot read");
+  const issuer = await createAuthority(`${home.homeDir}/ca`);
+  await createCertificate(`${home.homeDir}/app`, { issuer });
+  await says(home.start("jobmanager"), LEADING);
 });
 
 const GIVING_UP: [what: string, script: string, conf: string, reason: RegExp][] = [

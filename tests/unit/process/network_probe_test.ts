@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { SilentServer } from "../../support/silent_server.ts";
 import { freePort } from "../../support/ports.ts";
+import { findForeignListeners } from "../../../src/process/health_checks.ts";
 import { describeProbe, probe, type ProbeTarget } from "../../../src/process/probe.ts";
 
 const { signal } = new AbortController();
@@ -156,4 +157,41 @@ Deno.test("describeProbe() returns the target as written in the configuration", 
     describeProbe({ kind: "command", argv: ["is-ready", "--quiet"] }),
     "is-ready --quiet",
   );
+});
+
+for (const hostname of ["127.0.0.1", "0.0.0.0", "::", "::1", "::ffff:127.0.0.1"]) {
+  Deno.test(`probe() ignores an earlier listener on ${hostname}, but not its successor`, async () => {
+    const port = freePort();
+    const target = { kind: "tcp", host: hostname === "::1" ? "::1" : "127.0.0.1", port } as const;
+    const old = Deno.listen({ hostname, port });
+    const options = { ...OPTIONS, foreignListeners: await findForeignListeners(target, OPTIONS) };
+    await assert.rejects(
+      probe(target, options),
+      ({ cause }) => /had it before/.test(cause.message),
+    );
+    old.close();
+    using _ = Deno.listen({ hostname, port });
+    await probe(target, options);
+  });
+}
+
+Deno.test("probe() finds a command on the virtual IP, even if another program has the port on localhost", async () => {
+  const port = freePort();
+  const target = { kind: "tcp", host: "localhost", port, virtualIps: ["127.0.0.9"] } as const;
+  using _other = Deno.listen({ hostname: "127.0.0.1", port });
+  const options = { ...OPTIONS, foreignListeners: await findForeignListeners(target, OPTIONS) };
+  await assert.rejects(probe(target, options));
+  using _command = Deno.listen({ hostname: "127.0.0.9", port });
+  await probe(target, options);
+});
+
+Deno.test("findForeignListeners() distinguishes an old copy from a proxy that waits for the command", async () => {
+  for (const [status, count] of [[200, 1], [502, 0]]) {
+    await using server = Deno.serve(
+      { hostname: "127.0.0.1", port: 0, onListen: () => {} },
+      () => new Response(null, { status }),
+    );
+    const target = http(`http://localhost:${server.addr.port}/`);
+    assert.equal((await findForeignListeners(target, OPTIONS)).length, count);
+  }
 });
