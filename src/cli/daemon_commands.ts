@@ -155,13 +155,13 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
     summary: "Closes the ZooKeeper session of a dead daemon for immediate failover",
     notes: [
       "Uses only the session file, not the configuration. Kills remaining processes of the daemon's command",
-      "first. It is safe to run this command late or repeatedly, because it affects only that session.",
+      "first, and runs its after-stop hook. It is safe to run this command late or repeatedly.",
       "",
       "Exit codes:",
       "   0  the session is closed, or there is no session file",
       "  65  not a session file, or other users can write to it",
       "  69  ZooKeeper cannot be reached",
-      "  71  processes of the daemon's command cannot be killed, or its virtual IP address cannot be removed",
+      "  71  the daemon's command may be alive, its after-stop hook fails, or its virtual IP address remains",
       "  75  the daemon is running; nothing was changed",
     ],
     options: {
@@ -170,6 +170,11 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         placeholder: "FILE",
         values: "file",
         summary: "Session file of the daemon (MASTERD_SESSION_FILE)",
+      },
+      "workload": {
+        kind: "text",
+        placeholder: "ID",
+        summary: "First kill the processes of the command with this MASTERD_WORKLOAD_ID",
       },
       ...JSON_OUTPUT,
       "help": COMMON["help"]!,

@@ -2,8 +2,10 @@ import { type CloseOptions, closeSession, parseConnectString } from "zookeeper";
 import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import { cleanUpWorkload } from "../process/hooks.ts";
+import type { Unfinished } from "../process/supervisor.ts";
 import { formatSessionId } from "../relay/session_text.ts";
-import { killWorkload, type Workload } from "../process/workload.ts";
+import { killWorkload, type Remains, type Workload } from "../process/workload.ts";
 import {
   accessOptions,
   PREFETCH_INTERVAL_MS,
@@ -27,6 +29,8 @@ export interface ReleaseOptions {
   closeLimitMs?: number;
   /** Kills the processes of a command. */
   kill?: (workload: Workload, options: { signal: AbortSignal }) => Promise<{ left: number }>;
+  /** A guard cleans up its own workload, and only its result is awaited. */
+  guarded?: { id: string; remains: Promise<Remains | undefined> };
 }
 
 /** The outcome of a release. After the first three, no session exists any more. */
@@ -35,14 +39,15 @@ export type ReleaseOutcome =
   | { kind: "already-over" }
   | { kind: "no-file" }
   | { kind: "still-held" }
-  | { kind: "processes-left"; reason: string }
+  | Remains & { workload: Workload }
   | { kind: "address-left"; error: Error }
   | { kind: "unreachable"; error: Error }
   | { kind: "unusable"; reason: string };
 
 /**
  * Closes the ZooKeeper session of a dead daemon, so that another master can lead immediately. Only the lock of the
- * session file proves that the daemon is dead. Its command is killed and its virtual IP addresses are removed first.
+ * session file proves that the daemon is dead. Its command is killed, its after-stop hook runs, and its virtual IP
+ * addresses are removed first.
  * This never ends another leadership, however late and often it is called, because it closes the session by its id.
  */
 export async function releaseSession(
@@ -59,6 +64,8 @@ export async function releaseSession(
       logger.warn("session could not be closed, it will expire", { error: outcome.error });
       break;
     case "processes-left":
+    case "hook-failed":
+    case "untracked":
       logger.error("not releasing the session: its command may be alive", {
         reason: outcome.reason,
       });
@@ -83,7 +90,7 @@ export async function releaseSession(
  */
 export async function takeOverSessionFile(
   path: string,
-  options: ReleaseOptions,
+  options: ReleaseOptions & { onHookFailed?: (unfinished: Unfinished) => void },
 ): Promise<SessionFile> {
   const outcome = await releaseSession(path, options);
   // Opening the file would delete the record that is needed to find these processes.
@@ -93,6 +100,7 @@ export async function takeOverSessionFile(
         `processes of a dead daemon's command are still running (${outcome.reason})`,
     );
   }
+  if (outcome.kind === "hook-failed") options.onHookFailed?.(outcome);
   return await SessionFile.open(path);
 }
 
@@ -163,12 +171,17 @@ async function releaseLocked(
   const dead = Promise.withResolvers<void>();
   const abandoned = new AbortController();
   using either = new AnySignal([options.signal, abandoned.signal]);
-  // Connects while the commands are being killed, because failover waits for this.
-  const closed = closeSessions(record, { ...options, after: dead.promise, signal: either.signal });
-  closed.catch(() => {});
+  const close = () =>
+    closeSessions(record, { ...options, after: dead.promise, signal: either.signal });
+  // Connects while the commands are being killed, because failover waits for this. A hook can take too long for that.
+  const closed = record.workloads.some(({ afterStop }) => afterStop) ? undefined : close();
+  closed?.catch(() => {});
   try {
-    const reason = await killAll(record.workloads, options);
-    if (reason !== undefined) return { kind: "processes-left", reason };
+    for (const workload of record.workloads) {
+      const remains = await cleanUp(workload, options);
+      options.signal.throwIfAborted();
+      if (remains !== undefined) return { ...remains, workload };
+    }
     try {
       // After the kill, so that clients still receive the end of their connections.
       await removeAddresses(record.virtualIps ?? []);
@@ -176,26 +189,19 @@ async function releaseLocked(
       return { kind: "address-left", error: error as Error };
     }
     dead.resolve();
-    return await closed;
+    return await (closed ?? close());
   } finally {
     abandoned.abort();
   }
 }
 
-/** Kills the processes of the commands; returns the reason if some may be alive. */
-async function killAll(
-  workloads: readonly Workload[],
-  { signal, kill = killWorkload }: ReleaseOptions,
-): Promise<string | undefined> {
-  try {
-    for (const workload of workloads) {
-      const { left } = await kill(workload, { signal });
-      if (left > 0) return `${left} processes of workload ${workload.id} survive SIGKILL`;
-    }
-  } catch (error) {
-    signal.throwIfAborted();
-    return (error as Error).message;
-  }
+async function cleanUp(
+  workload: Workload,
+  { signal, logger, guarded, kill = killWorkload }: ReleaseOptions,
+): Promise<Remains | undefined> {
+  if (workload.id === guarded?.id) return await guarded.remains;
+  const options = { logger, kill: () => kill(workload, { signal }) };
+  return (await cleanUpWorkload(workload, options)).remains;
 }
 
 /** Closes all sessions in parallel. */

@@ -36,13 +36,17 @@ async function releaseDeadRun(
   });
   if (outcome.kind === "processes-left") {
     logger.error("processes of an earlier run survive SIGKILL", { reason: outcome.reason });
+  } else if (outcome.kind === "untracked") {
+    logger.warn("processes of an earlier run may be alive", { reason: outcome.reason });
   } else if (outcome.kind === "unreachable") {
     logger.warn("cannot close the ZooKeeper sessions of an earlier run, they will expire", {
       error: outcome.error,
     });
   }
   // One attempt is enough: when the servers respond again, the sessions will have expired.
-  if (["unreachable", "unusable"].includes(outcome.kind)) await Deno.remove(file).catch(() => {});
+  if (["unreachable", "unusable", "untracked"].includes(outcome.kind)) {
+    await Deno.remove(file).catch(() => {});
+  }
 }
 
 async function privateDirectory(): Promise<string> {

@@ -1,5 +1,6 @@
 import { parseConnectString, type SessionCredentials } from "zookeeper";
 import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../config/virtual_ip.ts";
+import { isHookCall } from "../process/guard_protocol.ts";
 import { formatSession, parseSession } from "../relay/session_text.ts";
 import { isWorkloadId, type Workload } from "../process/workload.ts";
 import type { AccessSettings } from "../zookeeper_access/settings.ts";
@@ -95,11 +96,12 @@ function sessionsOf(value: Record<string, unknown>): SessionCredentials[] {
 function workloadsOf(value: unknown): Workload[] {
   if (!Array.isArray(value)) throw new SyntaxError("it has no list of workloads");
   return value.map((item) => {
-    const { id, cgroup } = (item ?? {}) as Partial<Workload>;
+    const { id, cgroup, untracked, afterStop } = (item ?? {}) as Partial<Workload>;
     const isWorkload = typeof id === "string" && isWorkloadId(id) &&
-      (cgroup === undefined || typeof cgroup === "string");
+      [cgroup, untracked].every((text) => text === undefined || typeof text === "string") &&
+      (afterStop === undefined || isHookCall(afterStop));
     if (!isWorkload) throw new SyntaxError("it has an invalid workload");
-    return { id, cgroup };
+    return { id, cgroup, ...(untracked && { untracked }), ...(afterStop && { afterStop }) };
   });
 }
 

@@ -5,6 +5,7 @@ import type { VirtualIp } from "../config/virtual_ip.ts";
 import { takeOverSessionFile } from "../daemon/release_session.ts";
 import type { SessionFile } from "../daemon/session_file.ts";
 import type { Logger } from "../log/logger.ts";
+import type { Unfinished } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
 import { accessOf, type AccessSettings } from "../zookeeper_access/settings.ts";
 
@@ -23,9 +24,12 @@ export async function openSessionRecorder(
 ): Promise<SessionRecorder> {
   const { zookeeper: { quorum }, env: { pidDir } } = configuration;
   const path = sessionFile ?? join(pidDir, `masterd-${Deno.hostname()}-${webuiPort}.session`);
-  const file = await takeOverSessionFile(path, { logger, signal });
+  let unfinished: Unfinished | undefined;
+  const onHookFailed = (found: Unfinished) => unfinished = found;
+  const file = await takeOverSessionFile(path, { logger, signal, onHookFailed });
   return new SessionRecorder(file, {
     path,
+    unfinished,
     quorum,
     access: accessOf(configuration.zookeeper),
     logger,
@@ -35,6 +39,8 @@ export async function openSessionRecorder(
 /** Updates the session file, with which other processes release the session if this daemon dies. */
 export class SessionRecorder implements AsyncDisposable {
   readonly path: string;
+  /** The workload of the previous daemon, if its after-stop hook has failed. */
+  readonly unfinished: Unfinished | undefined;
   readonly #file: SessionFile;
   readonly #quorum: string;
   readonly #access: AccessSettings | undefined;
@@ -46,10 +52,18 @@ export class SessionRecorder implements AsyncDisposable {
 
   constructor(
     file: SessionFile,
-    options: { path: string; quorum: string; access?: AccessSettings; logger: Logger },
+    options: {
+      path: string;
+      quorum: string;
+      access?: AccessSettings;
+      unfinished?: Unfinished;
+      logger: Logger;
+    },
   ) {
     this.#file = file;
     this.path = options.path;
+    this.unfinished = options.unfinished;
+    this.#workload = options.unfinished?.workload;
     this.#quorum = options.quorum;
     this.#access = options.access;
     this.#logger = options.logger;
@@ -76,7 +90,7 @@ export class SessionRecorder implements AsyncDisposable {
   };
 
   /**
-   * A command is about to start, was assigned a cgroup, or has exited. Throws if a new command cannot be
+   * A command is about to start, has changed, or has exited. Throws if a new command cannot be
    * recorded, because the session must not be released while an unrecorded command runs.
    */
   readonly workloadChanged = (workload: Workload | undefined): void => {
@@ -85,7 +99,8 @@ export class SessionRecorder implements AsyncDisposable {
     try {
       this.#write();
     } catch (error) {
-      const isNew = workload !== undefined && workload.id !== before?.id;
+      const isNew = workload !== undefined &&
+        (workload.id !== before?.id || workload.afterStop !== before.afterStop);
       if (!isNew) {
         return this.#report("it still describes the previous state of the command", error);
       }

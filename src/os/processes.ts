@@ -6,6 +6,8 @@ export interface ProcessStatus {
   readonly parent: number;
   readonly group: number;
   readonly session: number;
+  /** In clock ticks since the boot. It tells processes with the same PID apart. */
+  readonly startTime: number;
   /** False for a zombie. */
   readonly isAlive: boolean;
   readonly isKernelThread: boolean;
@@ -25,11 +27,13 @@ export function listProcesses(): number[] {
   return listKernelDirectory("/proc").map(Number).filter(Number.isInteger);
 }
 
-/** The children of this process, even those that `hidepid` hides. Undefined if the kernel lacks these lists. */
-export function listChildren(): number[] | undefined {
+/** The children of this process, even those that `hidepid` hides. */
+export function listChildren(): number[] {
   const lists = listKernelDirectory("/proc/self/task")
     .flatMap((thread) => readKernelFile(`/proc/self/task/${thread}/children`) ?? []);
-  return lists.length === 0 ? undefined : lists.join("").split(" ").filter(Boolean).map(Number);
+  if (lists.length > 0) return lists.join("").split(" ").filter(Boolean).map(Number);
+  // These files depend on a kernel option.
+  return listProcesses().filter((pid) => readProcess(pid)?.parent === Deno.pid);
 }
 
 /** Undefined if the process is gone or hidden. */
@@ -38,13 +42,14 @@ export function readProcess(pid: number): ProcessStatus | undefined {
   if (!stat) return undefined;
   // The name may contain any character.
   const nameEnd = stat.lastIndexOf(")");
-  const fields = stat.slice(nameEnd + 2).split(" ", 18);
+  const fields = stat.slice(nameEnd + 2).split(" ", 20);
   return {
     pid,
     name: stat.slice(stat.indexOf("(") + 1, nameEnd),
     parent: Number(fields[1]),
     group: Number(fields[2]),
     session: Number(fields[3]),
+    startTime: Number(fields[19]),
     // The state is that of the first thread, which can exit before the others.
     isAlive: !"ZX".includes(fields[0]!) || Number(fields[17]) > 1,
     isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,

@@ -12,11 +12,29 @@ export interface RelayedEnsemble {
   port: number;
 }
 
+/** A program that runs before or after each run of a command. */
+export interface Hook {
+  argv: Argv;
+  timeoutMs: number;
+}
+
+/** A hook with all that another process needs to run it. */
+export interface HookCall extends Hook {
+  environment: Readonly<Record<string, string>>;
+  cwd: string;
+}
+
 /** A command, and how it is stopped and logged. */
 export interface CommandOptions {
   argv: Argv;
-  /** Time between SIGTERM and SIGKILL. */
+  /** Time between the stop signal and SIGKILL if the command has failed, or its deadline is near. */
   stopGraceMs: number;
+  /** The same for a planned stop; `stopGraceMs` by default. */
+  stopTimeoutMs?: number;
+  /** SIGTERM by default. */
+  stopSignal?: Deno.Signal;
+  beforeStart?: Hook;
+  afterStop?: Hook;
   /** A log file that reaches this size is rotated. */
   logMaxBytes: number;
   /** The working directory of the command; that of the daemon by default. */

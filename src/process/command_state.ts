@@ -8,8 +8,12 @@ export interface CommandEnd {
   signal: string | null;
   /** The number of processes that survived SIGKILL. */
   leftovers: number;
-  /** False if some of its processes are, or may be, alive. */
+  /** False if some of its processes are, or may be, alive, or if the after-stop hook failed. */
   isGone: boolean;
+  /** It did not stop in time, and got SIGKILL. */
+  wasKilled?: boolean;
+  /** What went wrong, where the exit code does not show it. */
+  error?: string;
 }
 
 /** A command that did not start. */

@@ -1,20 +1,11 @@
+import { readProcess, trySignal } from "../os/processes.ts";
 import type { Argv } from "./command_options.ts";
+import { dyingWithParent, type HostTools, shellArgv } from "./shell.ts";
 import type { Workload } from "./workload.ts";
-import type { HostTools } from "./workload_killer.ts";
-
-/**
- * Joins the cgroup and replaces itself with the command. systemd sends watchdog and socket variables for one pid,
- * which is that of masterd.
- */
-const START_SCRIPT = `
-if [ -n "$1" ]; then echo $$ >"$1/cgroup.procs"; fi 2>/dev/null
-shift
-if [ -n "$WATCHDOG_PID" ]; then export WATCHDOG_PID=$$; fi
-exec "$@"
-`;
+import script from "./foreground.sh" with { type: "text" };
 
 /** These end a command and are sent to its whole process group, as a terminal does. */
-const ENDING_SIGNALS = ["SIGTERM", "SIGINT", "SIGQUIT"] as const;
+const ENDING_SIGNALS: readonly Deno.Signal[] = ["SIGTERM", "SIGINT", "SIGQUIT"];
 const OTHER_SIGNALS = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
 /** A terminal sends these to every process in its foreground, also to the command. */
 const TERMINAL_SIGNALS: readonly Deno.Signal[] = ["SIGINT", "SIGQUIT"];
@@ -36,22 +27,21 @@ export class ForegroundCommand implements Disposable {
   readonly #child: Deno.ChildProcess;
   readonly #hasTerminal = Deno.stdin.isTerminal();
   readonly #listeners = new DisposableStack();
+  readonly #repeated = new AbortController();
   #hasExited = false;
+  #stopSignal: Deno.Signal | undefined;
 
   constructor(
     argv: Argv,
     { workload: { id, cgroup = "" }, tools, environment }: ForegroundOptions,
   ) {
-    // Other shells than bash drop variables with names like `a.b`.
-    const shell = tools.bash === undefined ? ["sh"] : [tools.bash, "-p"];
-    const dyingWithParent = tools.hasParentDeathSignal
-      ? ["setpriv", "--pdeathsig", "KILL", "--"]
-      : [];
-    const [program, ...args] = [
-      ...[...dyingWithParent, ...shell, "-c", START_SCRIPT, "masterd", cgroup],
+    const [program, ...args] = dyingWithParent(tools, [
+      ...shellArgv(tools, script),
+      "masterd",
+      cgroup,
       ...argv,
-    ];
-    this.#child = new Deno.Command(program!, {
+    ]);
+    this.#child = new Deno.Command(program, {
       args,
       env: { ...environment, MASTERD_WORKLOAD_ID: id },
       // Without the process group of the terminal, the command could not read from it.
@@ -67,18 +57,38 @@ export class ForegroundCommand implements Disposable {
     for (const name of OTHER_SIGNALS) this.#forward(name, 1);
   }
 
+  get pid(): number {
+    return this.#child.pid;
+  }
+
+  /** The signal with which the command was asked to stop, if any. */
+  get stopSignal(): Deno.Signal | undefined {
+    return this.#stopSignal;
+  }
+
+  /** Aborts if such a signal arrives after the command has exited. */
+  get stopRepeated(): AbortSignal {
+    return this.#repeated.signal;
+  }
+
+  /** The process group that has received the stop signal. */
+  get signalledGroup(): number {
+    const isFromTerminal = this.#hasTerminal && this.#stopSignal !== "SIGTERM";
+    return isFromTerminal ? readProcess(Deno.pid)?.group ?? this.pid : this.pid;
+  }
+
   [Symbol.dispose](): void {
     this.#listeners.dispose();
   }
 
   #forward(name: Deno.Signal, sign: 1 | -1): void {
     const send = () => {
-      if (this.#hasExited || this.#hasTerminal && TERMINAL_SIGNALS.includes(name)) return;
-      try {
-        Deno.kill(sign * this.#child.pid, name);
-      } catch (error) {
-        if (!(error instanceof Deno.errors.NotFound)) throw error;
+      if (ENDING_SIGNALS.includes(name)) {
+        this.#stopSignal = name;
+        if (this.#hasExited) this.#repeated.abort();
       }
+      if (this.#hasExited || this.#hasTerminal && TERMINAL_SIGNALS.includes(name)) return;
+      trySignal(sign * this.pid, name);
     };
     Deno.addSignalListener(name, send);
     this.#listeners.defer(() => Deno.removeSignalListener(name, send));

@@ -1,11 +1,13 @@
 import { parseConnectString } from "zookeeper";
 import { abortable } from "../async/abortable.ts";
+import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow, RESUME_CHECK_MS } from "../os/clock.ts";
 import { formatSession } from "../relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "./command_options.ts";
 import type { Confinement } from "./confinement.ts";
+import { DAEMONIZED, HANDED_OVER } from "./detaching.ts";
 import {
   type ActivateOrder,
   decodeOrder,
@@ -13,14 +15,18 @@ import {
   type EndCause,
   type GuardOrder,
   type GuardReport,
+  type Hooks,
   type RunOrder,
 } from "./guard_protocol.ts";
 import { changesAt, type GuardEvent, type GuardState, nextGuardState } from "./guard_state.ts";
 import { GuardedCommand, type LaunchOutcome } from "./guarded_command.ts";
+import { cleanUpWorkload, runHook } from "./hooks.ts";
 import { type LineWriter, readLines } from "./lines.ts";
+import { ProcessTree } from "./process_tree.ts";
 import { RotatingLog } from "./rotating_log.ts";
-import { killWithRetries, killWorkload, type Workload } from "./workload.ts";
-import { type KillResult, WorkloadKiller } from "./workload_killer.ts";
+import { findHostTools } from "./shell.ts";
+import type { Remains, Workload } from "./workload.ts";
+import type { ReleaseCall } from "./workload_killer.ts";
 
 export interface GuardOptions {
   /** The daemon's orders. When this stream ends, the daemon is dead. */
@@ -29,17 +35,18 @@ export interface GuardOptions {
   output: LineWriter;
   logger: Logger;
   /**
-   * Called when the daemon is dead, while the command is being killed. `left` resolves with the number of processes of
-   * the workload that are alive, which is 0 unless the search for them failed.
+   * Called when the daemon is dead, while the command is being killed. `remains` resolves when that is over, and
+   * the after-stop hook has run.
    */
-  afterDaemonDeath: (workload: Workload, left: Promise<number | undefined>) => Promise<void>;
-  /** The program, with arguments, that does the same if this guard is killed together with the daemon. */
-  release?: readonly string[];
+  afterDaemonDeath: (workload: Workload, remains: Promise<Remains | undefined>) => Promise<void>;
+  /** Does the same if this guard is killed together with the daemon. */
+  release: ReleaseCall;
   confinement?: Confinement;
 }
 
-// A timer of more than 2^31 ms would fire immediately.
-const MAX_TIMER_MS = 3_600_000;
+const KILL_INTERVAL_MS = 500;
+/** A command that succeeds within this time has probably not run the program itself. */
+const QUICK_EXIT_MS = 5000;
 const OUTPUT_LIMIT_MS = 1000;
 const CLOSE_LIMIT_MS = 5000;
 
@@ -48,36 +55,35 @@ const CLOSE_LIMIT_MS = 5000;
  * dead. A guard that has no command yet also exits when one of its helper processes dies.
  */
 export async function runGuard(options: GuardOptions): Promise<void> {
-  await using killer = new WorkloadKiller({ release: options.release });
-  const tools = await killer.prepare();
-  const id = crypto.randomUUID();
-  const workload = { id, cgroup: await killer.arm(id) };
-  await using guard = new Guard({
-    ...options,
-    killer,
-    workload,
-    command: new GuardedCommand(workload, tools, options.confinement),
-  });
+  const tools = await findHostTools();
+  await using tree = new ProcessTree(options.release);
+  const command = tree.start(() => new GuardedCommand(tree.workload, tools, options.confinement));
+  await using guard = new Guard({ ...options, tree, command });
   await guard.run();
 }
 
 interface Parts extends GuardOptions {
-  killer: WorkloadKiller;
-  workload: Workload;
+  tree: ProcessTree;
   command: GuardedCommand;
 }
 
 class Guard implements AsyncDisposable {
   readonly #options: Parts;
-  readonly #finished = Promise.withResolvers<void>();
-  readonly #left = this.#finished.promise.then(() => this.#leftovers);
+  readonly #finished = Promise.withResolvers<Remains | undefined>();
+  /** Aborts when the workload is killed. */
+  readonly #killing = new AbortController();
   readonly #closing = new AbortController();
   readonly #daemonPid = Deno.ppid;
   #state: GuardState = { kind: "idle" };
   #timer: ReturnType<typeof setTimeout> | undefined;
   #output: Promise<void> = Promise.resolve();
   #relay: ZooKeeperRelay | undefined;
-  #leftovers: number | undefined = 0;
+  #stopSignal: Deno.Signal = "SIGTERM";
+  #afterStop: Hooks["afterStop"];
+  /** Why the command was not started, for the last report. */
+  #refusal: { error: string; isPermanent: boolean } | undefined;
+  /** Details for the report "ended". */
+  #details: { wasKilled?: boolean; error?: string } = {};
   #release: Promise<void> | undefined;
 
   constructor(options: Parts) {
@@ -85,16 +91,19 @@ class Guard implements AsyncDisposable {
   }
 
   async run(): Promise<void> {
-    const { input, output, workload } = this.#options;
+    const { input, output, tree } = this.#options;
+    const { workload } = tree;
     output.broken.addEventListener("abort", () => this.#daemonGone());
     this.#inBackground(this.#watchHelpers());
     this.#report({ kind: "ready", workloadId: workload.id, cgroup: workload.cgroup });
     this.#inBackground(this.#readOrders(input));
-    const left = await this.#left;
+    const remains = await this.#finished.promise;
+    // The process for a command that was never started.
+    if (!this.#killing.signal.aborted) await tree.kill(this.#closing.signal);
     if (this.#release === undefined) return;
     await this.#release;
     // The daemon may have died before it recorded the newest session of the command.
-    if (left === 0) {
+    if (remains === undefined) {
       await this.#relay?.closeSessions({ timeoutMs: CLOSE_LIMIT_MS, signal: this.#closing.signal });
     }
   }
@@ -150,84 +159,101 @@ class Guard implements AsyncDisposable {
     // input was not read yet.
     if (Deno.ppid !== this.#daemonPid) return this.#daemonGone();
     const { stopGraceMs, deadline } = order;
+    this.#stopSignal = order.stopSignal ?? this.#stopSignal;
     // The state changes first, which checks the deadline immediately before the start.
     this.#handle({ kind: "run", limit: { deadline: deadline ?? Infinity, stopGraceMs } });
     if (this.#state.kind === "running") this.#inBackground(this.#start(order));
   }
 
   /** Makes the same checks as a start: the command must never be active without its daemon or a deadline. */
-  #activate({ environment, deadline, stopGraceMs }: ActivateOrder): void {
+  #activate(order: ActivateOrder): void {
     if (Deno.ppid !== this.#daemonPid) return this.#daemonGone();
+    const { deadline, stopGraceMs } = order;
     this.#handle({ kind: "activate", limit: { deadline: deadline ?? Infinity, stopGraceMs } });
-    if (this.#state.kind !== "running") return;
-    this.#inBackground(
-      this.#options.command.activate(environment).then(
-        () => this.#report({ kind: "activated" }),
-        (error) => {
-          this.#options.logger.error("cannot activate the command", { error });
-          this.#handle({ kind: "stop", graceMs: 0 });
-        },
-      ),
-    );
+    if (this.#state.kind === "running") this.#inBackground(this.#sendActivation(order));
+  }
+
+  async #sendActivation(order: ActivateOrder): Promise<void> {
+    try {
+      if (!await this.#prepareStart(order)) return;
+      await this.#options.command.activate(order.environment);
+      this.#report({ kind: "activated" });
+    } catch (error) {
+      this.#options.logger.error("cannot activate the command", { error: error as Error });
+      this.#details = { error: (error as Error).message };
+      this.#handle({ kind: "stop", graceMs: 0 });
+    }
+  }
+
+  /** Runs the before-start hook, and rejects if it fails. Returns whether the command may still start. */
+  async #prepareStart({ beforeStart, afterStop }: Hooks): Promise<boolean> {
+    const { tree, logger } = this.#options;
+    const { signal } = this.#killing;
+    this.#afterStop = afterStop;
+    await tree.killer.setState("running");
+    // As a part of the workload, the hook cannot continue after the deadline or the after-stop hook.
+    const problem = beforeStart && await runHook("before-start", beforeStart, {
+      id: tree.workload.id,
+      onSpawn: (pid) => tree.add(pid),
+      logger,
+      signal,
+    });
+    if (problem !== undefined && !signal.aborted) throw new Error(problem);
+    if (Deno.ppid !== this.#daemonPid) this.#daemonGone();
+    this.#handle({ kind: "time-passed" });
+    return this.#state.kind === "running";
   }
 
   /** Ends an idle guard if a helper process exits, because it could no longer start or kill a command. */
   async #watchHelpers(): Promise<void> {
-    const { command, killer, workload, logger } = this.#options;
+    const { command, tree: { killer }, logger } = this.#options;
     await Promise.race([command.status, killer.ended]);
     if (this.#state.kind !== "idle") return;
     logger.error("a helper process has exited");
-    // A new killer, because the old one may be the process that exited.
-    await killWorkload(workload);
     this.#handle({ kind: "helper-gone" });
   }
 
   #daemonGone(): void {
     this.#handle({ kind: "daemon-gone" });
-    const { workload, afterDaemonDeath } = this.#options;
-    this.#release ??= afterDaemonDeath(workload, this.#left);
+    const { tree, afterDaemonDeath } = this.#options;
+    this.#release ??= afterDaemonDeath(tree.workload, this.#finished.promise);
   }
 
   /** The only function that changes the state. It immediately takes the actions that a new state requires. */
   #handle(event: GuardEvent): void {
     const before = this.#state;
     this.#state = nextGuardState(before, event, monotonicNow());
+    const isKill = this.#state.kind === "killing" && before.kind !== "killing";
+    if (isKill && event.kind !== "exited") this.#details.wasKilled = true;
     if (this.#state.kind !== before.kind) this.#enter(this.#state);
     clearTimeout(this.#timer);
     const waitMs = changesAt(this.#state) - monotonicNow();
     if (waitMs === Infinity) return;
     const wake = () => this.#handle({ kind: "time-passed" });
-    this.#timer = setTimeout(wake, Math.min(Math.max(waitMs, 0), MAX_TIMER_MS));
+    this.#timer = setTimeout(wake, Math.min(Math.max(waitMs, 0), RESUME_CHECK_MS));
   }
 
   #enter(state: GuardState): void {
     switch (state.kind) {
       case "terminating":
-        this.#signal((command) => command.terminate());
+        this.#options.command.terminate(this.#stopSignal);
         if (state.cause === "deadline") this.#report({ kind: "expiring" });
         return;
       case "killing":
-        this.#signal((command) => command.kill());
+        this.#options.command.kill();
+        this.#killing.abort();
         return this.#inBackground(this.#finish(state.cause));
       case "finished":
         if (state.reason === "too-late") {
-          this.#refuse("The deadline is within the stop grace period");
+          const error = "The deadline is within the stop grace period";
+          this.#report({ kind: "not-started", error, isPermanent: false, isLate: true });
         }
-        return this.#finished.resolve();
-    }
-  }
-
-  #signal(act: (command: GuardedCommand) => void): void {
-    try {
-      act(this.#options.command);
-    } catch (error) {
-      // The command may have changed its user. The guard must continue.
-      this.#options.logger.error("cannot signal the command", { error: error as Error });
+        return this.#finished.resolve(undefined);
     }
   }
 
   async #start(order: RunOrder): Promise<void> {
-    const { command } = this.#options;
+    const { command, tree, logger } = this.#options;
     const outcome = await this.#launch(order).catch((error: Error) => error);
     if (outcome instanceof Error) return this.#cannotStart(outcome.message, false);
     if (outcome.kind === "refused") return this.#cannotStart(outcome.problem, true);
@@ -236,21 +262,35 @@ class Guard implements AsyncDisposable {
     }
     this.#report({ kind: "started", pid: command.pid });
     this.#output = this.#keepOutput(order, command.output()).catch((error) =>
-      this.#options.logger.error("cannot read the command's output", { error })
+      logger.error("cannot read the command's output", { error })
     );
-    await command.status;
+    this.#inBackground(tree.keepMarked((reason) => {
+      if (order.reportsUntracked) this.#report({ kind: "untracked", reason });
+    }, this.#killing.signal));
+    // It rejects when the workload is killed, or cannot be searched, which the kill reports.
+    await this.#untilExited().catch(() => {});
     this.#handle({ kind: "exited" });
+  }
+
+  /** During a stop, waits for all processes: a shell exits before the program that it has started. */
+  async #untilExited(): Promise<void> {
+    const { command, tree } = this.#options;
+    const startedAt = monotonicNow();
+    const { success } = await command.status;
+    if (this.#state.kind === "terminating") {
+      const { signal } = this.#killing;
+      await tree.untilExited({ group: command.pid, stopSignal: this.#stopSignal, signal });
+    } else if (this.#state.kind === "running" && success) {
+      if (tree.hasOrphans()) this.#details.error = DAEMONIZED;
+      else if (monotonicNow() - startedAt < QUICK_EXIT_MS) this.#details.error = HANDED_OVER;
+    }
   }
 
   async #launch(order: RunOrder): Promise<LaunchOutcome> {
     const { command } = this.#options;
+    if (!await this.#prepareStart(order)) return { kind: "gone" };
     if (order.relay === undefined) return await command.run(order);
-    try {
-      this.#relay = this.#openRelay(order.relay);
-    } catch (error) {
-      command.kill();
-      throw error;
-    }
+    this.#relay = this.#openRelay(order.relay);
     const { connectString } = this.#relay;
     return await command.run({
       ...order,
@@ -272,16 +312,10 @@ class Guard implements AsyncDisposable {
     });
   }
 
-  #refuse(error: string): void {
-    this.#report({ kind: "not-started", error, isPermanent: false });
-  }
-
-  async #cannotStart(error: string, isPermanent: boolean): Promise<void> {
-    await this.#options.command.status;
-    // If it was killed meanwhile, "ended" is reported instead.
-    if (this.#state.kind === "killing" || this.#state.kind === "finished") return;
-    this.#report({ kind: "not-started", error, isPermanent });
-    this.#handle({ kind: "not-started" });
+  #cannotStart(error: string, isPermanent: boolean): void {
+    // If it was stopped meanwhile, "ended" is reported instead.
+    if (this.#state.kind === "running") this.#refusal = { error, isPermanent };
+    this.#handle({ kind: "exited" });
   }
 
   async #keepOutput(order: RunOrder, output: AsyncIterable<Uint8Array>): Promise<void> {
@@ -294,37 +328,35 @@ class Guard implements AsyncDisposable {
     for await (const bytes of output) await log.write(bytes);
   }
 
-  /** Reports the end of the command after killing its workload, and continues to kill surviving processes. */
+  /** Kills the workload, runs the after-stop hook and reports the end. Continues to kill surviving processes. */
   async #finish(cause: EndCause): Promise<void> {
-    const [{ code, signal }, result] = await Promise.all([
-      this.#options.command.status,
-      this.#killWorkload(),
-    ]);
-    const { killed, left } = result;
+    const { command, tree, logger } = this.#options;
+    const cleanUp = () =>
+      cleanUpWorkload({ ...tree.workload, afterStop: this.#afterStop }, {
+        kill: () => tree.kill(this.#closing.signal),
+        onSpawn: (pid) => tree.exclude(pid),
+        logger,
+      });
+    let { left, remains } = await cleanUp();
     // Before the report, because the next command may use the same port.
     await this.#relay?.[Symbol.asyncDispose]();
-    if (killed > 0) this.#options.logger.info("processes of the command were killed", { killed });
-    if (left === undefined) {
-      this.#options.logger.error("cannot search for processes of the command");
+    if (left === 0) await tree.killer.setState("idle");
+    const { code, signal } = left === 0 ? await command.status : { code: null, signal: "SIGKILL" };
+    const exit = { code: signal === null ? code : null, signal, cause, leftovers: left ?? null };
+    this.#report(
+      this.#refusal
+        ? { kind: "not-started", ...this.#refusal, remains: remains?.reason }
+        : { kind: "ended", ...exit, ...this.#details, remains: remains?.reason },
+    );
+    while (left) {
+      logger.error("processes survive SIGKILL", { left });
+      await delay(KILL_INTERVAL_MS, { signal: this.#closing.signal });
+      // A living daemon repeats the hook itself, and may have started the next command by now.
+      if (this.#release === undefined) ({ left } = await tree.kill(this.#closing.signal));
+      else ({ left, remains } = await cleanUp());
     }
-    this.#report({
-      kind: "ended",
-      code: signal === null ? code : null,
-      signal,
-      cause,
-      leftovers: left ?? null,
-    });
-    this.#leftovers = left;
-    while (this.#leftovers) {
-      this.#options.logger.error("processes survive SIGKILL", { left: this.#leftovers });
-      this.#leftovers = (await this.#killWorkload()).left;
-    }
+    this.#finished.resolve(remains);
     this.#handle({ kind: "ended" });
-  }
-
-  #killWorkload(): Promise<KillResult> {
-    const { workload, killer, logger } = this.#options;
-    return killWithRetries(workload, { killer, logger, signal: this.#closing.signal });
   }
 
   #report(report: GuardReport): void {

@@ -40,12 +40,18 @@ export class GuardPool implements AsyncDisposable {
   /** The guards whose processes may still exist. */
   readonly #links = new Set<GuardLink>();
   readonly #filling: Promise<void>;
+  #hasCgroup: boolean | undefined;
   #lastError: unknown;
   #check: { link: GuardLink; answers: Promise<boolean>; startedAt: number } | undefined;
 
   constructor(options: GuardPoolOptions) {
     this.#options = options;
     this.#filling = this.#keepFilled();
+  }
+
+  /** Whether the latest guard got a cgroup; undefined until one is ready. */
+  get hasCgroup(): boolean | undefined {
+    return this.#hasCgroup;
   }
 
   /** Checks in advance that the guard responds, so that `acquire` does not have to wait for it. */
@@ -137,6 +143,7 @@ export class GuardPool implements AsyncDisposable {
     try {
       const workload = await link.ready(limit);
       for (let count = 0; count < CLOCK_REQUESTS; count++) await link.requestClock(limit);
+      this.#hasCgroup = workload.cgroup !== undefined;
       return workload;
     } catch (error) {
       link.kill();

@@ -1,5 +1,5 @@
 import { parseSession, type SessionText } from "../relay/session_text.ts";
-import type { RelayedEnsemble } from "./command_options.ts";
+import type { HookCall, RelayedEnsemble } from "./command_options.ts";
 import { isWorkloadId } from "./workload.ts";
 
 /**
@@ -14,8 +14,14 @@ export type GuardOrder =
   | { kind: "signal"; signal: string }
   | { kind: "stop"; graceMs: number };
 
+/** A standby gets its hooks with its activation. */
+export interface Hooks {
+  beforeStart?: HookCall;
+  afterStop?: HookCall;
+}
+
 /** Starts the command. A guard runs only one. */
-export interface RunOrder {
+export interface RunOrder extends Hooks {
   kind: "run";
   command: readonly string[];
   /** Added to the environment of the guard; names must be valid in a shell. */
@@ -26,6 +32,9 @@ export interface RunOrder {
   logKept: number;
   deadline: number | null;
   stopGraceMs: number;
+  stopSignal?: Deno.Signal;
+  /** Daemons of earlier versions reject the report "untracked". */
+  reportsUntracked?: boolean;
   /** The command connects to this ensemble through a relay in the guard. */
   relay?: RelayedEnsemble;
   /** The standard input of the command stays open for its activation. */
@@ -33,7 +42,8 @@ export interface RunOrder {
 }
 
 /** Gives a standby a deadline, and then sends the variables to it. */
-export interface ActivateOrder extends Pick<RunOrder, "environment" | "deadline" | "stopGraceMs"> {
+export interface ActivateOrder
+  extends Hooks, Pick<RunOrder, "environment" | "deadline" | "stopGraceMs"> {
   kind: "activate";
 }
 
@@ -44,14 +54,17 @@ export type EndCause = "exit" | "stop" | "deadline";
  * Messages from a guard on its stdout, one JSON document per line. The first is "ready" and identifies the
  * workload to come. The last is "ended" or "not-started". A guard that exits without either was killed: then
  * the command is only dead after killWorkload(). `leftovers` is the number of processes that survived so far,
- * or null if the search failed; the guard exits only when it has killed them.
+ * or null if the search failed; the guard exits only when it has killed them. `remains` is the reason why
+ * leadership must not be released yet.
  */
 export type GuardReport =
   | { kind: "ready"; workloadId: string; cgroup?: string }
   | { kind: "clock"; id: number; now: number }
   | { kind: "started"; pid: number }
   | { kind: "activated" }
-  | { kind: "not-started"; error: string; isPermanent: boolean }
+  | { kind: "not-started"; error: string; isPermanent: boolean; isLate?: boolean; remains?: string }
+  /** `Workload.untracked` has changed. */
+  | { kind: "untracked"; reason?: string }
   /** All sessions that the command has open through the relay; sent when they change. */
   | { kind: "sessions"; sessions: readonly SessionText[] }
   | { kind: "expiring" }
@@ -61,6 +74,9 @@ export type GuardReport =
     signal: string | null;
     cause: EndCause;
     leftovers: number | null;
+    remains?: string;
+    wasKilled?: boolean;
+    error?: string;
   };
 
 /** A line is not a valid message. */
@@ -140,6 +156,13 @@ const sessions: FieldType = {
   holds: (value) => Array.isArray(value) && value.every(isSession),
 };
 
+const hook = optional({ name: "a hook", holds: isHookCall });
+
+export function isHookCall(value: unknown): value is HookCall {
+  return isObject(value) && words.holds(value.argv) && span.holds(value.timeoutMs) &&
+    variables.holds(value.environment) && text.holds(value.cwd);
+}
+
 const ORDERS: Readonly<Record<GuardOrder["kind"], Fields>> = {
   "clock": { id: whole },
   "run": {
@@ -151,10 +174,20 @@ const ORDERS: Readonly<Record<GuardOrder["kind"], Fields>> = {
     logKept: whole,
     deadline: orNull(number),
     stopGraceMs: span,
+    stopSignal: optional(signal),
+    reportsUntracked: optional(flag),
+    beforeStart: hook,
+    afterStop: hook,
     relay: optional(relay),
     isStandby: optional(flag),
   },
-  "activate": { environment: variables, deadline: orNull(number), stopGraceMs: span },
+  "activate": {
+    environment: variables,
+    deadline: orNull(number),
+    stopGraceMs: span,
+    beforeStart: hook,
+    afterStop: hook,
+  },
   "deadline": { deadline: orNull(number) },
   "signal": { signal },
   "stop": { graceMs: span },
@@ -165,7 +198,13 @@ const REPORTS: Readonly<Record<GuardReport["kind"], Fields>> = {
   "ready": { workloadId, cgroup: optional(text) },
   "started": { pid: whole },
   "activated": {},
-  "not-started": { error: text, isPermanent: flag },
+  "not-started": {
+    error: text,
+    isPermanent: flag,
+    isLate: optional(flag),
+    remains: optional(text),
+  },
+  "untracked": { reason: optional(text) },
   "sessions": { sessions },
   "expiring": {},
   "ended": {
@@ -173,6 +212,9 @@ const REPORTS: Readonly<Record<GuardReport["kind"], Fields>> = {
     signal: orNull(signal),
     cause,
     leftovers: orNull(whole),
+    remains: optional(text),
+    wasKilled: optional(flag),
+    error: optional(text),
   },
 };
 

@@ -16,14 +16,13 @@ export type GuardState =
   | { kind: "finished"; reason: FinishReason };
 
 /** Why the command has ended, or was never started. */
-export type FinishReason = "ended" | "not-started" | "too-late" | "daemon-gone" | "helper-gone";
+export type FinishReason = "ended" | "too-late" | "daemon-gone" | "helper-gone";
 
 /** The events that change the state. */
 export type GuardEvent =
   | { kind: "time-passed" }
   | { kind: "run"; limit: TimeLimit }
   | { kind: "activate"; limit: TimeLimit }
-  | { kind: "not-started" }
   | { kind: "deadline"; deadline: number }
   | { kind: "stop"; graceMs: number }
   | { kind: "exited" }
@@ -89,7 +88,6 @@ function afterEvent(state: GuardState, event: GuardEvent, now: number): GuardSta
     case "helper-gone":
       return state.kind === "idle" ? { kind: "finished", reason: event.kind } : state;
     case "ended":
-    case "not-started":
       return { kind: "finished", reason: event.kind };
   }
 }

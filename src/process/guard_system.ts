@@ -1,18 +1,14 @@
 import { withLimit } from "../async/abortable.ts";
-import type { Logger } from "../log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
-import type { CommandEnd } from "./command_state.ts";
-import { ProcessGroup } from "./process_group.ts";
-import { killWorkload, type Workload } from "./workload.ts";
+import { type KillResult, killWorkload, type Workload } from "./workload.ts";
 
 /** The functions with which the daemon starts and kills processes; tests replace them. */
 export interface GuardSystem {
   spawn(argv: readonly string[], environment: Readonly<Record<string, string>>): GuardProcess;
-  openGroup(pid: number): { kill(logger: Logger): Promise<void> };
   killWorkload(
     workload: Workload,
     options: { signal: AbortSignal },
-  ): Promise<{ killed: number; left: number }>;
+  ): Promise<KillResult>;
   now(): number;
   limits: GuardLimits;
 }
@@ -35,7 +31,6 @@ export interface GuardLimits {
 /** Uses the real processes of this host. */
 export const HOST: GuardSystem = {
   spawn: spawnGuard,
-  openGroup: (pid) => new ProcessGroup(pid),
   killWorkload,
   now: () => monotonicNow(),
   limits: {
@@ -48,22 +43,12 @@ export const HOST: GuardSystem = {
   },
 };
 
-/** Kills a workload whose guard cannot do it; never rejects. */
-export async function killOrphanedWorkload(
-  workload: Workload,
-  { system, logger }: { system: GuardSystem; logger: Logger },
-): Promise<Pick<CommandEnd, "leftovers" | "isGone">> {
-  try {
-    const { left } = await withLimit(
-      (signal) => system.killWorkload(workload, { signal }),
-      { act: "Killing the command", timeoutMs: system.limits.killWorkloadMs },
-    );
-    if (left > 0) logger.error("processes of the command survive SIGKILL", { left });
-    return { leftovers: left, isGone: left === 0 };
-  } catch (error) {
-    logger.error("cannot search for processes of the command", { error: error as Error });
-    return { leftovers: 0, isGone: false };
-  }
+/** Kills the processes of a workload whose guard cannot do it. */
+export function killWithLimit(workload: Workload, system: GuardSystem): Promise<KillResult> {
+  return withLimit(
+    (signal) => system.killWorkload(workload, { signal }),
+    { act: "Killing the command", timeoutMs: system.limits.killWorkloadMs },
+  );
 }
 
 /** The process of a guard, as the daemon uses it. */

@@ -1,7 +1,8 @@
+import { trySignal } from "../os/processes.ts";
 import type { Confinement } from "./confinement.ts";
 import { encodeLaunch, type Launch, launcherArgv, launchProblem } from "./launch_script.ts";
+import type { HostTools } from "./shell.ts";
 import type { Workload } from "./workload.ts";
-import type { HostTools } from "./workload_killer.ts";
 
 /** Whether the command is running, or why it could not start. */
 export type LaunchOutcome =
@@ -81,23 +82,15 @@ export class GuardedCommand {
     this.#child.kill(name);
   }
 
-  /** Sends SIGTERM to its process group. */
-  terminate(): void {
-    this.#signalGroup("SIGTERM");
-    // A stopped process handles SIGTERM only after SIGCONT.
-    this.#signalGroup("SIGCONT");
+  /** Sends the stop signal to its process group. */
+  terminate(name: Deno.Signal): void {
+    trySignal(-this.pid, name);
+    // A stopped process handles the signal only after SIGCONT.
+    trySignal(-this.pid, "SIGCONT");
   }
 
   /** Kills its process group. */
   kill(): void {
-    this.#signalGroup("SIGKILL");
-  }
-
-  #signalGroup(name: Deno.Signal): void {
-    try {
-      Deno.kill(-this.pid, name);
-    } catch (error) {
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    }
+    trySignal(-this.pid, "SIGKILL");
   }
 }

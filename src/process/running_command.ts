@@ -1,12 +1,14 @@
 import type { SessionCredentials } from "zookeeper";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import { RESUME_CHECK_MS } from "../os/clock.ts";
 import { parseSession } from "../relay/session_text.ts";
 import type { RunContext } from "./command_options.ts";
 import { type CommandEnd, CommandStartError } from "./command_state.ts";
 import type { CommandReport, GuardLink } from "./guard_link.ts";
-import type { RunOrder } from "./guard_protocol.ts";
-import { type GuardSystem, killOrphanedWorkload } from "./guard_system.ts";
+import type { ActivateOrder, RunOrder } from "./guard_protocol.ts";
+import { type GuardSystem, killWithLimit } from "./guard_system.ts";
+import { cleanUpWorkload } from "./hooks.ts";
 import type { Workload } from "./workload.ts";
 
 const NEVER_RAN: CommandEnd = {
@@ -27,7 +29,9 @@ export interface RunningCommand {
   readonly ended: Promise<CommandEnd>;
   /** Sends a signal, such as "SIGHUP", to the command's own process. */
   signal(name: string): void;
-  /** Sends SIGTERM, and SIGKILL after the grace period or at the deadline; resolves like `ended`. */
+  /** The grace period for a planned stop. */
+  readonly stopTimeoutMs?: number;
+  /** Sends the stop signal, and SIGKILL after the grace period or at the deadline; resolves like `ended`. */
   stop(graceMs?: number): Promise<CommandEnd>;
 }
 
@@ -38,15 +42,13 @@ export interface SupervisedCommandOptions {
   context: RunContext;
   /** Without the deadline, which comes from the context. */
   order: Omit<RunOrder, "kind" | "deadline">;
+  stopTimeoutMs?: number;
   logger: Logger;
+  /** Called when the workload must be recorded again. */
+  onWorkload?: (workload: Workload) => void;
   /** Called with all sessions that the command has open through its relay. */
   onSessions?: (sessions: readonly SessionCredentials[]) => void;
 }
-
-type Progress =
-  | { kind: "starting" }
-  | { kind: "running"; pid: number; group: { kill(logger: Logger): Promise<void> } }
-  | { kind: "finished" };
 
 /** The command of one guard. If the guard fails, the daemon kills the command itself. */
 export class SupervisedCommand implements RunningCommand {
@@ -55,10 +57,10 @@ export class SupervisedCommand implements RunningCommand {
   readonly #activated = Promise.withResolvers<void>();
   readonly #ended = Promise.withResolvers<CommandEnd>();
   readonly #finished = new AbortController();
-  #progress: Progress = { kind: "starting" };
+  #progress: "starting" | "running" | "finished" = "starting";
+  #remains: string | undefined;
   #pid = 0;
   #unsubscribe: () => void = () => {};
-  #startableUntil = Infinity;
   #takingOver: Promise<void> | undefined;
 
   constructor(options: SupervisedCommandOptions) {
@@ -77,8 +79,21 @@ export class SupervisedCommand implements RunningCommand {
     return this.#ended.promise;
   }
 
+  get hasEnded(): boolean {
+    return this.#progress === "finished";
+  }
+
   get workload(): Workload {
     return this.#options.workload;
+  }
+
+  get stopTimeoutMs(): number | undefined {
+    return this.#options.stopTimeoutMs;
+  }
+
+  /** Why the command has ended with `isGone: false`. */
+  get remains(): string {
+    return this.#remains ?? "processes of the command may be alive";
   }
 
   /** Runs the command until its workload is dead; also resolves if it never starts. */
@@ -86,7 +101,6 @@ export class SupervisedCommand implements RunningCommand {
     const { link, order, context } = this.#options;
     this.#started.promise.catch(() => {});
     link.listen((report) => this.#handle(report));
-    this.#startableUntil = context.deadline() - order.stopGraceMs;
     link.send({ ...order, kind: "run", deadline: link.toGuardTime(context.deadline()) });
     this.#unsubscribe = context.onRenewal(() => this.#renew());
     const onGone = () => void this.#takeOver("guard-died");
@@ -119,14 +133,19 @@ export class SupervisedCommand implements RunningCommand {
   }
 
   /** Makes a standby active, with the deadline of this context. Also resolves if the command ends instead. */
-  async activate(context: RunContext, stopGraceMs: number): Promise<void> {
-    if (this.#progress.kind === "finished") return;
+  async activate(
+    context: RunContext,
+    terms: Omit<ActivateOrder, "kind" | "deadline">,
+  ): Promise<void> {
+    if (this.#progress === "finished") return;
     const { link, order } = this.#options;
+    const { stopGraceMs, afterStop } = terms;
+    if (afterStop !== undefined) this.#updateWorkload({ afterStop });
     this.#options = { ...this.#options, context, order: { ...order, stopGraceMs } };
     this.#unsubscribe();
     this.#unsubscribe = context.onRenewal(() => this.#renew());
     const deadline = link.toGuardTime(context.deadline());
-    link.send({ kind: "activate", environment: context.environment, deadline, stopGraceMs });
+    link.send({ kind: "activate", ...terms, deadline });
     await Promise.race([this.#activated.promise, this.ended]);
   }
 
@@ -137,15 +156,18 @@ export class SupervisedCommand implements RunningCommand {
   }
 
   async stop(graceMs: number = this.#options.order.stopGraceMs): Promise<CommandEnd> {
-    const { link, system: { limits }, logger } = this.#options;
-    if (this.#progress.kind === "finished") return await this.ended;
+    const { link, system, logger } = this.#options;
+    const { killSlackMs, answerMs } = system.limits;
+    if (this.#progress === "finished") return await this.ended;
     // The deadline may have moved closer without a notification, and it limits the grace period.
     this.#renew();
     link.send({ kind: "stop", graceMs });
-    if (await this.#endsWithin(this.#timeToKill(graceMs + limits.killSlackMs))) return this.ended;
+    if (await this.#endsBefore(system.now() + graceMs + killSlackMs)) return this.ended;
     // If the guard is only slow, it is harmless that the daemon kills the command first.
-    if (this.#progress.kind === "running") await this.#progress.group.kill(logger);
-    if (!await this.#endsWithin(limits.answerMs)) await this.#takeOver("guard-frozen");
+    await killWithLimit(this.workload, system)
+      .catch((error) => logger.error("could not kill the command", { error }));
+    const hookMs = this.workload.afterStop?.timeoutMs ?? 0;
+    if (!await this.#endsWithin(answerMs + hookMs)) await this.#takeOver("guard-frozen");
     return await this.ended;
   }
 
@@ -154,10 +176,20 @@ export class SupervisedCommand implements RunningCommand {
     link.send({ kind: "deadline", deadline: link.toGuardTime(context.deadline()) });
   }
 
-  // Waiting for a slow guard must not delay the next leader, so it ends at the deadline.
-  #timeToKill(limitMs: number): number {
+  // Waiting for a slow guard must not delay the next leader, so it also ends at the deadline, which moves.
+  async #endsBefore(time: number): Promise<boolean> {
     const { context, system } = this.#options;
-    return Math.max(0, Math.min(limitMs, context.deadline() - system.now()));
+    while (true) {
+      const leftMs = Math.min(time, context.deadline()) - system.now();
+      if (await this.#endsWithin(Math.max(0, Math.min(leftMs, RESUME_CHECK_MS)))) return true;
+      if (leftMs <= 0) return false;
+    }
+  }
+
+  #updateWorkload(change: Partial<Workload>): void {
+    const workload = { ...this.workload, ...change };
+    this.#options.onWorkload?.(workload);
+    this.#options = { ...this.#options, workload };
   }
 
   #handle(report: CommandReport): void {
@@ -168,8 +200,15 @@ export class SupervisedCommand implements RunningCommand {
       case "activated":
         logger.info("command activated", { pid: this.#pid });
         return this.#activated.resolve();
+      case "untracked":
+        if (this.#progress === "finished") return;
+        if (report.reason) {
+          logger.warn("the command could survive its guard", { reason: report.reason });
+        }
+        return this.#updateWorkload({ untracked: report.reason });
       case "not-started":
-        return this.#settle(this.#startError(report.error, report.isPermanent));
+        this.#remains = report.remains;
+        return this.#settle(this.#startError(report));
       case "sessions":
         return this.#options.onSessions?.(report.sessions.map(parseSession));
       case "expiring":
@@ -177,34 +216,35 @@ export class SupervisedCommand implements RunningCommand {
           pid: this.#pid,
         });
       case "ended": {
-        const { code, signal, cause, leftovers } = report;
-        const isGone = leftovers === 0;
-        return this.#settle({ cause, code, signal, leftovers: leftovers ?? 0, isGone });
+        const { kind: _, cause, leftovers, remains, ...end } = report;
+        const isGone = leftovers === 0 && remains === undefined;
+        this.#remains = remains;
+        return this.#settle({ cause, ...end, leftovers: leftovers ?? 0, isGone });
       }
     }
   }
 
   #becomeRunning(pid: number): void {
-    if (this.#progress.kind !== "starting") return;
+    if (this.#progress !== "starting") return;
     this.#pid = pid;
-    this.#progress = { kind: "running", pid, group: this.#options.system.openGroup(pid) };
+    this.#progress = "running";
     this.#options.logger.info("command started", { pid, workloadId: this.workloadId });
     this.#started.resolve(pid);
   }
 
-  // The guard refuses to start a command near its deadline, but its report does not contain this reason.
-  #startError(message: string, isPermanent: boolean): CommandStartError {
-    // The guard decided by the deadline at the time of the order, which may have moved since.
-    const isLate = this.#options.system.now() >= this.#startableUntil;
-    return new CommandStartError(message, {
+  #startError(
+    { error, isPermanent, isLate }: { error: string; isPermanent?: boolean; isLate?: boolean },
+  ): CommandStartError {
+    return new CommandStartError(error, {
       problem: isLate ? "deadline" : "command",
-      isPermanent: isPermanent && !isLate,
+      isPermanent,
+      isGone: this.#remains === undefined,
     });
   }
 
   /** The guard is dead or does not respond: the daemon kills the workload and the guard. */
   #takeOver(cause: "guard-died" | "guard-frozen"): Promise<void> {
-    if (this.#progress.kind === "finished") return Promise.resolve();
+    if (this.#progress === "finished") return Promise.resolve();
     return this.#takingOver ??= this.#killAll(cause);
   }
 
@@ -215,12 +255,13 @@ export class SupervisedCommand implements RunningCommand {
       pid: this.#pid,
       guardPid: link.pid,
     });
-    const progress = this.#progress;
-    if (progress.kind === "running") await progress.group.kill(logger);
     link.kill();
-    const { leftovers, isGone } = await killOrphanedWorkload(this.workload, this.#options);
+    const kill = () => killWithLimit(this.workload, this.#options.system);
+    const { left: leftovers = 0, remains } = await cleanUpWorkload(this.workload, { kill, logger });
+    const isGone = remains === undefined;
+    this.#remains = remains?.reason;
     this.#settle(
-      progress.kind === "running"
+      this.#progress === "running"
         ? { cause, code: null, signal: "SIGKILL", leftovers, isGone }
         : new CommandStartError("Cannot start the command: its guard process failed", {
           problem: "guard",
@@ -231,23 +272,29 @@ export class SupervisedCommand implements RunningCommand {
 
   /** Called at the end of every command, even if it did not start. */
   #settle(outcome: CommandEnd | CommandStartError): void {
-    if (this.#progress.kind === "finished") return;
-    this.#progress = { kind: "finished" };
+    if (this.#progress === "finished") return;
+    this.#progress = "finished";
     if (outcome instanceof CommandStartError) {
       this.#started.reject(outcome);
       this.#ended.resolve({ ...NEVER_RAN, isGone: outcome.isGone });
     } else {
       this.#logEnd(outcome);
       this.#started.reject(
-        this.#startError("The command was stopped before it had started", false),
+        this.#startError({
+          error: "The command was stopped before it had started",
+          isLate: outcome.cause === "deadline",
+        }),
       );
       this.#ended.resolve(outcome);
     }
     this.#finished.abort();
   }
 
-  #logEnd({ cause, code, signal, leftovers, isGone }: CommandEnd): void {
-    this.#options.logger.info("command ended", {
+  #logEnd({ cause, code, signal, leftovers, isGone, wasKilled, error }: CommandEnd): void {
+    const { logger } = this.#options;
+    if (wasKilled) logger.warn("the command did not stop in time and was killed", { cause });
+    if (error !== undefined) logger.warn("the command cannot run like this", { reason: error });
+    logger.info("command ended", {
       pid: this.#pid,
       cause,
       code: code ?? undefined,

@@ -3,11 +3,12 @@ import { abortable } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
-import type { CommandOptions, RunContext } from "./command_options.ts";
+import type { CommandOptions, Hook, RunContext } from "./command_options.ts";
 import { CommandStartError } from "./command_state.ts";
 import type { GuardLink } from "./guard_link.ts";
 import { GuardPool, type ReadyGuard } from "./guard_pool.ts";
-import { type GuardSystem, HOST, killOrphanedWorkload } from "./guard_system.ts";
+import { type GuardSystem, HOST, killWithLimit } from "./guard_system.ts";
+import { cleanUpWorkload } from "./hooks.ts";
 import { type RunningCommand, SupervisedCommand } from "./running_command.ts";
 import type { Workload } from "./workload.ts";
 
@@ -29,8 +30,25 @@ export interface SupervisorOptions {
   beforeStart?: () => Promise<void>;
   /** Called with all sessions that the command has open through its relay; must not throw. */
   onSessions?: (sessions: readonly SessionCredentials[]) => void;
+  /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
+  unfinished?: Unfinished;
   /** The processes of this host by default. */
   system?: GuardSystem;
+}
+
+/** A workload whose command has ended, but that may still be active. */
+export interface Unfinished {
+  workload: Workload;
+  reason: string;
+}
+
+/** How the processes of a command are found on this host, and what is wrong with that. */
+export interface Protection {
+  kind: "cgroup" | "subreaper";
+  /** Why the running command could survive. */
+  untracked?: string;
+  /** Why the last command may still be active. */
+  unfinished?: string;
 }
 
 /** Runs one command at a time. Each runs under a guard process, which kills it at its deadline. */
@@ -38,20 +56,48 @@ export class Supervisor implements AsyncDisposable {
   readonly #options: SupervisorOptions;
   readonly #system: GuardSystem;
   readonly #guards: GuardPool;
+  readonly #cwd = Deno.cwd();
   #running: { command: SupervisedCommand; finished: Promise<void> } | undefined;
-  /** The last workload, if some of its processes may be alive. */
-  #survivors: Workload | undefined;
+  #unfinished: Unfinished | undefined;
 
   constructor(options: SupervisorOptions) {
     const { guard, guardEnvironment = {}, logger, system = HOST } = options;
     this.#options = options;
     this.#system = system;
+    this.#unfinished = options.unfinished;
     this.#guards = new GuardPool({
       argv: guard,
       environment: guardEnvironment,
       system,
       logger,
     });
+  }
+
+  /** Undefined until a guard is ready. */
+  get protection(): Protection | undefined {
+    const { hasCgroup } = this.#guards;
+    return hasCgroup === undefined ? undefined : {
+      kind: hasCgroup ? "cgroup" : "subreaper",
+      untracked: this.#running?.command.workload.untracked,
+      unfinished: this.#unfinished?.reason,
+    };
+  }
+
+  /**
+   * If the last command may still be active, kills it and runs its hook again; returns the reason if that fails.
+   * Waiting does not make untracked processes known, so they count only with `needsProof`.
+   */
+  async cleanUp({ needsProof = false } = {}): Promise<string | undefined> {
+    if (this.#running?.command.hasEnded) await this.#running.finished;
+    if (this.#unfinished === undefined) return undefined;
+    const { workload } = this.#unfinished;
+    const { logger, onWorkload } = this.#options;
+    const kill = () => killWithLimit(workload, this.#system);
+    const { remains } = await cleanUpWorkload(workload, { kill, logger });
+    const isDone = remains === undefined || remains.kind === "untracked" && !needsProof;
+    this.#unfinished = isDone ? undefined : { workload, reason: remains.reason };
+    if (isDone) onWorkload?.(undefined);
+    return this.#unfinished?.reason;
   }
 
   /** Makes the next `start` faster. */
@@ -76,11 +122,15 @@ export class Supervisor implements AsyncDisposable {
   async activate(context: RunContext, { signal }: { signal: AbortSignal }): Promise<void> {
     const command = this.#running?.command;
     if (command === undefined) return;
-    const { stopGraceMs: graceMs } = this.#order(context);
-    await untilLongEnough(context, { graceMs, now: () => this.#system.now(), signal });
+    const terms = this.#terms(context);
+    await untilLongEnough(context, {
+      graceMs: terms.stopGraceMs,
+      now: () => this.#system.now(),
+      signal,
+    });
     signal.throwIfAborted();
     this.#requireTime(context);
-    await abortable(command.activate(context, graceMs), signal);
+    await abortable(command.activate(context, terms), signal);
   }
 
   /** Sends a signal, such as "SIGHUP", to the command's own process, if one runs. */
@@ -88,9 +138,9 @@ export class Supervisor implements AsyncDisposable {
     this.#running?.command.signal(name);
   }
 
-  /** Stops the command gracefully and within its stop grace period, and then the guard. */
+  /** Stops the command gracefully and within its stop timeout, and then the guard. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#running?.command.stop();
+    await this.#running?.command.stop(this.#options.command.stopTimeoutMs);
     await this.#guards[Symbol.asyncDispose]();
     await this.#running?.finished;
   }
@@ -100,49 +150,54 @@ export class Supervisor implements AsyncDisposable {
     context: RunContext,
     signal: AbortSignal,
   ): Promise<SupervisedCommand> {
-    const { onWorkload = () => {}, onSessions, logger } = this.#options;
-    const order = this.#order(context);
+    const { onWorkload = () => {}, onSessions, logger, logFile, logKept } = this.#options;
+    const { argv, stopTimeoutMs, ...settings } = this.#options.command;
+    const order = { command: argv, ...settings, logFile, logKept, ...this.#terms(context) };
+    const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
     try {
       await this.#requireNothingLeft();
       await this.#options.beforeStart?.();
       const now = () => this.#system.now();
       await untilLongEnough(context, { graceMs: order.stopGraceMs, now, signal });
       this.#requireTime(context);
-      onWorkload(guard.workload);
+      onWorkload(workload);
     } catch (error) {
       this.#guards.discard(guard.link);
       throw error;
     }
     return new SupervisedCommand({
-      ...guard,
+      link: guard.link,
+      workload,
+      onWorkload,
+      stopTimeoutMs,
       system: this.#system,
       context,
-      order: { ...order, environment: context.environment, isStandby: context.isStandby },
+      order: { ...order, reportsUntracked: true, isStandby: context.isStandby },
       logger,
       onSessions,
     });
   }
 
-  #order({ maxStopGraceMs = Infinity }: RunContext) {
-    const { command: { argv, ...limits }, logFile, logKept } = this.#options;
-    const stopGraceMs = Math.min(limits.stopGraceMs, maxStopGraceMs);
-    return { command: argv, ...limits, stopGraceMs, logFile, logKept };
+  /** What an order takes from its context. */
+  #terms({ maxStopGraceMs = Infinity, environment, isStandby }: RunContext) {
+    const { stopGraceMs, beforeStart, afterStop, cwd = this.#cwd } = this.#options.command;
+    const call = (hook?: Hook) => hook && !isStandby ? { ...hook, environment, cwd } : undefined;
+    return {
+      environment,
+      stopGraceMs: Math.min(stopGraceMs, maxStopGraceMs),
+      beforeStart: call(beforeStart),
+      afterStop: call(afterStop),
+    };
   }
 
   /** Two commands must never run at the same time, even if the first one survives SIGKILL. */
   async #requireNothingLeft(): Promise<void> {
-    if (this.#survivors === undefined) return;
-    const { isGone } = await killOrphanedWorkload(this.#survivors, {
-      system: this.#system,
-      logger: this.#options.logger,
-    });
-    if (!isGone) {
-      throw new CommandStartError("Cannot start the command: the previous one may be alive", {
-        problem: "guard",
-        isGone,
-      });
-    }
-    this.#survivors = undefined;
+    const reason = await this.cleanUp();
+    if (reason === undefined) return;
+    throw new CommandStartError(
+      `Cannot start the command: the previous one may be alive: ${reason}`,
+      { problem: "guard", isGone: false },
+    );
   }
 
   #requireTime(context: RunContext): void {
@@ -156,7 +211,7 @@ export class Supervisor implements AsyncDisposable {
     await command.run();
     const { isGone } = await command.ended;
     if (isGone) this.#options.onWorkload?.(undefined);
-    else this.#survivors = command.workload;
+    else this.#unfinished = { workload: command.workload, reason: command.remains };
     this.#running = undefined;
     this.#guards.release(link, { isDone: isGone });
   }

@@ -42,12 +42,13 @@ export async function runWorkerCommand(
   followed: FollowedLeader,
   signal: AbortSignal,
 ): Promise<void> {
-  const { command: { argv, stopGraceMs, logMaxBytes }, ...others } = options;
+  const { command: { argv, stopGraceMs, stopTimeoutMs, stopSignal, logMaxBytes }, ...others } =
+    options;
   const { guard, logFile, logKept, logger, system } = others;
   await using addressFile = new ServiceAddressFile(options.addressPath, logger);
   await using supervisor = new Supervisor({
     guard,
-    command: { argv, stopGraceMs, logMaxBytes },
+    command: { argv, stopGraceMs, stopTimeoutMs, stopSignal, logMaxBytes },
     logFile,
     logKept,
     logger,

@@ -3,7 +3,6 @@ import { prepareRelease, releaseSession } from "../../daemon/release_session.ts"
 import { createLogger } from "../../log/logger.ts";
 import { runGuard } from "../../process/guard.ts";
 import { LineWriter } from "../../process/lines.ts";
-import { killWorkload, type Workload } from "../../process/workload.ts";
 import type { CommandContext } from "../command_context.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";
@@ -30,21 +29,13 @@ export async function guard(options: Options, context: CommandContext): Promise<
       user: options.parsed("user", JSON.parse),
       withheld: options.list("unset"),
     },
-    afterDaemonDeath: async (own, left) => {
+    afterDaemonDeath: async ({ id }, remains) => {
       if (sessionFile === undefined) return;
       // Each step of the release has a timeout of its own.
       const { signal } = new AbortController();
-      const kill = async (workload: Workload) => {
-        if (workload.id !== own.id) return await killWorkload(workload);
-        const count = await left;
-        if (count === undefined) throw new Error("Cannot search for processes of the command");
-        return { left: count };
-      };
-      await releaseSession(sessionFile, { logger, signal, kill });
+      await releaseSession(sessionFile, { logger, signal, guarded: { id, remains } });
     },
-    release: sessionFile === undefined
-      ? []
-      : [...ownProgram(), "release", "--session-file", sessionFile],
+    release: { program: ownProgram(), sessionFile },
   });
   finished.abort();
   await preparing;

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { type ReleaseOutcome, releaseSession } from "../../daemon/release_session.ts";
 import { createLogger, describeError } from "../../log/logger.ts";
+import { isWorkloadId, killWorkload } from "../../process/workload.ts";
 import type { CommandContext } from "../command_context.ts";
 import {
   EXIT_OK,
@@ -15,6 +16,12 @@ import { UsageError } from "../errors.ts";
 /** Closes the session of a dead daemon and prints the result in one line. */
 export async function release(options: Options, context: CommandContext): Promise<number> {
   const file = options.text("session-file");
+  const id = options.text("workload");
+  if (id !== undefined) {
+    if (!isWorkloadId(id)) throw new UsageError("--workload needs a value of MASTERD_WORKLOAD_ID");
+    const { left } = await killWorkload({ id });
+    if (file === undefined) return left === 0 ? EXIT_OK : EXIT_PROCESSES_LEFT;
+  }
   if (file === undefined) throw new UsageError("--session-file FILE is missing");
   const outcome = await releaseSession(resolve(context.workingDirectory, file), {
     logger: createLogger("release"),
@@ -37,6 +44,8 @@ function messageOf(outcome: ReleaseOutcome): string {
     case "still-held":
       return "the daemon is running and holds the lock on the session file; nothing was changed";
     case "processes-left":
+    case "hook-failed":
+    case "untracked":
       return `the session was not closed, because the command may still be running: ${outcome.reason}`;
     case "address-left":
       return `the virtual IP address cannot be removed; it will expire, and then the session: ${
@@ -58,6 +67,8 @@ function exitCodeOf(outcome: ReleaseOutcome): number {
     case "still-held":
       return EXIT_STILL_HELD;
     case "processes-left":
+    case "hook-failed":
+    case "untracked":
     case "address-left":
       return EXIT_PROCESSES_LEFT;
     case "unreachable":

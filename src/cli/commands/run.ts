@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { parseConnectString } from "zookeeper";
+import { withLimit } from "../../async/abortable.ts";
 import { ConfigError, formatProblem } from "../../config/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import { parseQuorum } from "../../config/quorum.ts";
@@ -14,10 +15,11 @@ import { newRunFile } from "../../daemon/run_files.ts";
 import { StartError } from "../../daemon/start_error.ts";
 import { createLogger, describeError, type Logger } from "../../log/logger.ts";
 import type { Argv } from "../../process/command_options.ts";
+import { DAEMONIZED, detachingWarnings } from "../../process/detaching.ts";
 import { ForegroundCommand } from "../../process/foreground_command.ts";
+import { ProcessTree } from "../../process/process_tree.ts";
 import { findProgramProblem } from "../../process/program_check.ts";
-import { killWithRetries, type Workload } from "../../process/workload.ts";
-import { WorkloadKiller } from "../../process/workload_killer.ts";
+import { findHostTools } from "../../process/shell.ts";
 import {
   type RelayOptions,
   withConnectString,
@@ -32,6 +34,7 @@ import { accessOf, type AccessSettings } from "../../zookeeper_access/settings.t
 const EXIT_NO_PROGRAM = 127;
 /** Sessions that are not closed within this time expire by themselves. */
 const CLOSE_LIMIT_MS = 10_000;
+const STOP_TIMEOUT_MS = 90_000;
 
 /** Runs a program in the foreground, and closes its ZooKeeper sessions when it has died; returns its exit code. */
 export async function run(options: Options, context: CommandContext): Promise<number> {
@@ -51,12 +54,10 @@ export async function run(options: Options, context: CommandContext): Promise<nu
   warnOfProcessOne(warnings);
   const path = fileFrom(options, context) ?? await newRunFile({ logger: warnings, signal });
   await using file = await takeOverSessionFile(path, { logger: warnings, signal });
-  await using killer = new WorkloadKiller({
-    release: [...ownProgram(), "release", "--session-file", path],
-  });
-  const tools = await killer.prepare();
-  const id = crypto.randomUUID();
-  const workload = { id, cgroup: await killer.arm(id) };
+  for (const warning of detachingWarnings(argv)) context.printError(`masterd: warning: ${warning}`);
+  const tools = await findHostTools();
+  await using tree = new ProcessTree({ program: ownProgram(), sessionFile: path });
+  let { workload } = tree;
   const record = () =>
     file.write({ quorum, access, sessions: relay.sessions, workloads: [workload] });
   await using relay = openRelay({
@@ -71,20 +72,29 @@ export async function run(options: Options, context: CommandContext): Promise<nu
   await using notifications = NOTIFY_SOCKET
     ? await NotifyRelay.open(NOTIFY_SOCKET, logger)
     : undefined;
-  using command = new ForegroundCommand(withConnectString(argv, relay.connectString), {
-    workload,
-    tools,
-    environment: {
-      MASTERD_ZOOKEEPER: relay.connectString,
-      ...(notifications === undefined ? {} : { NOTIFY_SOCKET: notifications.path }),
-    },
-  });
+  await tree.killer.setState("running");
+  using command = tree.start(() =>
+    new ForegroundCommand(withConnectString(argv, relay.connectString), {
+      workload,
+      tools,
+      environment: {
+        MASTERD_ZOOKEEPER: relay.connectString,
+        ...(notifications === undefined ? {} : { NOTIFY_SOCKET: notifications.path }),
+      },
+    })
+  );
   const exited = new AbortController();
   const preparing = prepareRelease(path, exited.signal);
+  const marking = tree.keepMarked((untracked) => {
+    if (untracked) logger.warn("the command could survive masterd", { reason: untracked });
+    workload = { ...workload, untracked };
+    attempt(record, logger);
+  }, exited.signal);
   const { code } = await command.status;
+  await awaitRest(tree, command, { code, logger });
   exited.abort();
-  await preparing;
-  await killRest(workload, { killer, logger, signal });
+  await Promise.all([preparing, marking]);
+  await killRest(tree, { logger, signal });
   const closed = await relay.closeSessions({ timeoutMs: CLOSE_LIMIT_MS, signal });
   if (closed > 0) logger.info("closed the ZooKeeper sessions of the command", { closed });
   return code;
@@ -141,18 +151,33 @@ function openRelay(options: RelayOptions): ZooKeeperRelay {
   }
 }
 
+/** After a stop signal, the program gets time to stop even if the shell that started it has exited. */
+async function awaitRest(
+  tree: ProcessTree,
+  { stopSignal, stopRepeated, signalledGroup: group }: ForegroundCommand,
+  { code, logger }: { code: number; logger: Logger },
+): Promise<void> {
+  if (stopSignal !== undefined) {
+    await withLimit((signal) => tree.untilExited({ group, stopSignal, signal }), {
+      act: "Stopping the command",
+      timeoutMs: STOP_TIMEOUT_MS,
+      signal: stopRepeated,
+    }).catch(() => logger.warn("the command did not stop in time and is killed"));
+  } else if (code === 0 && tree.hasOrphans()) {
+    logger.warn("the command cannot run like this", { reason: DAEMONIZED });
+  }
+}
+
 /** The sessions must not be closed while a process of the command is alive. */
 async function killRest(
-  workload: Workload,
-  options: { killer: WorkloadKiller; logger: Logger; signal: AbortSignal },
+  tree: ProcessTree,
+  { logger, signal }: { logger: Logger; signal: AbortSignal },
 ): Promise<void> {
   for (;;) {
-    const { killed, left } = await killWithRetries(workload, options);
-    if (killed > 0) {
-      options.logger.info("killed processes that the command left behind", { killed });
-    }
+    const { killed, left } = await tree.kill(signal);
+    if (killed > 0) logger.info("killed processes that the command left behind", { killed });
     if (left === 0) return;
-    options.logger.error("processes of the command survive SIGKILL", { left });
+    logger.error("processes of the command survive SIGKILL", { left });
   }
 }
 

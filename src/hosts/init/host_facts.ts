@@ -1,6 +1,6 @@
 import type { InstalledPackage } from "../../daemon/own_program.ts";
 import { DEBIAN_ZOOKEEPER } from "../../daemon/zookeeper_server/server_choice.ts";
-import { REQUIRE_PROGRAM } from "../../process/program_check.ts";
+import requireProgram from "../../process/require_program.sh" with { type: "text" };
 import { DEBIAN_HOME } from "../daemons/apache_zookeeper.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted, runShell, type ShellOptions } from "../ssh.ts";
@@ -54,8 +54,8 @@ const MARK = "masterd-fact";
 const SCRIPT = `
 fact() { echo "${MARK} $*"; }
 existing() { local path=$1; until [[ -e $path ]]; do path=$(dirname -- "$path"); done; echo "$path"; }
+${requireProgram}
 refuse() { exit 1; }
-${REQUIRE_PROGRAM}
 echo
 fact time "$(date +%s)"
 fact identity "$(</proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net) $(uname -n)"

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { HANDED_OVER } from "../../../src/process/detaching.ts";
 import { until } from "../../support/until.ts";
 import { alive } from "./processes.ts";
 import { TestGuard } from "./test_guard.ts";
@@ -14,7 +15,10 @@ Deno.test("a guard reports how its command exited, and exits with it", async () 
     await using guard = await TestGuard.start();
     await guard.run(script);
     const end = { kind: "ended", code, signal, cause: "exit", leftovers: 0 } as const;
-    assert.deepEqual(await guard.report("ended"), end);
+    assert.deepEqual(
+      await guard.report("ended"),
+      code === 0 ? { ...end, error: HANDED_OVER } : end,
+    );
     assert.equal((await guard.ended).code, 0);
     assert.deepEqual(guard.reports.map(({ kind }) => kind), ["ready", "started", "ended"]);
   }

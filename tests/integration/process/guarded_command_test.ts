@@ -6,7 +6,7 @@ const SHELLS = [["bash", "bash"], ["the default shell", undefined]] as const;
 
 /** Runs the command and returns its output. */
 async function outputOf(launch: Partial<Launch>, bash: string | undefined): Promise<string> {
-  const tools = { hasParentDeathSignal: false, hasCgroup: false, bash };
+  const tools = { hasParentDeathSignal: false, bash };
   const command = new GuardedCommand({ id: "test" }, tools);
   const outcome = await command.run({ command: ["env"], environment: {}, ...launch });
   assert.deepEqual(outcome, { kind: "running" });
@@ -60,7 +60,7 @@ Deno.test("a launcher that received an incomplete command because its guard died
     environment: { A: "1" },
   };
   const all = encodeLaunch(launch);
-  const [program, ...args] = launcherArgv({ hasParentDeathSignal: false, hasCgroup: false }, {});
+  const [program, ...args] = launcherArgv({ hasParentDeathSignal: false }, {});
   for (let length = 0; length <= all.length; length++) {
     const child = new Deno.Command(program!, { args, stdin: "piped", stdout: "piped" }).spawn();
     const input = child.stdin.getWriter();
@@ -76,7 +76,6 @@ Deno.test("a launcher that received an incomplete command because its guard died
 Deno.test("run() reports that the launcher is gone", async () => {
   const command = new GuardedCommand({ id: "test" }, {
     hasParentDeathSignal: false,
-    hasCgroup: false,
   });
   command.kill();
   await command.status;

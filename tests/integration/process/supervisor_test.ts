@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { CommandStartError } from "../../../src/process/command_state.ts";
-import { ProcessGroup } from "../../../src/process/process_group.ts";
 import { alive } from "./processes.ts";
 import { SupervisedHost, TestRunContext } from "./supervised_host.ts";
 
@@ -169,40 +168,4 @@ Deno.test("the supervisor leaves no process behind when it is closed", async () 
   await host.supervisor[Symbol.asyncDispose]();
   assert.deepEqual(await alive([...pids, ...host.guardPids]), []);
   await host[Symbol.asyncDispose]();
-});
-
-/** Starts a process in its own process group. */
-function sleeper() {
-  const child = new Deno.Command("sleep", { args: ["1000"], detached: true }).spawn();
-  return {
-    pid: child.pid,
-    status: child.status,
-    async [Symbol.asyncDispose]() {
-      try {
-        child.kill("SIGKILL");
-      } catch {
-        // It has already exited.
-      }
-      await child.status;
-    },
-  };
-}
-
-Deno.test("ProcessGroup kills the process group that it was opened for", async () => {
-  await using host = await SupervisedHost.start({ command: SERVE });
-  await using process = sleeper();
-  await new ProcessGroup(process.pid).kill(host.logger);
-  assert.equal((await process.status).signal, "SIGKILL");
-});
-
-Deno.test("ProcessGroup does not kill another process that reuses the PID (T33)", async () => {
-  await using host = await SupervisedHost.start({ command: SERVE });
-  await using process = sleeper();
-  for (const then of ["1", "gone"] as const) {
-    const times = [then, "2"] as const;
-    let reads = 0;
-    await new ProcessGroup(process.pid, () => Promise.resolve(times[reads++]!)).kill(host.logger);
-    assert.equal(reads, 2);
-  }
-  assert.deepEqual(await alive([process.pid]), [process.pid]);
 });

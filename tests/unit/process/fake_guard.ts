@@ -144,15 +144,6 @@ export class FakeSystem implements GuardSystem {
     return guard;
   }
 
-  openGroup(pid: number) {
-    return {
-      kill: () => {
-        this.events.push(`group ${pid} killed`);
-        return Promise.resolve();
-      },
-    };
-  }
-
   killWorkload(workload: { id: string; cgroup?: string }) {
     this.events.push(`workload killed ${workload.cgroup ?? "without cgroup"}`);
     return this.onKillWorkload();

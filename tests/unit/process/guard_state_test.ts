@@ -26,7 +26,7 @@ const ALL_STATES: readonly GuardState[] = [
 const ALL_EVENTS: readonly GuardEvent[] = [
   TIME,
   { kind: "run", limit: FOREVER },
-  { kind: "not-started" },
+
   { kind: "deadline", deadline: Infinity },
   { kind: "stop", graceMs: 1e9 },
   { kind: "exited" },

@@ -3,7 +3,7 @@ import { delay } from "../../../src/async/delay.ts";
 import { endCommand, FakeRunContext, LIMIT, obey } from "./fake_guard.ts";
 import { supervised } from "./supervised.ts";
 
-const KILLED_BY_DAEMON = ["group 42 killed", "guard 0 killed", "workload killed /cgroup"];
+const KILLED_BY_DAEMON = ["guard 0 killed", "workload killed /cgroup"];
 
 Deno.test("ended resolves with the exit status of the command", async () => {
   await using own = supervised();
@@ -61,11 +61,11 @@ Deno.test("a command whose guard dies is killed by the daemon before it is repor
   own.system.guards[0]!.end();
   const end = await running.ended;
   assert.deepEqual([end.cause, end.leftovers, end.isGone], ["guard-died", 0, true]);
-  assert.deepEqual(own.system.events.slice(0, 2), ["group 42 killed", "workload killed /cgroup"]);
+  assert.deepEqual(own.system.events.slice(0, 1), ["workload killed /cgroup"]);
   await own.supervisor.start(new FakeRunContext(), LIMIT);
 });
 
-Deno.test("stop() works even if the guard is frozen: the daemon kills group, guard and leftovers", async () => {
+Deno.test("stop() works even if the guard is frozen: the daemon kills workload and guard", async () => {
   await using own = supervised();
   own.system.limits.checkIntervalMs = 3_600_000;
   const running = await own.supervisor.start(new FakeRunContext(), LIMIT);
@@ -74,7 +74,7 @@ Deno.test("stop() works even if the guard is frozen: the daemon kills group, gua
   own.system.guards[0]!.isFrozen.set(true);
   const { cause } = await running.stop(1);
   assert.equal(cause, "guard-frozen");
-  assert.deepEqual(own.system.events, ["group 42 killed", ...KILLED_BY_DAEMON]);
+  assert.deepEqual(own.system.events, ["workload killed /cgroup", ...KILLED_BY_DAEMON]);
 });
 
 Deno.test("stop() with a long grace period respects the deadline even if the guard is frozen (T18)", async () => {
@@ -95,7 +95,7 @@ Deno.test("a frozen guard is detected without a stop", async () => {
   const running = await own.supervisor.start(new FakeRunContext(), LIMIT);
   own.system.guards[0]!.isFrozen.set(true);
   assert.equal((await running.ended).cause, "guard-frozen");
-  assert.deepEqual(own.system.events.slice(0, 3), KILLED_BY_DAEMON);
+  assert.deepEqual(own.system.events.slice(0, 2), KILLED_BY_DAEMON);
 });
 
 Deno.test("one missed answer does not kill the guard, since this process may have been frozen (T5)", async () => {
@@ -121,7 +121,7 @@ Deno.test("ended reports a process that cannot be killed", async () => {
   assert.equal((await running.ended).isGone, false);
   await own.system.guard(1);
   assert.deepEqual(received.at(-1), { id: running.workloadId, cgroup: "/cgroup" });
-  assert.match(await own.log.line(/processes of the command survive SIGKILL/), /left=1/);
+  assert.equal(own.supervisor.protection?.unfinished, "1 processes of the command survive SIGKILL");
 });
 
 Deno.test("ended reports that the guard could not kill all processes, and lets it continue", async () => {

@@ -25,6 +25,7 @@ Deno.test("start() sends the guard the command and its deadline", async () => {
     stopGraceMs: 0,
     logFile: "/log/command.out",
     logMaxBytes: 1000,
+    reportsUntracked: true,
     logKept: 3,
   });
   assert.ok(order.deadline! <= deadline + CLOCK_AHEAD_MS);
@@ -80,7 +81,12 @@ Deno.test("start() reports a refusal during the last grace period as the end of 
     own.system.skippedMs = 20_000;
     // A later extension of the lease does not turn the refusal into a failure of the command.
     term.renew(Infinity);
-    guard.report({ kind: "not-started", error: "The lease ends", isPermanent: false });
+    guard.report({
+      kind: "not-started",
+      isLate: true,
+      error: "The lease ends",
+      isPermanent: false,
+    });
     guard.end();
   };
   await assert.rejects(own.supervisor.start(term, LIMIT), { problem: "deadline" });
