@@ -7,6 +7,8 @@ release() {
   # The kernel sends the signal again for each thread of the master.
   trap '' USR1
   [[ -e ${session_file} ]] || exit 0
+  # The log may have been rotated since the start.
+  [[ ! -w ${MASTERD_LOG_FILE:-} ]] || exec 2>>"${MASTERD_LOG_FILE}"
   exec "${MASTERD_BIN}" release --session-file "${session_file}" >/dev/null
 }
 

@@ -66,6 +66,7 @@ const NEEDS: Readonly<Record<string, Needs>> = {
 export const USES_LIBC: readonly string[] = [
   "jobmanager",
   "taskmanager",
+  "forward",
   "guard",
   "run",
   "release",

@@ -53,6 +53,8 @@ export function clusterDocument(
     state: leader?.state ?? null,
     // A newer leader may report a state of its command that this version does not know.
     command: (leader?.command ?? null) as CommandStatus | null,
+    ...(leader?.program && { program: leader.program }),
+    ...(leader?.virtualIps && { virtualIps: leader.virtualIps }),
     hasLeaderAnswered: leader !== undefined,
     history: history.map(pastLeadership),
     paused: pause ?? null,

@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { writeAll } from "zookeeper";
 import { abortable, withLimit } from "../async/abortable.ts";
 import { AnySignal } from "../async/any_signal.ts";
@@ -11,6 +12,7 @@ import { isLoopback, isWildcard } from "../config/locality.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { Fields, Logger } from "../log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
+import { resetConnection } from "../os/tcp_reset.ts";
 import { connect } from "../process/connect.ts";
 import { StartError } from "./start_error.ts";
 
@@ -147,13 +149,12 @@ class Forwarder {
       const limit = { act: "Waiting for the leader's service", timeoutMs, signal };
       const { connection, target } = await withLimit((signal) => this.#connect(signal), limit);
       using service = connection;
-      if (target !== this.#target) return;
+      if (target !== this.#target) return resetConnection(client);
       this.#forwarded.add(closing);
-      const copied = Promise.all([copy(client, service), copy(service, client)]);
-      // A reset by either side is a normal end, too.
-      await abortable(copied, signal).catch(() => {});
+      await copyBoth(client, service, signal);
       this.#forwarded.delete(closing);
     } catch (error) {
+      resetConnection(client);
       if (!signal.aborted) this.#warn("closing a held connection", { error: error as Error });
     }
   }
@@ -208,18 +209,49 @@ function leadsTo({ addr }: Deno.TcpListener, { localAddr, remoteAddr }: Deno.Tcp
   return remoteAddr.hostname === localAddr.hostname || isLoopback(remoteAddr.hostname);
 }
 
+interface Side {
+  readonly connection: Deno.TcpConn;
+  failure?: unknown;
+}
+
+/** After a failure or an abort, the peers get a reset, so that they do not take a part of a message for all of it. */
+async function copyBoth(
+  client: Deno.TcpConn,
+  service: Deno.TcpConn,
+  signal: AbortSignal,
+): Promise<void> {
+  const sides: [Side, Side] = [{ connection: client }, { connection: service }];
+  const copied = Promise.all([copy(sides[0], sides[1]), copy(sides[1], sides[0])]);
+  await abortable(copied, signal).catch(() => {
+    for (const { connection, failure } of sides) if (!failure) resetConnection(connection);
+  });
+}
+
 /** Copies one direction including its end, while the other may continue. A slow receiver slows down the sender. */
-async function copy(from: Deno.TcpConn, to: Deno.TcpConn): Promise<void> {
-  to.setNoDelay(true);
-  to.setKeepAlive(true);
+async function copy(from: Side, to: Side): Promise<void> {
+  to.connection.setNoDelay(true);
+  to.connection.setKeepAlive(true);
   const buffer = new Uint8Array(BUFFER_BYTES);
   while (true) {
-    const count = await from.read(buffer);
+    const count = await read(from, buffer);
     try {
-      if (count === null) return await to.closeWrite();
-      await writeAll(to, buffer.subarray(0, count));
-    } catch {
+      if (count === null) return await to.connection.closeWrite();
+      await writeAll(to.connection, buffer.subarray(0, count));
+    } catch (error) {
+      to.failure = error;
       return; // The receiver has closed, but its last reply may still be on the way in the other direction.
     }
   }
+}
+
+async function read(side: Side, buffer: Uint8Array): Promise<number | null> {
+  const count = await side.connection.read(buffer).catch((error) => {
+    side.failure = error;
+    throw error;
+  });
+  if (count !== null) return count;
+  // The kernel reports a reset only once. If a write got it, the read sees a normal end.
+  await setImmediate();
+  if (side.failure instanceof Deno.errors.ConnectionReset) throw side.failure;
+  return null;
 }

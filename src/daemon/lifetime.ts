@@ -16,6 +16,8 @@ export interface LifetimeOptions {
 export const EXIT_FATAL = 2;
 
 const SIGNALS = [["SIGTERM", 143], ["SIGINT", 130]] as const;
+/** Sent at logout and by logrotate. Logs are reopened without them. */
+const IGNORED_SIGNALS = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
 
 /**
  * Runs a daemon until SIGTERM, SIGINT or an unexpected error, and then gives it a limited time for a graceful
@@ -46,10 +48,9 @@ class Shutdown implements Disposable {
 
   constructor(options: LifetimeOptions) {
     this.#options = options;
-    for (const [name, code] of SIGNALS) {
-      const onSignal = () => this.#onSignal(name, code);
-      Deno.addSignalListener(name, onSignal);
-      this.#removeListeners.push(() => Deno.removeSignalListener(name, onSignal));
+    for (const [name, code] of SIGNALS) this.#handle(name, () => this.#onSignal(name, code));
+    for (const signal of IGNORED_SIGNALS) {
+      this.#handle(signal, () => options.logger.info("ignoring a signal", { signal }));
     }
     this.#listen("unhandledrejection", (event) => event.reason);
     this.#listen("error", (event) => event.error);
@@ -66,6 +67,11 @@ class Shutdown implements Disposable {
   [Symbol.dispose](): void {
     clearTimeout(this.#forceTimer);
     for (const remove of this.#removeListeners) remove();
+  }
+
+  #handle(name: Deno.Signal, listener: () => void): void {
+    Deno.addSignalListener(name, listener);
+    this.#removeListeners.push(() => Deno.removeSignalListener(name, listener));
   }
 
   #onSignal(name: string, code: number): void {

@@ -22,6 +22,9 @@ export interface ClusterDocument {
   state: StateStatus | null;
   /** Null while the leader does not answer, or if no command is configured. */
   command: CommandStatus | null;
+  /** As in the status of the leader; absent while it does not answer. */
+  program?: string;
+  virtualIps?: readonly string[];
   /** False: workers, state and command are not known. */
   hasLeaderAnswered: boolean;
   /** Newest first, at most 50. */

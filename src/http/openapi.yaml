@@ -515,6 +515,8 @@ components:
           anyOf: [{ $ref: "#/components/schemas/State" }, { type: "null" }]
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
+        program: { $ref: "#/components/schemas/Program" }
+        virtualIps: { $ref: "#/components/schemas/VirtualIps" }
         virtualIpProblem:
           type: string
           description: Why this master cannot add or announce the virtual IP address; absent if it can
@@ -627,6 +629,13 @@ components:
           anyOf: [{ $ref: "#/components/schemas/Leader" }, { type: "null" }]
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
+    Program:
+      type: string
+      description: The file name of the program of the leader's command
+    VirtualIps:
+      type: array
+      description: The addresses that a master holds while it leads
+      items: { type: string }
     CannotLead:
       type: string
       description: Why this standby could not take over, apart from its connection; absent if it could
@@ -700,6 +709,18 @@ components:
           items: { $ref: "#/components/schemas/Leadership" }
         paused:
           anyOf: [{ $ref: "#/components/schemas/Pause" }, { type: "null" }]
+        program: { $ref: "#/components/schemas/Program" }
+        virtualIps: { $ref: "#/components/schemas/VirtualIps" }
+        servers:
+          type: array
+          description: The ZooKeeper servers; absent while unknown
+          items:
+            type: object
+            required: [name, state]
+            additionalProperties: false
+            properties:
+              name: { type: string }
+              state: { type: string, description: As in `masterd quorum-status` }
         verdict: { $ref: "#/components/schemas/Verdict" }
         switchover: {
           type: boolean,
@@ -784,6 +805,7 @@ components:
       required: [severity, sentence, advice]
       additionalProperties: false
       properties:
+        name: { type: string, description: The name of the finding }
         severity: { enum: [ok, warning, critical] }
         sentence: { type: string }
         advice: { type: [string, "null"] }

@@ -16,6 +16,8 @@ export interface Route {
    */
   path: string;
   access: Access;
+  /** Answers OPTIONS like GET, because that is the default of HAProxy's checks. */
+  isHealthCheck?: boolean;
   answer: (request: Request, parameters: PathParameters) => Response | Promise<Response>;
 }
 
@@ -42,10 +44,9 @@ function answerOne(
     return parameters ? [{ route, parameters }] : [];
   });
   if (matches.length === 0) throw new RequestError(404, `There is no route ${path}`);
-  const method = request.method === "HEAD" ? "GET" : request.method;
-  const match = matches.find(({ route }) => route.method === method);
+  const match = matches.find(({ route }) => methodsOf(route).includes(request.method));
   if (match) return match.route.answer(request, match.parameters);
-  const allowed = allowedMethods(matches.map(({ route }) => route.method));
+  const allowed = matches.flatMap(({ route }) => methodsOf(route)).join(", ");
   return jsonResponse(
     405,
     { error: `${request.method} is not allowed here: use ${allowed}` },
@@ -53,8 +54,8 @@ function answerOne(
   );
 }
 
-function allowedMethods(methods: readonly Method[]): string {
-  return methods.flatMap((method) => method === "GET" ? ["GET", "HEAD"] : [method]).join(", ");
+function methodsOf({ method, isHealthCheck }: Route): string[] {
+  return method === "GET" ? ["GET", "HEAD", ...isHealthCheck ? ["OPTIONS"] : []] : [method];
 }
 
 // Without `new URL()`, which fails if the request has a malformed Host header.

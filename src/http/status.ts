@@ -25,6 +25,10 @@ export interface NodeStatus {
   workers: readonly WorkerStatus[];
   /** The state of the leader's command; null if none is configured. */
   command: CommandStatus | null;
+  /** The file name of the command's program; its arguments may contain secrets. */
+  program?: string;
+  /** The addresses that this master holds while it leads. */
+  virtualIps?: readonly string[];
   /** The stored state; null if this node is not the leader, or stores no state. */
   state: StateStatus | null;
   /** Whether this standby can read the state; absent if it is not a standby, or does not know. */
@@ -95,6 +99,8 @@ export interface ConnectionStatus {
   sessionId?: string;
   sessionTimeoutMs?: number;
   lastError?: string;
+  /** The newest transaction that a suspended session has seen, `0x1f`. */
+  lastZxid?: string;
   [detail: string]: string | number | undefined;
 }
 
@@ -114,6 +120,7 @@ export function statusRoutes(status: (options?: { maxWorkers: number }) => NodeS
     method: "GET",
     path,
     access: "public",
+    isHealthCheck: true,
     answer: () => answer(status({ maxWorkers: 0 })),
   });
   return [
@@ -121,6 +128,7 @@ export function statusRoutes(status: (options?: { maxWorkers: number }) => NodeS
       method: "GET",
       path: "/api/v1/status",
       access: "status",
+      isHealthCheck: true,
       answer: () => statusResponse(status()),
     },
     route("/leader", (now) => roleResponse(now, "leader")),

@@ -283,6 +283,8 @@ class Master {
       connection: services?.connection.value ?? { kind: "connecting" },
       workers: workers.list({ limit: maxWorkers }),
       command: command?.state.value,
+      program: configuration.jobmanager.command?.argv[0],
+      virtualIps: configuration.service.virtualIps?.map(({ address }) => address),
       commandMemory: commandMemory.of(command?.state.value),
       state: state?.status ?? null,
       stateAccess: state?.access,

@@ -1,3 +1,4 @@
+import { basename } from "node:path";
 import type { ConnectionState } from "../daemon/high_availability/services.ts";
 import { VERSION } from "../daemon/version.ts";
 import { leaderAddress, type LeaderInformation, serviceOf } from "../election/leadership.ts";
@@ -29,6 +30,8 @@ export interface NodeFacts {
   workers: WorkerStatus[];
   /** The state of the leader's command, if one is configured. */
   command?: CommandState;
+  program?: string;
+  virtualIps?: readonly string[];
   /** The resident memory of the command, in bytes. */
   commandMemory?: number;
   /** The health of the state; null unless this master leads. */
@@ -61,6 +64,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     connection,
     workers,
     command: command ? { ...command, ...(memory ? { memoryBytes: memory } : {}) } : null,
+    ...(facts.program && { program: basename(facts.program) }),
+    ...(facts.virtualIps && { virtualIps: facts.virtualIps }),
     state: facts.state,
     ...(stateAccess ? { stateAccess } : {}),
     ...(virtualIpProblem ? { virtualIpProblem } : {}),

@@ -1,3 +1,5 @@
+import { dirname } from "node:path";
+
 const LINE_END = 10;
 
 export interface RotatingLogOptions {
@@ -90,6 +92,7 @@ export function fittingPart(bytes: Uint8Array, size: number, maxBytes: number): 
 }
 
 async function openToAppend(path: string): Promise<OpenFile> {
+  await Deno.mkdir(dirname(path), { recursive: true });
   const file = await Deno.open(path, { create: true, append: true });
   const { size, ino } = await file.stat();
   return { file, size, inode: ino };

@@ -3,6 +3,9 @@ import {
   type ConnectString,
   formatServer,
   openServer,
+  openTcpSocket,
+  type ResolveHost,
+  resolveHost,
   type Server,
   type SessionCredentials,
   type Socket,
@@ -11,6 +14,7 @@ import {
 import { withLimit } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
 import type { Logger } from "../log/logger.ts";
+import { resetConnection } from "../os/tcp_reset.ts";
 import type { AccessSettings } from "../zookeeper_access/settings.ts";
 import { accessOptions } from "../zookeeper_access/options.ts";
 import { type ConnectionEvents, ConnectionWatch } from "./connection_watch.ts";
@@ -25,6 +29,7 @@ export interface RelayOptions {
   /** The port on each loopback address; 0 for a free one. */
   port: number;
   logger: Logger;
+  resolve?: ResolveHost;
   /**
    * Called with all open sessions whenever the program opened or closed one; must not throw. The program learns of a new
    * session only after this has resolved, so that no session with nodes is unknown if this process is killed.
@@ -36,6 +41,9 @@ const BUFFER_BYTES = 64 * 1024;
 // Clients with a short session timeout give up earlier, and then try the next address.
 const CONNECT_LIMIT_MS = 5000;
 const OPENING_LIMIT_MS = 2000;
+/** For the replies to a client that has finished sending. */
+const HALF_CLOSED_LIMIT_MS = 10_000;
+const MAX_FAILED_ADDRESSES = 64;
 const ACCEPT_PAUSE_MS = 100;
 
 /**
@@ -55,6 +63,8 @@ export class ZooKeeperRelay implements AsyncDisposable {
   readonly #connections = new Set<Promise<void>>();
   readonly #unreachable = new Set<Server>();
   readonly #warnings = new Set<string>();
+  /** `address:port` of servers that accepted a connection but no session, the latest last. */
+  #failed: string[] = [];
   #recorded = Promise.resolve();
 
   /** @throws {Error} if another program uses the port */
@@ -144,26 +154,36 @@ export class ZooKeeperRelay implements AsyncDisposable {
   async #serve(client: Deno.TcpConn, target: Server): Promise<boolean> {
     const { signal } = this.#stop;
     client.setNoDelay(true);
-    const server = await this.#connect(target);
+    const { socket: server, address = "" } = await this.#connect(target) ?? {};
     if (server === undefined || signal.aborted) {
       client.close();
       server?.close();
       return false;
     }
     const watch = new ConnectionWatch(this.#events);
-    const requests = passOn(client, server, (chunk) => watch.sent(chunk));
-    const replies = passOn(server, client, (chunk) => {
-      watch.received(chunk);
-      return this.#recorded;
+    const broken = new Set<Socket>();
+    const requests = passOn(client, server, { broken, observe: (chunk) => watch.sent(chunk) });
+    const replies = passOn(server, client, {
+      broken,
+      observe: (chunk) => {
+        watch.received(chunk);
+        return this.#recorded;
+      },
     });
+    const exchange = { watch, replies, broken };
     let closing: Promise<void> | undefined;
-    const close = () => closing ??= closeBoth(client, server, { watch, replies });
+    const close = () => closing ??= closeBoth(client, server, exchange);
     signal.addEventListener("abort", close, { once: true });
-    await Promise.race([requests, replies]);
+    const hasClientEnded = await Promise.race([
+      requests.then(() => true),
+      replies.then(() => false),
+    ]);
+    if (hasClientEnded && broken.size === 0) await halfClose(server, exchange);
     signal.removeEventListener("abort", close);
     await close();
     await Promise.all([requests, replies]);
     watch.closed();
+    if (watch.isConnecting) this.#failed = [...this.#failed, address].slice(-MAX_FAILED_ADDRESSES);
     return !watch.isConnecting;
   }
 
@@ -178,18 +198,24 @@ export class ZooKeeperRelay implements AsyncDisposable {
     if (error !== undefined) this.#warnOnce(error.message);
   }
 
-  async #connect(server: Server): Promise<Socket | undefined> {
+  async #connect(server: Server): Promise<{ socket: Socket; address: string } | undefined> {
     const { logger } = this.#options;
     const name = formatServer(server);
     try {
       const { signal } = this.#stop;
+      const { openSocket = openTcpSocket } = this.#access;
+      let address = "";
       const socket = await openServer(server, {
         timeoutMs: CONNECT_LIMIT_MS,
-        openSocket: this.#access.openSocket,
+        resolve: () => this.#addressesOf(server),
+        openSocket: (resolved, options) => {
+          address = formatServer(resolved);
+          return openSocket(resolved, options);
+        },
         signal,
       });
       if (this.#unreachable.delete(server)) logger.info("ZooKeeper server is reachable", { name });
-      return socket;
+      return { socket, address };
     } catch (error) {
       // The program sees only that its connection is closed.
       if (!this.#stop.signal.aborted && !this.#unreachable.has(server)) {
@@ -197,6 +223,13 @@ export class ZooKeeperRelay implements AsyncDisposable {
         this.#unreachable.add(server);
       }
     }
+  }
+
+  /** A server without a quorum accepts connections, too, so addresses that gave no session are tried last. */
+  async #addressesOf({ hostname, port }: Server): Promise<string[]> {
+    const { resolve = resolveHost } = this.#options;
+    const rank = (hostname: string) => this.#failed.lastIndexOf(formatServer({ hostname, port }));
+    return (await resolve(hostname)).toSorted((one, other) => rank(one) - rank(other));
   }
 
   readonly #events: ConnectionEvents = {
@@ -234,39 +267,56 @@ export function withConnectString<T extends readonly string[]>(argv: T, connectS
   return words as T;
 }
 
-/**
- * Closes the connection of the client, and then that to the server. A server that is opening a session may also execute
- * requests that the client sent in advance, so its response is awaited to learn the session.
- */
-async function closeBoth(
-  client: Socket,
-  server: Socket,
-  { watch, replies }: { watch: ConnectionWatch; replies: Promise<void> },
-): Promise<void> {
+interface Exchange {
+  watch: ConnectionWatch;
+  replies: Promise<void>;
+  /** The sides at which a read or a write has failed. */
+  broken: Set<Socket>;
+}
+
+/** Passes on that the client has finished sending, and waits for the remaining replies. */
+async function halfClose(server: Socket, exchange: Exchange): Promise<void> {
+  await untilSessionKnown(exchange);
+  const finish = () => Promise.all([server.closeWrite?.().catch(() => {}), exchange.replies]);
+  await withLimit(finish, { act: "Closing", timeoutMs: HALF_CLOSED_LIMIT_MS }).catch(() => {});
+}
+
+/** Closes the connection of the client, and then that to the server; if one was reset, so is the other. */
+async function closeBoth(client: Deno.TcpConn, server: Socket, exchange: Exchange): Promise<void> {
+  const isClientBroken = exchange.broken.has(client);
+  if (exchange.broken.has(server)) resetConnection(client);
   client.close();
-  if (watch.isOpeningSession) {
-    const limit = { act: "Opening a session", timeoutMs: OPENING_LIMIT_MS };
-    await withLimit(() => replies, limit).catch(() => {});
-  }
+  await untilSessionKnown(exchange);
+  if (isClientBroken && "localAddr" in server) resetConnection(server as Deno.TcpConn);
   server.close();
 }
 
-/** Passes bytes on until either side closes the connection. A slow receiver slows down the sender. */
+/** A server that is opening a session may also execute requests that the client sent in advance. */
+async function untilSessionKnown({ watch, replies }: Exchange): Promise<void> {
+  if (!watch.isOpeningSession) return;
+  const limit = { act: "Opening a session", timeoutMs: OPENING_LIMIT_MS };
+  await withLimit(() => replies, limit).catch(() => {});
+}
+
+/** Passes bytes on until they end or a side fails. A slow receiver slows down the sender. */
 async function passOn(
   from: Socket,
   to: Socket,
-  observe: (chunk: Uint8Array) => void | Promise<void>,
+  { broken, observe }: {
+    broken: Set<Socket>;
+    observe: (chunk: Uint8Array) => void | Promise<void>;
+  },
 ): Promise<void> {
   const buffer = new Uint8Array(BUFFER_BYTES);
+  let side = from;
   try {
-    for (;;) {
-      const count = await from.read(buffer);
-      if (count === null) return;
+    for (let count; (count = await from.read(buffer)) !== null; side = from) {
       const chunk = buffer.subarray(0, count);
       await observe(chunk);
+      side = to;
       await writeAll(to, chunk);
     }
   } catch {
-    return; // One side has closed the connection, which ends the other one, too.
+    broken.add(side);
   }
 }

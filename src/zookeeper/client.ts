@@ -96,6 +96,11 @@ export class ZooKeeper implements AsyncDisposable {
     return this.#session.state;
   }
 
+  /** The newest transaction before the connection was last lost. Servers that lack it refuse this session. */
+  get lastZxid(): bigint {
+    return this.#session.lastZxid;
+  }
+
   /** The id (0 before the first connection) and password of the session. */
   get credentials(): SessionCredentials {
     return this.#session.credentials;

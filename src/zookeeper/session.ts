@@ -65,6 +65,10 @@ export class Session {
     return this.#state;
   }
 
+  get lastZxid(): bigint {
+    return this.#lastZxid;
+  }
+
   get credentials(): SessionCredentials {
     return this.#credentials;
   }

@@ -13,6 +13,8 @@ export interface Socket {
   read(into: Uint8Array): Promise<number | null>;
   /** Writes a part of the bytes and returns their number. */
   write(bytes: Uint8Array): Promise<number>;
+  /** Ends the stream to the server, which can still reply. */
+  closeWrite?(): Promise<void>;
   /** Closes both directions; pending reads and writes reject. */
   close(): void;
 }
@@ -76,14 +78,15 @@ export function resolveHost(hostname: string): Promise<readonly string[]> {
  */
 export async function openServer(
   { hostname, port }: Server,
-  { timeoutMs, signal, openSocket = openTcpSocket }: {
+  { timeoutMs, signal, openSocket = openTcpSocket, resolve = resolveHost }: {
     timeoutMs: number;
     signal: AbortSignal;
     openSocket?: OpenSocket;
+    resolve?: ResolveHost;
   },
 ): Promise<Socket> {
   let failure: unknown = new Error(`Host ${hostname} has no address`);
-  const addresses = await abortable(resolveHost(hostname), signal);
+  const addresses = await abortable(resolve(hostname), signal);
   const ms = timeoutMs / addresses.length;
   const reason = new Error(`Host ${hostname} did not respond`);
   for (const address of addresses) {

@@ -104,7 +104,7 @@ Deno.test("the launcher", async ({ step }) => {
     },
   );
 
-  await step("exits on SIGUSR1, instead of opening a debugger", async () => {
+  await step("survives SIGHUP, SIGUSR1 and SIGUSR2, without opening a debugger", async () => {
     const home = join(project, "single");
     await mkdir(join(home, "conf"), { recursive: true });
     await writeFile(join(home, "conf/flink-conf.yaml"), `jobmanager.rpc.port: ${freePort()}\n`);
@@ -115,7 +115,13 @@ Deno.test("the launcher", async ({ step }) => {
     await master.waitForLine((line) => line.includes("master bound"));
     await sleep(DEBUGGER_DELAY_MS);
     master.signal("SIGUSR1");
-    assert.equal((await master.ends()).signal, "SIGUSR1");
+    for (const signal of ["SIGHUP", "SIGUSR2"] as const) {
+      master.signal(signal);
+      await master.waitForLine((line) => line.includes(`signal=${signal}`));
+    }
+    master.signal("SIGTERM");
+    assert.equal((await master.ends()).code, 0);
+    assert.doesNotMatch(master.text, /debugger/i);
   });
 
   await step("forwards SIGUSR1 in masterd run, without opening a debugger", async () => {

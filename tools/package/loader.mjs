@@ -5,16 +5,19 @@ const HIDDEN = "MASTERD_HIDDEN_";
 const MODULES = new URL("modules", import.meta.url);
 const MAX_INDEX_BYTES = 65536;
 const SIGUSR1 = 10;
-const SIG_DFL = 0n;
 
-/** Gives SIGUSR1 its default action, as in the binary. Deno has no option to turn off its debugger. */
+/**
+ * Gives SIGUSR1 a handler without effect, because Deno has no option to turn off its debugger. An ignored signal would
+ * stay ignored in commands.
+ */
 function disableDebugger() {
   // Deno installs its handler only for the first listener of a signal, so the debugger's comes too late.
   Deno.addSignalListener("SIGUSR1", () => {});
   const libc = Deno.dlopen("libc.so.6", {
-    signal: { parameters: ["i32", "usize"], result: "usize" },
+    signal: { parameters: ["i32", "pointer"], result: "usize" },
+getpid: { type: "pointer" },
   });
-  libc.symbols.signal(SIGUSR1, SIG_DFL);
+  libc.symbols.signal(SIGUSR1, libc.symbols.getpid);
   libc.close();
 }
 

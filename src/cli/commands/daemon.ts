@@ -71,10 +71,10 @@ export async function runDaemonProcess(
   daemon: (context: DaemonContext) => Service | Promise<Service>,
 ): Promise<number> {
   const { configuration } = start;
-  using log = new DaemonLog();
+  const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
+  using log = new DaemonLog(logFile);
   const logger = createLogger(name, { level: configuration.env.logLevel, write: log.write });
   await using serviceManager = new ServiceManager(context.environment, logger);
-  const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
   const service = await daemon({
     configuration,
     logger,
@@ -86,7 +86,7 @@ export async function runDaemonProcess(
   logStart(start, logger);
   const { shutdownTimeoutMs } = configuration;
   const services = [service];
-  if (logFile) services.push((signal) => log.follow(logFile, { logger, signal }));
+  if (logFile) services.push((signal) => log.follow(signal));
   return await runUntilStopped((signal) => runTogether(services, signal), {
     shutdownTimeoutMs,
     logger,

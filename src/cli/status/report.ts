@@ -37,6 +37,7 @@ export function tables(
     ...(workers === undefined ? [] : [workerTable(workers, style)]),
     ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
+    ...serviceLine(snapshot),
     ...(files === undefined ? [] : [filesLine(files)]),
   ];
 }
@@ -91,6 +92,8 @@ export function formatJson(status: ClusterStatus): string {
     },
     failovers: failovers ?? null,
     files: actingLeader(snapshot)?.status.state?.files,
+    program: actingLeader(snapshot)?.status.program,
+    virtualIps: actingLeader(snapshot)?.status.virtualIps,
     servers: snapshot.servers?.map(({ name, state }) => ({ name, state: stateName(state) })),
     verdict: findings[0],
     findings,
@@ -125,6 +128,15 @@ export function notesOf(snapshot: ClusterSnapshot): string[] {
   );
   const sharing = sharingNote(snapshot);
   return [...idle, ...(sharing === undefined ? [] : [sharing]), ...assumptions];
+}
+
+function serviceLine(snapshot: ClusterSnapshot): string[] {
+  const { program, virtualIps } = actingLeader(snapshot)?.status ?? {};
+  const parts = [
+    program && `program: ${program}`,
+    virtualIps && `virtual IP: ${virtualIps.join(", ")}`,
+  ].filter(Boolean);
+  return parts.length === 0 ? [] : [parts.join("; ")];
 }
 
 function serverTable(servers: readonly ServerSnapshot[], style: Style): string {

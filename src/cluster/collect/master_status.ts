@@ -24,6 +24,8 @@ export interface MasterStatus
     clockStepMs: number | null;
   };
   role: Role | undefined;
+  program?: string;
+  virtualIps?: readonly string[];
   virtualIpProblem?: string;
   cannotLead?: string;
   /** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
@@ -31,7 +33,7 @@ export interface MasterStatus
     & { kind: string }
     & Pick<
       ConnectionStatus,
-      "sessionId" | "sessionTimeoutMs" | "lastError"
+      "sessionId" | "sessionTimeoutMs" | "lastError" | "lastZxid"
     >;
   /** The first workers; `workersCount` includes all. */
   workers: readonly WorkerStatus[];
@@ -96,6 +98,7 @@ export function parseMasterStatus(
 ): MasterStatus | undefined {
   const { node, clusterId, role, leader, connection, workers, command, state } = fields(document);
   const { stateAccess, rejectedWorkers, virtualIpProblem, cannotLead } = fields(document);
+  const { program, virtualIps } = fields(document);
   const access = parseStateAccess(fields(stateAccess));
   const { host, webuiPort, rpcPort, pid, version, startedAt, now, clockStepMs } = fields(node);
   if (!isText(host) || !isPort(webuiPort) || !Number.isSafeInteger(pid)) return undefined;
@@ -118,6 +121,9 @@ export function parseMasterStatus(
     workers: workers.slice(0, maxWorkers).map((worker) => parseWorker(fields(worker))),
     workersCount: workers.length,
     command: command === null ? null : parseCommand(fields(command)),
+    ...(isText(program) && { program: shortText(program) }),
+    ...(Array.isArray(virtualIps) &&
+      { virtualIps: virtualIps.slice(0, MAX_DETAILS).map((ip) => textOr("?", ip)) }),
     state: parseState(fields(state)),
     ...(access === undefined ? {} : { stateAccess: access }),
     ...(isText(virtualIpProblem)
@@ -141,11 +147,12 @@ function parseLeader(leader: Record<string, unknown>): LeaderStatus | null {
 }
 
 function parseConnection(
-  { kind, sessionId, sessionTimeoutMs, lastError }: Record<string, unknown>,
+  { kind, sessionId, sessionTimeoutMs, lastZxid, lastError }: Record<string, unknown>,
 ): MasterStatus["connection"] {
   return {
     kind: textOr("unknown", kind),
     ...(isText(sessionId) ? { sessionId: shortText(sessionId) } : {}),
+    ...(isText(lastZxid) && /^0x[0-9a-f]{1,16}$/.test(lastZxid) && { lastZxid }),
     ...(isNumber(sessionTimeoutMs) ? { sessionTimeoutMs } : {}),
     ...(isText(lastError) ? { lastError: shortText(lastError) } : {}),
   };

@@ -1,6 +1,8 @@
 import type { RefusalKind } from "zookeeper";
 import { isAtLimit, modeOf } from "../ensemble/server_state.ts";
 import {
+  answering,
+  type AnsweringMaster,
   type ClusterSnapshot,
   reportedLeaders,
   seenElection,
@@ -55,6 +57,19 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     sentence: ({ cause }) => `ZooKeeper cannot be used with this configuration: ${cause}`,
     advice: ({ kind }) => MISMATCH_ADVICE[kind],
     explains: [...WITHOUT_ZOOKEEPER, "no-quorum", "connection-limit"],
+  }),
+  rule({
+    name: "zookeeper-lost-data",
+    severity: "critical",
+    isTransient: true,
+    when: (snapshot) => some(aheadOfServers(snapshot)),
+    sentence: (masters) =>
+      "ZooKeeper has lost data: its servers are behind the last transaction (zxid) that " +
+      `${listed(masters.map(({ name }) => name).sort())} saw, and refuse these masters`,
+    advice: () =>
+      "Check dataDir of the servers. If the data is gone, follow " +
+      '"ZooKeeper has lost all data" in docs/operations.md',
+    explains: WITHOUT_ZOOKEEPER,
   }),
   rule({
     name: "no-quorum",
@@ -166,6 +181,18 @@ function withoutQuorum({ election, servers = [] }: ClusterSnapshot) {
   if (running.length + silent.length < servers.length) return undefined;
   const names = (some: readonly ServerSnapshot[]) => some.map(({ name }) => name);
   return { running: names(running), silent: names(silent), all: servers.length };
+}
+
+/** Masters that have seen a later transaction than ZooKeeper's leader has. Followers may lag. */
+function aheadOfServers(snapshot: ClusterSnapshot): AnsweringMaster[] {
+  const zxids = (snapshot.servers ?? []).flatMap(({ state }) =>
+    state.kind === "serving" && ["leader", "standalone"].includes(state.mode) && state.zxid
+      ? [BigInt(state.zxid)]
+      : []
+  );
+  return answering(snapshot).filter(({ status: { connection: { lastZxid = "0" } } }) =>
+    zxids.length > 0 && zxids.every((zxid) => zxid < BigInt(lastZxid))
+  );
 }
 
 function whyNot({ state }: ServerSnapshot): string {

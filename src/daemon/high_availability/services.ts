@@ -10,7 +10,7 @@ export type ConnectionState =
   | { kind: "none" }
   | { kind: "connecting"; lastError?: string }
   | { kind: "connected"; sessionId: string; server: string; sessionTimeoutMs: number }
-  | { kind: "suspended"; sessionId: string; lastError?: string }
+  | { kind: "suspended"; sessionId: string; lastError?: string; lastZxid?: string }
   | { kind: "lost"; lastError?: string };
 
 /** Receives the events of a session; must not throw. */

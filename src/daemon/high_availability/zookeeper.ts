@@ -228,7 +228,10 @@ class ZooKeeperServices implements HighAvailabilityServices {
 
   #setLastError(lastError: string): void {
     const { value } = this.connection;
-    if (value.kind === "connecting" || value.kind === "suspended" || value.kind === "lost") {
+    if (value.kind === "suspended") {
+      const lastZxid = `0x${this.#session.value.lastZxid.toString(16)}`;
+      this.connection.set({ ...value, lastError, lastZxid });
+    } else if (value.kind === "connecting" || value.kind === "lost") {
       this.connection.set({ ...value, lastError });
     }
   }

@@ -22,6 +22,7 @@ export function dashboardRoutes(status: (() => NodeStatus) | undefined): Route[]
   const page: Route = {
     method: "GET",
     path: "/",
+    isHealthCheck: true,
     access: "public",
     answer: () => pageResponse(status?.()),
   };

@@ -34,7 +34,7 @@ export class ServerRequest extends Request {
   override readonly method: string;
   override readonly url: string;
   override readonly headers: Headers;
-  /** Aborts when the client has gone, or after the response. */
+  /** Aborts when the connection breaks, or after the response. */
   override readonly signal: AbortSignal;
   readonly clientAddress: string;
 
@@ -61,6 +61,7 @@ export class HttpConnection {
   readonly #closed = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
   #request: AbortController | undefined;
+  #needsReset = false;
 
   constructor(accepted: Accepted, context: ConnectionContext) {
     // A server that listens on all addresses sees IPv4 clients as ::ffff:192.0.2.1.
@@ -94,6 +95,7 @@ export class HttpConnection {
   close(): void {
     clearTimeout(this.#timer);
     this.#request?.abort();
+    if (this.#needsReset && !this.#closed.signal.aborted) this.#accepted.reset();
     this.#closed.abort(CLOSED);
     this.#accepted.close();
   }
@@ -124,16 +126,27 @@ export class HttpConnection {
     const request = this.#request = new AbortController();
     const { signal } = request;
     let isReceived = false;
+    const halfClosed = new AbortController();
     const onReceived = () => {
       isReceived = true;
-      reader.peek().then((next) => next ?? request.abort(), () => request.abort());
+      // A client that has finished sending, such as `nc -N`, may still wait for its response.
+      reader.peek().then((next) => next ?? halfClosed.abort(), () => request.abort());
     };
     const body = head.hasBody ? bodyStream(head, { reader, write, onReceived }) : undefined;
     if (body === undefined) onReceived();
     const parts = { scheme, address: this.address, body, signal };
     const response = await answer(new ServerRequest(head, parts));
     const isPersistent = head.isPersistent && isReceived && !closing.aborted;
-    await writeResponse(response, { ...head, isPersistent, write, signal });
+    // Without a length or chunks, only a reset shows that a response is incomplete.
+    this.#needsReset = head.version === "1.0";
+    await writeResponse(response, {
+      ...head,
+      isPersistent,
+      write,
+      signal,
+      halfClosed: halfClosed.signal,
+    });
+    this.#needsReset = false;
     request.abort(ANSWERED);
     this.#request = undefined;
     onIdle(this, true);

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { abortable } from "../../async/abortable.ts";
+import { abortable, withLimit } from "../../async/abortable.ts";
+import { AnySignal } from "../../async/any_signal.ts";
 import { asChunk } from "../../storage/http/request.ts";
 import type { RequestHead } from "./request_reader.ts";
 
@@ -37,7 +38,12 @@ export interface ResponseTarget extends Pick<RequestHead, "method" | "version" |
   write(bytes: Uint8Array): Promise<void>;
   /** Aborts when the client has gone. */
   signal: AbortSignal;
+  /** Aborts when the client has finished sending. */
+  halfClosed?: AbortSignal;
 }
+
+const COMMENT = new TextEncoder().encode(":\n\n");
+const PROBE_INTERVAL_MS = 500;
 
 /**
  * Sends a response. Events and a body with a Content-Length are sent while they are produced; other bodies
@@ -67,7 +73,9 @@ async function writeStream(response: Response, target: ResponseTarget): Promise<
     if (reader === undefined || target.method === "HEAD") return;
     let left = Number(length ?? Infinity);
     while (true) {
-      const { done, value } = await abortable(reader.read(), target.signal);
+      const next = reader.read();
+      if (length === null) await probeUntil(next, isChunked ? asChunk(COMMENT) : COMMENT, target);
+      const { done, value } = await abortable(next, target.signal);
       if (done || (left -= value.length) < 0) break;
       if (value.length === 0) continue;
       await abortable(target.write(isChunked ? asChunk(value) : value), failed.signal);
@@ -77,6 +85,20 @@ async function writeStream(response: Response, target: ResponseTarget): Promise<
   } finally {
     reader?.cancel().catch(() => {});
   }
+}
+
+/** Waits for the next event. Only a write shows whether a client that has finished sending still reads. */
+async function probeUntil(
+  next: Promise<unknown>,
+  probe: Uint8Array,
+  { halfClosed, signal, write }: ResponseTarget,
+): Promise<void> {
+  if (halfClosed === undefined) return;
+  const arrived = next.then(() => true, () => true);
+  using either = new AnySignal([signal, halfClosed]);
+  if (await abortable(arrived, either.signal).catch(() => false)) return;
+  const limit = { act: "Waiting for an event", timeoutMs: PROBE_INTERVAL_MS, signal };
+  while (!await withLimit(() => arrived, limit).catch(() => signal.aborted)) await write(probe);
 }
 
 function encodeHead(

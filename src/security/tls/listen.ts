@@ -1,6 +1,7 @@
 import process from "node:process";
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "../../log/logger.ts";
+import { resetConnection } from "../../os/tcp_reset.ts";
 import {
   CHECKS_CLIENT_CERTIFICATES,
   closedInHandshake,
@@ -31,6 +32,8 @@ export interface Accepted {
    * @throws {TlsError} or the error of the network; the caller closes the connection
    */
   open(): Promise<{ socket: ByteSocket; subject?: string }>;
+  /** Lets the client see an error instead of a normal end. */
+  reset(): void;
   /** Can be called at any time, and repeatedly. */
   close(): void;
 }
@@ -114,7 +117,11 @@ function listenTcp(address: Deno.ListenOptions, open: (client: ByteSocket) => Op
         const { remoteAddr, remoteAddr: { hostname } } = tcp;
         const plain = plainSocket(tcp);
         if (stuck?.isExceededBy(hostname)) plain.close();
-        else return { remoteAddr, ...accepted(stuck?.track(plain, hostname) ?? plain, open) };
+        else {return {
+            remoteAddr,
+            reset: () => resetConnection(tcp),
+            ...accepted(stuck?.track(plain, hostname) ?? plain, open),
+          };}
       }
     },
   };
@@ -123,7 +130,7 @@ function listenTcp(address: Deno.ListenOptions, open: (client: ByteSocket) => Op
 function accepted(
   client: ByteSocket,
   open: (client: ByteSocket) => Opened,
-): Omit<Accepted, "remoteAddr"> {
+): Omit<Accepted, "remoteAddr" | "reset"> {
   let socket: ByteSocket | undefined;
   return {
     async open() {

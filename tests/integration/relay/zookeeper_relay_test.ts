@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createLogger } from "../../../src/log/logger.ts";
+import { resetConnection } from "../../../src/os/tcp_reset.ts";
 import { ZooKeeperRelay } from "../../../src/relay/zookeeper_relay.ts";
 import { connect, parseConnectString, type ZooKeeper } from "../../../src/zookeeper/mod.ts";
 import { operations } from "../../../src/zookeeper/wire/operations.ts";
@@ -180,4 +181,44 @@ Deno.test("a relay reports that its port is in use", () => {
     () => openRelay("a:1,b:1", port),
     new RegExp(`Cannot listen on loopback port ${port} for ZooKeeper connections`),
   );
+});
+
+Deno.test("a relay passes on half-close and resets", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using relay = openRelay(`127.0.0.1:${listener.addr.port}`);
+  const port = Number(relay.connectString.split(":")[1]);
+  const buffer = new Uint8Array(10);
+  for (const end of ["half-close", "client", "server"]) {
+    using client = await Deno.connect({ hostname: "127.0.0.1", port });
+    using server = await listener.accept();
+    await client.write(new TextEncoder().encode("ruok"));
+    await server.read(buffer);
+    if (end === "half-close") {
+      await client.closeWrite();
+      assert.equal(await server.read(buffer), null);
+      await server.write(new Uint8Array(4));
+      assert.equal(await client.read(buffer), 4);
+    } else {
+      const [from, to] = end === "client" ? [client, server] : [server, client];
+      resetConnection(from);
+      await assert.rejects(to.read(buffer), Deno.errors.ConnectionReset, end);
+    }
+  }
+});
+
+Deno.test("a relay tries the next address of a name if a server accepts, but grants no session", async () => {
+  await using server = await EmbeddedServer.start();
+  using withoutQuorum = Deno.listen({ hostname: "127.0.0.2", port: server.port });
+  await using relay = new ZooKeeperRelay({
+    ensemble: parseConnectString(`localhost:${server.port}`),
+    port: 0,
+    logger: createLogger("relay", { level: "off" }),
+    resolve: () => Promise.resolve(["127.0.0.2", "127.0.0.1"]),
+  });
+  const opening = open(relay.connectString);
+  const refused = await withoutQuorum.accept();
+  await refused.read(new Uint8Array(100));
+  refused.close();
+  await using zk = await opening;
+  assert.equal(zk.state.kind, "connected");
 });

@@ -22,6 +22,7 @@ export interface Reported {
   role?: Role | undefined;
   leader?: Partial<LeaderStatus> | null;
   connection?: string;
+  lastZxid?: string;
   session?: string;
   command?: CommandCondition & { memoryBytes?: number } | null;
   stateProblem?: string;
@@ -65,6 +66,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     leader: more.leader === null ? null : { ...known, ...more.leader },
     connection: {
       kind: more.connection ?? "connected",
+      ...(more.lastZxid && { lastZxid: more.lastZxid }),
       ...(session === undefined ? {} : { sessionId: session }),
     },
     workers: workerHosts.map((host) => (

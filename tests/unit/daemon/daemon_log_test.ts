@@ -1,27 +1,49 @@
 import assert from "node:assert/strict";
 import { runTogether } from "../../../src/async/run_together.ts";
 import { DaemonLog } from "../../../src/daemon/daemon_log.ts";
-import { createLogger } from "../../../src/log/logger.ts";
 import { until } from "../../support/until.ts";
 
-Deno.test("DaemonLog continues in a new file after the old one was deleted or renamed", async () => {
-  const directory = await Deno.makeTempDir();
-  await using _ = { [Symbol.asyncDispose]: () => Deno.remove(directory, { recursive: true }) };
-  const path = `${directory}/log`;
-  using log = new DaemonLog();
-  const logger = createLogger("test", { write: log.write });
-  const reopened = () => until(() => Deno.readTextFile(path), (text) => /copytruncate/.test(text));
-  const rotate = async () => {
-    await reopened();
-    logger.info("before");
-    await Deno.rename(path, `${path}.1`);
-    await reopened();
-    logger.info("after");
+async function openLog() {
+  const root = await Deno.makeTempDir();
+  const path = `${root}/log/file`;
+  const log = new DaemonLog(path);
+  log.write("before");
+  return {
+    root,
+    path,
+    log,
+    async [Symbol.asyncDispose]() {
+      log[Symbol.dispose]();
+      await Deno.remove(root, { recursive: true });
+    },
   };
-  await runTogether(
-    [(signal) => log.follow(path, { logger, intervalMs: 5, signal }), rotate],
-    new AbortController().signal,
-  );
-  assert.match(await Deno.readTextFile(`${path}.1`), /before\n$/);
-  assert.match(await Deno.readTextFile(path), /after\n$/);
+}
+
+Deno.test("DaemonLog writes the next line to its path, whatever was done to the file", async () => {
+  await using opened = await openLog();
+  const { root, path, log } = opened;
+  const changes = [
+    () => Deno.rename(path, `${root}/renamed`),
+    () => Deno.remove(path),
+    () => Deno.truncate(path),
+    () => Deno.remove(path).then(() => Deno.writeTextFile(path, "")),
+    () => Deno.rename(`${root}/log`, `${root}/old`),
+    () => Deno.remove(`${root}/log`, { recursive: true }),
+  ];
+  for (const change of changes) {
+    await change();
+    log.write("after");
+    assert.equal(await Deno.readTextFile(path), "after", `${change}`);
+  }
+  assert.equal(await Deno.readTextFile(`${root}/renamed`), "before");
+});
+
+Deno.test("DaemonLog frees the space of a deleted file while nothing is logged", async () => {
+  await using opened = await openLog();
+  using inherited = await Deno.open(opened.path);
+  await Deno.remove(opened.path);
+  await runTogether([
+    (signal) => opened.log.follow(signal, 5),
+    async () => void await until(() => inherited.stat(), ({ size }) => size === 0),
+  ], new AbortController().signal);
 });

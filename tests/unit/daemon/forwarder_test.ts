@@ -9,6 +9,7 @@ import {
 } from "../../../src/daemon/forwarder.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import { createLogger } from "../../../src/log/logger.ts";
+import { resetConnection } from "../../../src/os/tcp_reset.ts";
 import { writeAll } from "../../../src/zookeeper/mod.ts";
 import { freePort } from "../../support/ports.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
@@ -65,6 +66,10 @@ async function assertConnected(from: Deno.TcpConn, to: Deno.TcpConn, length = 10
   assert.ok(sent.equals(received.subarray(0, size)));
 }
 
+async function assertReset(connection: Deno.TcpConn): Promise<void> {
+  await assert.rejects(connection.read(new Uint8Array(1)), Deno.errors.ConnectionReset);
+}
+
 async function assertClosed(connection: Deno.TcpConn): Promise<void> {
   assert.equal(await connection.read(new Uint8Array(1)), null);
 }
@@ -79,7 +84,38 @@ Deno.test("forwardToLeader() passes on a large reply after the client has finish
   await assertConnected(served, client, 8_000_000);
 });
 
-Deno.test("forwardToLeader() closes the connections of a former leader, and holds new ones until the next accepts", async () => {
+Deno.test("forwardToLeader() passes on a reset of either side after the bytes before it", async () => {
+  await using forwarder = startForwarder();
+  using service = listen(ANY_PORT);
+  forwarder.leader.set(leaderAt(service.addr.port));
+  for (const isByService of [true, false]) {
+    using client = await forwarder.connect();
+    using served = await service.accept();
+    await client.write(new Uint8Array(1));
+    await served.read(new Uint8Array(1));
+    const [from, to] = isByService ? [served, client] : [client, served];
+    await from.write(new Uint8Array(4));
+    resetConnection(from);
+    assert.equal(await to.read(new Uint8Array(10)), 4);
+    await assertReset(to);
+  }
+});
+
+Deno.test("resetConnection() aborts only its connection, with IPv4, IPv6 and mapped addresses", async () => {
+  using listener = listen({ host: "::", port: 0 });
+  for (const hostname of [host, "::1"]) {
+    const address = { hostname, port: listener.addr.port };
+    using other = await Deno.connect(address);
+    using otherServed = await listener.accept();
+    using client = await Deno.connect(address);
+    using served = await listener.accept();
+    resetConnection(served);
+    await assertReset(client);
+    await assertConnected(other, otherServed);
+  }
+});
+
+Deno.test("forwardToLeader() resets the connections of a former leader, and holds new ones until the next accepts", async () => {
   await using forwarder = startForwarder();
   using former = listen(ANY_PORT);
   forwarder.leader.set(leaderAt(former.addr.port));
@@ -87,7 +123,7 @@ Deno.test("forwardToLeader() closes the connections of a former leader, and hold
   using oldServed = await former.accept();
   await assertConnected(old, oldServed);
   forwarder.leader.set(undefined);
-  await assertClosed(old);
+  await assertReset(old);
 
   using held = await forwarder.connect();
   const port = freePort();
@@ -101,7 +137,7 @@ Deno.test("forwardToLeader() closes the connections of a former leader, and hold
 Deno.test("forwardToLeader() closes a connection after the hold timeout", async () => {
   await using forwarder = startForwarder({ holdTimeoutMs: 20 });
   using client = await forwarder.connect();
-  await assertClosed(client);
+  await assertReset(client);
   await forwarder.logs("took longer than 20 ms");
 });
 

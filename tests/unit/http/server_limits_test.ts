@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { aborted } from "../../../src/async/abortable.ts";
 import { RequestError } from "../../../src/http/responses.ts";
 import { HttpServer, type HttpServerOptions } from "../../../src/http/server.ts";
 import { ConnectionTable } from "../../../src/http/server/connection_table.ts";
 import { MAX_HEAD_BYTES, RequestReader } from "../../../src/http/server/request_reader.ts";
 import { createLogger } from "../../../src/log/logger.ts";
+import { resetConnection } from "../../../src/os/tcp_reset.ts";
 import { writeAll } from "../../../src/zookeeper/transport.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../election/random_source.ts";
@@ -23,7 +23,7 @@ function start(options: Partial<HttpServerOptions> = {}): HttpServer {
   });
 }
 
-async function send({ port }: HttpServer, text: string): Promise<Deno.Conn> {
+async function send({ port }: HttpServer, text: string): Promise<Deno.TcpConn> {
   const connection = await Deno.connect({ port });
   await writeAll(connection, encode(text));
   return connection;
@@ -99,13 +99,48 @@ Deno.test("HttpServer cancels the response for a client that does not read", asy
   await until(() => isCanceled, Boolean);
 });
 
-Deno.test("HttpServer aborts the request of a client that has gone, but still answers it", async () => {
-  await using server = start({
-    answer: ({ signal }) => aborted(signal).then(() => new Response("gone")),
-  });
-  const connection = await send(server, LAST);
-  await connection.closeWrite();
-  assert.match(await new Response(connection.readable).text(), /gone$/);
+/** A server with one stream of events, and a client that has read its head. */
+async function openEvents(version: string) {
+  const { readable, writable } = new TransformStream<Uint8Array>();
+  const headers = { "content-type": "text/event-stream" };
+  const server = start({ answer: () => new Response(readable, { headers }) });
+  const client = await send(server, `GET / HTTP/${version}\r\n\r\n`);
+  const read = async () => {
+    const buffer = new Uint8Array(1000);
+    return new TextDecoder().decode(buffer.subarray(0, await client.read(buffer) ?? 0));
+  };
+  await read();
+  return {
+    client,
+    read,
+    source: writable.getWriter(),
+    async [Symbol.asyncDispose]() {
+      client[Symbol.dispose]();
+      await server[Symbol.asyncDispose]();
+    },
+  };
+}
+
+Deno.test("HttpServer streams to a client that has finished sending, until it has gone", async () => {
+  await using events = await openEvents("1.0");
+  await events.client.closeWrite();
+  assert.match(await events.read(), /^:\n/);
+  await events.source.write(encode("data: 1\n\n"));
+  await until(events.read, (text) => text.includes("data: 1"));
+  events.client.close();
+  await assert.rejects(events.source.closed);
+});
+
+Deno.test("HttpServer cancels the response after a reset", async () => {
+  await using events = await openEvents("1.1");
+  resetConnection(events.client);
+  await assert.rejects(events.source.closed);
+});
+
+Deno.test("HttpServer resets the connection if a response without framing fails", async () => {
+  await using events = await openEvents("1.0");
+  await events.source.abort(new Error("broken"));
+  await assert.rejects(events.read(), Deno.errors.ConnectionReset);
 });
 
 Deno.test("ConnectionTable displaces idle connections of the address that has the most", () => {

@@ -83,7 +83,7 @@ Deno.test("RotatingLog continues when it can write again, and reports this", asy
     onStatus: (error) => troubles.push(error),
   });
   await log.write(encoder.encode("lost\n"));
-  await Deno.mkdir(`${directory}/late`);
+  await Deno.remove(`${directory}/late`);
   await log.write(encoder.encode("kept\n"));
   assert.equal(troubles.length, 2);
   assert.ok(troubles[0] instanceof Deno.errors.NotFound);

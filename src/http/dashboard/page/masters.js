@@ -89,6 +89,8 @@ function renderLeader(leader, own, { cluster, lease, nowMs, atMs, isCurrent }) {
     factList([
       ["Epoch", leader.epoch ?? "none: this leader is not masterd"],
       ["Service", leader.serviceAddress ?? null],
+      ["Virtual IP", cluster.virtualIps?.join(", ") ?? null],
+      ["Program", cluster.program ?? null],
       ["Command", describeCommand(cluster.command)],
       ["Memory", describeMemory(cluster.command)],
       ...factsOf(own, nowMs),
@@ -175,6 +177,23 @@ function factsOf(master, nowMs) {
     ["masterd", version],
     ["Started", startedAt === null ? null : timeText(startedAt, nowMs)],
   ];
+}
+
+/**
+ * The ZooKeeper servers as this master sees them.
+ * @param {Cluster} cluster
+ */
+export function renderServers({ servers = [] }) {
+  return servers.map(({ name, state }) => {
+    const isServing = ["leader", "follower", "observer", "standalone"].includes(state);
+    return element(
+      "p",
+      { key: name, class: `state ${isServing ? "healthy" : "degraded"}` },
+      mark(isServing ? "ok" : "warning"),
+      element("b", {}, name),
+      `, ${state}`,
+    );
+  });
 }
 
 /** @param {string} connection */

@@ -6,7 +6,7 @@ import { renderHistory } from "./history.js";
 import { renderJournal } from "./journal.js";
 import { LeaseBar } from "./lease_bar.js";
 import { isUpToDate, renderLink } from "./connection.js";
-import { renderMasters } from "./masters.js";
+import { renderMasters, renderServers } from "./masters.js";
 import { patchChildren } from "./patch.js";
 import { renderState } from "./state.js";
 import { Switchover } from "./switchover.js";
@@ -74,6 +74,8 @@ function drawCluster(cluster, { atMs, dataMs, isDisconnected, isCurrent }) {
     renderMasters(value, { lease: shown.lease, nowMs, atMs, isCurrent }),
   );
   patchChildren(byId("history"), renderHistory(value, { nowMs, isCurrent }));
+  byId("zookeeper").hidden = value.servers === undefined;
+  patchChildren(byId("servers"), renderServers(value));
   patchChildren(byId("state"), renderState(value));
   patchChildren(byId("workers"), renderWorkers(cluster, dataMs));
   patchChildren(byId("journal"), renderJournal(shown.journal, nowMs));

@@ -426,6 +426,18 @@ export const SITUATIONS: readonly [
     { workers: countWorkers(["w"], [], () => ({ isLocal: false, addresses: [] })) },
     /^worker host w/,
   ],
+  ["zookeeper-lost-data", {
+    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
+    servers: [{ name: "z:2181", state: { kind: "serving", mode: "leader", zxid: "0x1f" } }],
+  }, /b:8081/],
+  ["masters-disconnected", {
+    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
+    servers: [{ name: "z:2181", state: { kind: "serving", mode: "leader", zxid: "0x20" } }],
+  }, /b:8081/],
+  ["masters-disconnected", {
+    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
+    servers: [{ name: "z:2181", state: { kind: "serving", mode: "follower", zxid: "0x1f" } }],
+  }, /b:8081/],
   ["cannot-lead", {
     masters: [LEADER, master("b:8081", reports({ cannotLead: "app is missing" }))],
   }, /^b:8081 cannot lead: app is missing$/],
