@@ -117,6 +117,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
         values: "master",
         summary: "New leader, as in conf/masters; --to is optional (default: the first standby)",
       },
+      "force": { kind: "flag", summary: "Accepts the loss of files that are not saved" },
       "timeout": {
         kind: "text",
         placeholder: "SECONDS",

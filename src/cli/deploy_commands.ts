@@ -46,7 +46,8 @@ export const DEPLOY_COMMANDS: Readonly<Record<string, Command>> = {
       "zookeeper": { kind: "flag", summary: "Also restarts the ZooKeeper servers" },
       "force": {
         kind: "flag",
-        summary: "Upgrades a cluster that is unhealthy or has only one master",
+        summary:
+          "Upgrades a cluster that is unhealthy or has only one master; may lose unsaved files",
       },
       "no-restart": { kind: "flag", summary: "Only replaces the files" },
       ...COMMON,

@@ -49,6 +49,11 @@ const NEEDS: Readonly<Record<string, Needs>> = {
   "state put": STATE,
   "state rm": STATE,
   "state gc": STATE,
+  "state files": STATE,
+  "state export": { ...STATE, write: true },
+  "state import": { ...DEFAULT, ...STATE },
+  "state restore": { ...DEFAULT, ...STATE },
+  "state save": { ...DEFAULT, ...STATE },
   "state get": { ...STATE, write: true },
   // The configuration does not name its target.
   "state move": { ...DEFAULT, ffi: true },

@@ -123,6 +123,67 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     load: async () => (await import("./commands/state/gc.ts")).gc,
   },
+  "files": {
+    summary: "Lists the generations of the saved files",
+    options: STATE_OPTIONS,
+    examples: [["state files", "List the last save and earlier ones, with time and size"]],
+    load: async () => (await import("./commands/state/files.ts")).files,
+  },
+  "restore": {
+    summary: "Restores a generation of the saved files",
+    notes: [
+      "Stop the masters first, and run this as their user. The next leader starts with these files, and the",
+      "save that they replace becomes a generation. The generation `last` discards the changes that a",
+      "stopped leader could not save.",
+    ],
+    operands: { usage: "GENERATION", min: 1, max: 1 },
+    options: {
+      "to": {
+        kind: "text",
+        placeholder: "DIRECTORY",
+        values: "directory",
+        summary: "Only copies the files into this new directory; masters may be running",
+      },
+      ...STATE_OPTIONS,
+    },
+    examples: [
+      ["state restore 3f9c2a71b0de --to copy", "Look at the files of a generation"],
+      ["state restore 3f9c2a71b0de", "Let the next leader start with them"],
+    ],
+    load: async () => (await import("./commands/state/files.ts")).restore,
+  },
+  "save": {
+    summary: "Saves the files of this host for the next leader",
+    notes: [
+      "Stop the masters first, and run this as their user. The save that it replaces becomes a generation.",
+    ],
+    options: STATE_OPTIONS,
+    examples: [["state save", "Continue with the files of this host"]],
+    load: async () => (await import("./commands/state/files.ts")).save,
+  },
+  "export": {
+    summary: "Writes all entries and saved files into one archive",
+    notes: ["Masters may be running. The file is created or replaced only when it is complete."],
+    operands: { usage: "FILE|-", min: 1, max: 1, values: ["file"] },
+    options: STATE_OPTIONS,
+    examples: [["state export state.backup", "Back up the state"]],
+    load: async () => (await import("./commands/state/export.ts")).exportArchive,
+  },
+  "import": {
+    summary: "Replaces all entries and saved files with those of an archive",
+    notes: [
+      "Stop the masters first, and run this as their user. It verifies the whole archive before it changes",
+      "anything. If it is interrupted, run it again with --force.",
+    ],
+    operands: { usage: "FILE", min: 1, max: 1, values: ["file"] },
+    options: {
+      "force": { kind: "flag", summary: "Replaces existing entries and saved files" },
+      "dry-run": { kind: "flag", summary: "Only verifies the archive; masters may be running" },
+      ...STATE_OPTIONS,
+    },
+    examples: [["state import state.backup", "Fill an empty cluster from a backup"]],
+    load: async () => (await import("./commands/state/export.ts")).importArchive,
+  },
   "move": {
     summary: "Moves the state to another storage",
     notes: [

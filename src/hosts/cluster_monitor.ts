@@ -7,8 +7,8 @@ import { type MasterRole, masterRole } from "../cluster/snapshot.ts";
 import { loadZooCfg } from "../config/conf_file.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { localHostTest } from "../daemon/local_host.ts";
-import { planAndSwitchOver } from "../daemon/planned_switchover.ts";
-import { switchoverText } from "../daemon/switchover_text.ts";
+import { planAndSwitchOver } from "../cluster/planned_switchover.ts";
+import { switchoverText } from "../cluster/switchover_text.ts";
 import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
 import { StateError } from "../state/errors.ts";
 import type { Operation } from "./installation.ts";
@@ -21,7 +21,10 @@ export interface ClusterMonitor {
   problems(waitMs?: number): Promise<readonly string[]>;
   ensemble(): Promise<EnsembleState>;
   /** Moves leadership to the next standby. */
-  switchOver(timeoutMs: number): Promise<{ isDone: boolean; message: string }>;
+  switchOver(
+    timeoutMs: number,
+    options: { isForced: boolean },
+  ): Promise<{ isDone: boolean; message: string }>;
 }
 
 export interface EnsembleState {
@@ -73,9 +76,10 @@ export async function monitorCluster(
         ),
       };
     },
-    switchOver: (timeoutMs) =>
+    switchOver: (timeoutMs, { isForced }) =>
       switchOver(configuration, {
         timeoutMs: Math.min(timeoutMs, MAX_SWITCHOVER_MS),
+        isForced,
         output,
         signal,
       }),
@@ -88,12 +92,16 @@ export async function monitorCluster(
 
 async function switchOver(
   configuration: Configuration,
-  { timeoutMs, output, signal }: Pick<Operation, "output" | "signal"> & { timeoutMs: number },
+  { timeoutMs, isForced, output, signal }: Pick<Operation, "output" | "signal"> & {
+    timeoutMs: number;
+    isForced: boolean;
+  },
 ): Promise<{ isDone: boolean; message: string }> {
   try {
     const result = await planAndSwitchOver(configuration, {
       to: undefined,
       timeoutMs,
+      isForced,
       onPlan: ({ from, target }) =>
         output.printError(`switching over from ${from.participant} to ${target.participant}`),
       signal,

@@ -257,9 +257,9 @@ export class RollingRestart {
   }
 
   async #switchOver(leader: MasterDaemon): Promise<void> {
-    const { cluster, timeoutMs, output } = this.#options;
+    const { cluster, timeoutMs, isForced, output } = this.#options;
     output.print(`Handing leadership over from ${addressOf(leader)}.`);
-    const { isDone, message } = await cluster.switchOver(timeoutMs);
+    const { isDone, message } = await cluster.switchOver(timeoutMs, { isForced });
     this.#rejectProblems(isDone ? [] : [message], "The switchover failed.");
     output.print(message);
     await this.#until(

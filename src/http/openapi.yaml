@@ -600,6 +600,7 @@ components:
             count: { type: integer }
             bytes: { type: integer }
             saveAgeMs: { type: integer, description: A crash loses the changes of this time }
+            limitPercent: { type: integer, description: Use of the nearest limit }
     StateAccess:
       type: object
       description: Whether this standby can read the state; absent if it does not know
@@ -612,6 +613,14 @@ components:
           description: "Whether there are entries, or a leader requires some",
         }
         problem: { type: string }
+        files:
+          type: object
+          description: Why it could not restore the saved files, or would lose files by that
+          required: [kind, problem]
+          additionalProperties: false
+          properties:
+            kind: { enum: [unrestorable, originals, unlisted] }
+            problem: { type: string }
     BrokenEntry:
       type: object
       required: [name, problem]

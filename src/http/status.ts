@@ -48,6 +48,15 @@ export interface StateAccess {
   isNeeded: boolean;
   /** Why it is unreadable, and what to do. */
   problem?: string;
+  files?: StandbyFiles;
+}
+
+export const STANDBY_FILES_KINDS = ["unrestorable", "originals", "unlisted"] as const;
+
+/** Why a standby could not restore the saved files, or would lose files by that. */
+export interface StandbyFiles {
+  kind: typeof STANDBY_FILES_KINDS[number];
+  problem: string;
 }
 
 /** The state in storageDir; degraded: an operator should check it. */
@@ -70,6 +79,8 @@ export interface FilesStatus {
   bytes: number;
   /** A crash loses the changes of this time. A check that finds no change counts as a save. */
   saveAgeMs: number;
+  /** How close the files are to the nearest limit; absent before the first save of this leader. */
+  limitPercent?: number;
 }
 
 export interface LeaderStatus {

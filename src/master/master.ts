@@ -351,8 +351,10 @@ class Master {
     // Without required entries or files, a leader runs its command although the state is degraded.
     const { required, files } = this.#options.configuration.state;
     const needsState = (required.length > 0 || files !== undefined) && state?.access?.isNeeded;
+    const { kind, problem } = state?.access?.files ?? {};
+    const filesProblem = kind === "unrestorable" ? problem : undefined;
     return this.#programProblem ?? this.#electionProblem ?? services?.leaseProblem ??
-      virtualIps?.fatalProblem ?? (needsState ? state?.access?.problem : undefined);
+      virtualIps?.fatalProblem ?? filesProblem ?? (needsState ? state?.access?.problem : undefined);
   }
 
   /** After the deadline, leadership must be reported lost; otherwise, this process is not working correctly. */

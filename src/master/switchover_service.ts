@@ -1,7 +1,7 @@
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort, parseHostPort } from "../config/host_port.ts";
 import type { Actor } from "../daemon/audit_records.ts";
-import type { PlannedSwitchover, PlannedSwitchoverOptions } from "../daemon/planned_switchover.ts";
+import type { PlannedSwitchover, PlannedSwitchoverOptions } from "../cluster/planned_switchover.ts";
 import { RequestError } from "../http/responses.ts";
 import type { SwitchoverAnswer } from "../http/switchover_routes.ts";
 import { describeError, type Logger } from "../log/logger.ts";
@@ -64,7 +64,7 @@ export class SwitchoverService implements AsyncDisposable {
     const { configuration, logger } = this.#options;
     logger.info("switchover requested over HTTP", { to, ...actor });
     try {
-      const { switchoverText } = await import("../daemon/switchover_text.ts");
+      const { switchoverText } = await import("../cluster/switchover_text.ts");
       const result = await (await this.#operation())(configuration, {
         to,
         actor,
@@ -85,7 +85,8 @@ export class SwitchoverService implements AsyncDisposable {
 
   async #operation() {
     const { planAndSwitchOver } = this.#options;
-    return planAndSwitchOver ?? (await import("../daemon/planned_switchover.ts")).planAndSwitchOver;
+    return planAndSwitchOver ??
+      (await import("../cluster/planned_switchover.ts")).planAndSwitchOver;
   }
 
   #targetOf(to: string | undefined): string | undefined {

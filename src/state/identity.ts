@@ -16,6 +16,9 @@ export interface StateIdentity {
 const FORMAT = 1;
 const MAX_MARKER_BYTES = 4096;
 
+/** Replaces the identity during an import. */
+export const IMPORT_IN_PROGRESS: Uint8Array = new TextEncoder().encode('{"isImporting":true}');
+
 /**
  * Reads the identity from ZooKeeper; undefined if no state was ever written.
  * @throws {StateError} `broken` if there are entries, but no identity
@@ -115,7 +118,13 @@ export async function readRoot(
 }
 
 function decodeIdentity(data: Uint8Array, path: string): StateIdentity {
-  const { format, stateId, url } = parseJsonObject(data) ?? {};
+  const { format, stateId, url, isImporting } = parseJsonObject(data) ?? {};
+  if (isImporting) {
+    throw new StateError(
+      "broken",
+      "The state cannot be used: an import has not finished; run `masterd state import --force` again",
+    );
+  }
   if (format !== FORMAT || typeof stateId !== "string" || !/^[0-9a-f]{32}$/.test(stateId)) {
     throw new StateError(
       "broken",

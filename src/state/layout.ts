@@ -10,6 +10,8 @@ export interface StateLayout {
   trial: string;
   /** Parent of the blobs, if the storage is ZooKeeper itself. */
   blobs: string;
+  /** Exists while a stopped leader has files that it could not save. */
+  unsaved: string;
 }
 
 /** `namespace` is `<root>/<cluster-id>`. */
@@ -21,5 +23,6 @@ export function stateLayout(namespace: string): StateLayout {
     entries: joinPath(root, "entries"),
     trial: joinPath(parent, "storage"),
     blobs: joinPath(parent, "blobs"),
+    unsaved: joinPath(parent, "unsaved-files"),
   };
 }

@@ -120,7 +120,7 @@ async function copyAndSwitch(
 }
 
 /** Reads the copy back, because the original will be deleted. */
-async function copyVersion(
+export async function copyVersion(
   { name, blob, ...expected }: NamedVersion,
   content: Bytes,
   { target, identity, signal }: { target: Storage; identity: StateIdentity; signal: AbortSignal },

@@ -116,17 +116,22 @@ function describeFormat(format: unknown): string {
 function decodeVersion(value: unknown): VersionRecord | undefined {
   const record = asObject(value);
   if (record === undefined) return undefined;
-  const { version, blob, length, sha256, epoch, writtenAt } = record;
-  if (!isBlobName(blob) || !isLength(length) || !isDigest(sha256)) return undefined;
+  const version = decodeEntryVersion(record);
+  if (version === undefined || !isBlobName(record.blob)) return undefined;
+  return { ...version, blob: record.blob, other: otherFields(record, VERSION_FIELDS) };
+}
+
+/** Undefined if a field is missing or invalid. */
+export function decodeEntryVersion(record: JsonObject): EntryVersion | undefined {
+  const { version, length, sha256, epoch, writtenAt } = record;
+  if (!isLength(length) || !isDigest(sha256)) return undefined;
   if (!isCounter(version) || !isCounter(epoch)) return undefined;
   return {
     version: BigInt(version),
-    blob,
     length,
     sha256,
     epoch: BigInt(epoch),
     writtenAt: typeof writtenAt === "string" ? writtenAt : "",
-    other: otherFields(record, VERSION_FIELDS),
   };
 }
 

@@ -34,7 +34,7 @@ const MIB = 1024 * 1024;
 /** Limits the growth of the servers' transaction logs, and leaves their disks to the heartbeats. */
 const WRITE_RATE = { perSecond: 2 * MIB, burst: 8 * MIB };
 /** The memory of a server for the node and the pointer of a blob. Also limits the number of blobs. */
-const OVERHEAD_BYTES = 1024;
+export const OVERHEAD_BYTES = 1024;
 
 /** Returns the storage with which the holder of a fence writes. Only ZooKeeper can check a fence. */
 export function fencedStorage(storage: Storage, leader: { zk: ZooKeeper; fence: Fence }): Storage {
@@ -124,6 +124,11 @@ export class ZooKeeperStorage implements Storage {
     return names.map((name) => name.slice(directory.length + 1));
   }
 
+  /** The space that is left for writes. */
+  async freeBytes(options: { signal: AbortSignal }): Promise<number> {
+    return (await this.#countUsage(options)).freeBytes;
+  }
+
   /** Deletes the blobs of all directories. */
   async clear(options: { signal: AbortSignal }): Promise<void> {
     for (const { name } of await this.#listAll(options)) await this.delete(name, options);
@@ -195,6 +200,10 @@ class Usage {
     this.#sizes = new Map(blobs.map(({ name, length }) => [name, length + OVERHEAD_BYTES]));
     this.#total = this.#sizes.values().reduce((sum, size) => sum + size, 0);
     this.#maxBytes = maxBytes;
+  }
+
+  get freeBytes(): number {
+    return this.#maxBytes - this.#total;
   }
 
   has(name: string): boolean {

@@ -20,7 +20,7 @@ const INITIAL_BUFFER_BYTES = 4096;
 /** A buffer that one large transaction has enlarged beyond this is not kept. */
 const MAX_KEPT_BYTES = 256 * 1024;
 /** A snapshot is due after this much log, even if it holds only a few transactions. */
-const SNAPSHOT_LOG_BYTES = 512 * 1024 * 1024;
+const SNAPSHOT_LOG_BYTES = 64 * 1024 * 1024;
 /** Requests of the server itself have no session. */
 const SERVER: Requester = { sessionId: 0n, identities: [] };
 

@@ -39,10 +39,11 @@ export class SnapshotSchedule {
     this.#bytes += bytes;
   }
 
-  /** A snapshot was started: counts from zero. */
-  restart(): void {
+  /** A snapshot was started: counts from zero. A large tree is not written more often than its size is logged. */
+  restart(treeBytes = 0): void {
     this.#records = this.#bytes = 0;
-    this.#due = this.#nextDue();
+    const { records, bytes } = this.#nextDue();
+    this.#due = { records, bytes: Math.max(bytes, treeBytes) };
   }
 
   #nextDue(): SnapshotLimits {
@@ -68,7 +69,7 @@ export async function takeSnapshots(
   while (true) {
     await delay(CHECK_INTERVAL_MS, { signal });
     if (!schedule.isDue) continue;
-    schedule.restart();
+    schedule.restart(memory.treeBytes);
     const startedAtMs = performance.now();
     try {
       await store.snapshot(memory.snapshot(), signal);

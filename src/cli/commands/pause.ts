@@ -3,7 +3,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import { recordAction } from "../../daemon/audit_records.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import { currentUser } from "../../daemon/local_host.ts";
-import { named } from "../../daemon/switchover_text.ts";
+import { named } from "../../cluster/switchover_text.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { Pause } from "../../election/pause.ts";
 import {

@@ -1,5 +1,5 @@
 import { formatHostPort, parseHostPort } from "../../config/host_port.ts";
-import { planAndSwitchOver, type PlannedSwitchover } from "../../daemon/planned_switchover.ts";
+import { planAndSwitchOver, type PlannedSwitchover } from "../../cluster/planned_switchover.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { MAX_SWITCHOVER_MS } from "../../election/switchover/documents.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -8,7 +8,7 @@ import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { rounded, switchoverText } from "../../daemon/switchover_text.ts";
+import { rounded, switchoverText } from "../../cluster/switchover_text.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 
@@ -23,6 +23,7 @@ export async function switchover(options: Options, context: CommandContext): Pro
     const result = await planAndSwitchOver(configuration, {
       to,
       timeoutMs,
+      isForced: options.flag("force"),
       onPlan: ({ from, target }) =>
         context.printError(`switching over from ${from.participant} to ${target.participant}`),
       signal: interruption.signal,

@@ -1,4 +1,4 @@
-import { milliseconds, named, rounded } from "../../daemon/switchover_text.ts";
+import { milliseconds, named, rounded } from "../../cluster/switchover_text.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { CommandContext } from "../command_context.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";

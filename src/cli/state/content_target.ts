@@ -12,12 +12,13 @@ export interface Target extends AsyncDisposable {
 }
 
 /**
- * Opens a file for writing. `-` and undefined mean standard output.
+ * Opens a file for writing. `-` and undefined mean standard output. `mode` applies to a new file.
  * @throws {LocalFileError}
  */
 export async function openTarget(
   path: string | undefined,
   context: CommandContext,
+  { mode }: { mode?: number } = {},
 ): Promise<Target> {
   if (path === undefined || path === "-") return new OutputTarget(path, context);
   const place = resolve(context.workingDirectory, path);
@@ -28,7 +29,7 @@ export async function openTarget(
     if (info !== undefined && !info.isFile) return await DirectTarget.open(path, place);
     // Replace the target of a symbolic link, not the link.
     const file = info === undefined ? place : await Deno.realPath(place);
-    return await FileTarget.create(path, file, info?.mode ?? undefined);
+    return await FileTarget.create(path, file, info?.mode ?? mode);
   });
 }
 

@@ -11,6 +11,7 @@ import type {
   StateStatus,
   WorkerStatus,
 } from "../../http/status.ts";
+import { STANDBY_FILES_KINDS } from "../../http/status.ts";
 import { shortText, textOr } from "../text.ts";
 
 /**
@@ -186,16 +187,30 @@ function parseState(state: Record<string, unknown>): StateStatus | null {
   };
 }
 
-function parseFiles({ count, bytes, saveAgeMs }: Record<string, unknown>): StateStatus["files"] {
-  return { count: countOr(0, count), bytes: countOr(0, bytes), saveAgeMs: countOr(0, saveAgeMs) };
+function parseFiles(
+  { count, bytes, saveAgeMs, limitPercent }: Record<string, unknown>,
+): StateStatus["files"] {
+  return {
+    count: countOr(0, count),
+    bytes: countOr(0, bytes),
+    saveAgeMs: countOr(0, saveAgeMs),
+    ...(isNumber(limitPercent) && { limitPercent }),
+  };
 }
 
 function parseStateAccess(
-  { kind, isNeeded, problem }: Record<string, unknown>,
+  { kind, isNeeded, problem, files }: Record<string, unknown>,
 ): StateAccess | undefined {
   if (kind !== "readable" && kind !== "unreadable") return undefined;
   const text = isText(problem) ? { problem: shortText(problem, MAX_PROBLEM) } : {};
-  return { kind, isNeeded: isNeeded === true, ...text };
+  return { kind, isNeeded: isNeeded === true, ...text, ...parseStandbyFiles(fields(files)) };
+}
+
+function parseStandbyFiles({ kind, problem }: Record<string, unknown>): Pick<StateAccess, "files"> {
+  const known = STANDBY_FILES_KINDS.find((known) => known === kind);
+  return known && isText(problem)
+    ? { files: { kind: known, problem: shortText(problem, MAX_PROBLEM) } }
+    : {};
 }
 
 function parseCommand(command: Record<string, unknown>): MasterCommand | undefined {

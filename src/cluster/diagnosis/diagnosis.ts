@@ -1,6 +1,7 @@
 import type { ClusterSnapshot } from "../snapshot.ts";
 import { CLOCK_RULES } from "./clock_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
+import { FILES_RULES } from "./files_rules.ts";
 import type { Finding, Rule, Severity } from "./finding.ts";
 import { HOST_RULES } from "./host_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
@@ -18,6 +19,7 @@ export const RULES: readonly Rule[] = [
   ...ELECTION_RULES,
   ...LEADER_RULES,
   ...HOST_RULES,
+  ...FILES_RULES,
   ...MASTER_RULES,
   ...WORKER_RULES,
   ...CLOCK_RULES,

@@ -68,7 +68,7 @@ export const HOST_RULES: readonly Rule[] = [
       ),
     advice: (masters) =>
       masters.some(({ status: { state } }) => state?.files && state.lastError)
-        ? "Fix this before the leader changes: the next one gets the files of the last save"
+        ? "Fix this now: switchovers are refused, and a failover goes back to the last save"
         : "Run `masterd state fsck` to list the broken entries",
   }),
   rule({

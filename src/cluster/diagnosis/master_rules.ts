@@ -176,7 +176,9 @@ export function virtualIpFailure({ virtualIpProblem }: MasterStatus): string | u
 function hasOtherObstacle(master: AnsweringMaster): boolean {
   const { cannotLead, virtualIpProblem, stateAccess } = master.status;
   return isConnected(master.status) && !isCoolingDown(master) &&
-    ![undefined, virtualIpProblem, stateAccess?.problem].includes(cannotLead);
+    ![undefined, virtualIpProblem, stateAccess?.problem, stateAccess?.files?.problem].includes(
+      cannotLead,
+    );
 }
 
 function absence({ name, answer }: MasterSnapshot): string {

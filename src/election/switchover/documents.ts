@@ -13,6 +13,8 @@ export interface SwitchoverRequest {
    * request.
    */
   timeoutMs: number;
+  /** The operator accepts the loss of files that are not saved. */
+  isForced?: boolean;
 }
 
 /** The version of the format; other versions are ignored. */
@@ -28,7 +30,7 @@ export function encodeRequest(request: SwitchoverRequest): Uint8Array {
 
 /** Decodes a request; undefined if it is invalid. Too long a timeout is reduced to the maximum. */
 export function decodeRequest(bytes: Uint8Array): SwitchoverRequest | undefined {
-  const { format, id, target, from, timeoutMs } = parseObject(bytes);
+  const { format, id, target, from, timeoutMs, isForced } = parseObject(bytes);
   if (format !== FORMAT || !isText(id) || !isText(from)) return undefined;
   if (typeof target !== "object" || target === null) return undefined;
   const { participant, latchName } = target as Record<string, unknown>;
@@ -39,6 +41,7 @@ export function decodeRequest(bytes: Uint8Array): SwitchoverRequest | undefined 
     target: { participant, latchName },
     from,
     timeoutMs: Math.min(timeoutMs, MAX_SWITCHOVER_MS),
+    ...(isForced === true && { isForced }),
   };
 }
 

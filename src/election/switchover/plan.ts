@@ -22,6 +22,7 @@ export type SwitchoverRefusal =
    * switchovers.
    */
   | { kind: "foreign-between"; participant: string; target: string }
+  | { kind: "files"; problem: string }
   | { kind: "paused" }
   | { kind: "under-way"; target: string }
   | { kind: "foreign-request"; path: string };

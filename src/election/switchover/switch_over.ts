@@ -24,7 +24,7 @@ import {
   type SwitchoverRefusal,
 } from "./plan.ts";
 
-export interface SwitchoverOptions {
+export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced"> {
   layout: ElectionLayout;
   acl: readonly Acl[];
   /** How long the target may take to become the leader. */
@@ -95,6 +95,7 @@ export async function switchOver(
     target: { participant: plan.target.participant, latchName: plan.target.name },
     from: plan.from.participant,
     timeoutMs: options.timeoutMs,
+    isForced: options.isForced,
   };
   using observer = new SwitchoverObserver(zk, { ...options, plan, requestId: request.id });
   const startedAt = monotonicNow();

@@ -5,8 +5,10 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
 import { FILE_PART_BYTES } from "../../config/state_configuration.ts";
-import { parseJsonObject } from "../../state/json.ts";
+import { StateError } from "../../state/errors.ts";
+import { asObject, parseJsonObject } from "../../state/json.ts";
 
 /** A regular file or a directory. */
 export interface SavedFile {
@@ -20,13 +22,33 @@ export interface SavedFile {
   content?: Uint8Array;
 }
 
-/** For each configured path its archives, and for each archive the entry names of its parts. */
-export type Manifest = ReadonlyMap<string, readonly (readonly string[])[]>;
+/** One save. Earlier releases read and write only `paths`. */
+export interface Manifest {
+  /** For each configured path its archives, and for each archive the entry names of its parts. */
+  paths: ReadonlyMap<string, readonly (readonly string[])[]>;
+  /** A random ID, which changes whenever the files move to another host. */
+  writer?: string;
+  /** For each path the writer of its first save. Files that do not descend from it are originals. */
+  origins: ReadonlyMap<string, string>;
+  /** The IDs of the local paths that `masterd state save` has read last. They are no longer originals. */
+  adopted?: readonly string[];
+  /** Only for display. */
+  savedAt?: string;
+  /** Number and size of the regular files. */
+  count?: number;
+  bytes?: number;
+  /** Of a generation: the end of its time as the last save, on a clock that runs while a master leads. */
+  replacedAtMs?: number;
+  /** Of a generation: the next save had lost most of the data, or an operator replaced it. */
+  isProtected?: boolean;
+}
 
 export const MANIFEST_ENTRY = "masterd.files";
 /** Limits of all files together. They are held in memory while they are saved or restored. */
 export const MAX_BYTES = 64 * 1024 * 1024;
 export const MAX_FILES = 20_000;
+/** Contents and indexes together. */
+export const MAX_ARCHIVE_BYTES = 2 * MAX_BYTES;
 
 const FORMAT = 1;
 const PART_ENTRY = /^masterd\.files\.[0-9a-f]{32}$/;
@@ -35,8 +57,26 @@ export function isPartEntry(name: unknown): boolean {
   return typeof name === "string" && PART_ENTRY.test(name);
 }
 
+export function isGenerationEntry(name: string): boolean {
+  return /^masterd\.files\.generation-[0-9a-f]{12}$/.test(name);
+}
+
 export function isFilesEntry(name: string): boolean {
-  return name === MANIFEST_ENTRY || isPartEntry(name);
+  return name === MANIFEST_ENTRY || isPartEntry(name) || isGenerationEntry(name);
+}
+
+/** Identifies a save, also after it has become a generation. */
+export function idOf({ paths, writer, savedAt }: Manifest): string {
+  return shortHash(JSON.stringify([[...paths].sort(), writer, writer && savedAt]));
+}
+
+export function shortHash(text: string): string {
+  return createHash("sha256").update(text).digest("hex").slice(0, 12);
+}
+
+/** The name of the entry that keeps this save as a generation. */
+export function generationEntry(manifest: Manifest): string {
+  return `${MANIFEST_ENTRY}.generation-${idOf(manifest)}`;
 }
 
 /** The name of the entry for this part. */
@@ -45,23 +85,39 @@ export async function partEntry(part: Uint8Array<ArrayBuffer>): Promise<string> 
   return `${MANIFEST_ENTRY}.${digest.toString("hex", 0, 16)}`;
 }
 
-export function partsOf(manifest: Manifest): Set<string> {
-  return new Set([...manifest.values()].flat(2));
+export function partsOf(...manifests: (Manifest | undefined)[]): Set<string> {
+  return new Set(manifests.flatMap((manifest) => [...manifest?.paths.values() ?? []].flat(2)));
 }
 
-export function encodeManifest(manifest: Manifest): Buffer {
-  return Buffer.from(JSON.stringify({ format: FORMAT, paths: Object.fromEntries(manifest) }));
+export function encodeManifest({ paths, origins, ...details }: Manifest): Buffer {
+  const maps = { paths: Object.fromEntries(paths), origins: Object.fromEntries(origins) };
+  return Buffer.from(JSON.stringify({ format: FORMAT, ...maps, ...details }));
 }
 
 export function decodeManifest(bytes: Uint8Array): Manifest {
-  const { format, paths } = parseJsonObject(bytes) ?? {};
+  const { format, paths, origins, ...details } = parseJsonObject(bytes) ?? {};
   if (format !== FORMAT || typeof paths !== "object" || paths === null) throw invalid("format");
   const isArchive = (parts: unknown) => Array.isArray(parts) && parts.every(isPartEntry);
   const isValid = Object.values(paths).every((list) =>
     Array.isArray(list) && list.every(isArchive)
   );
   if (!isValid) throw invalid("list of parts");
-  return new Map(Object.entries(paths));
+  const text = (value: unknown) => typeof value === "string" ? value : undefined;
+  const number = (value: unknown) => Number.isSafeInteger(value) ? value as number : undefined;
+  return {
+    // Earlier releases saved a lost path without archives. That must not delete the copies of other hosts.
+    paths: new Map(Object.entries(paths).filter(([, archives]) => archives.length > 0)),
+    writer: text(details.writer),
+    origins: new Map(
+      Object.entries(asObject(origins) ?? {}).map(([path, id]) => [path, text(id) ?? ""]),
+    ),
+    adopted: Array.isArray(details.adopted) ? details.adopted.filter(text) : undefined,
+    savedAt: text(details.savedAt),
+    count: number(details.count),
+    bytes: number(details.bytes),
+    replacedAtMs: number(details.replacedAtMs),
+    isProtected: details.isProtected === true,
+  };
 }
 
 /**
@@ -70,11 +126,14 @@ export function decodeManifest(bytes: Uint8Array): Manifest {
  */
 export function groupFiles<T extends { name: string; stat: { size: number } }>(
   files: readonly T[],
+  isAlone: (file: T) => boolean = () => false,
 ): T[][] {
   const groups: T[][] = [];
   for (const file of files) {
     const weight = 2 ** Math.ceil(Math.log2(file.stat.size + 1024));
-    if (groups.length === 0 || hashOf(file.name) / 2 ** 32 < weight / FILE_PART_BYTES) {
+    const previous = groups.at(-1)?.at(-1);
+    const isSeparate = previous === undefined || isAlone(previous) || isAlone(file);
+    if (isSeparate || hashOf(file.name) / 2 ** 32 < weight / FILE_PART_BYTES) {
       groups.push([]);
     }
     groups.at(-1)!.push(file);
@@ -141,7 +200,8 @@ function* decodeArchive(archive: Uint8Array): Generator<SavedFile> {
 }
 
 function invalid(what: string): Error {
-  return new Error(
+  return new StateError(
+    "broken",
     `${MANIFEST_ENTRY} has an invalid ${what}: it was written by another program, or by another ` +
       "version of masterd",
   );

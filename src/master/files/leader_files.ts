@@ -1,26 +1,22 @@
 import { withLimit } from "../../async/abortable.ts";
 import { delay } from "../../async/delay.ts";
-import { FILE_PART_BYTES, type FilesConfiguration } from "../../config/state_configuration.ts";
+import type { FilesConfiguration } from "../../config/state_configuration.ts";
 import type { FilesStatus } from "../../http/status.ts";
 import { asError, type Logger } from "../../log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
+import { StateError } from "../../state/errors.ts";
 import type { LeaderState, RecoveryOutcome } from "../state/leader_state.ts";
-import { encodeArchive, groupFiles, MAX_BYTES, MAX_FILES, partEntry } from "./archive.ts";
-import { ArchiveStore, type Entries, MAX_ARCHIVE_BYTES } from "./archive_store.ts";
-import {
-  type FileOptions,
-  fingerprint,
-  type LocalFile,
-  readFiles,
-  realRoot,
-  scan,
-} from "./local_files.ts";
-import { Backup, restorePath } from "./restore.ts";
+import { MANIFEST_ENTRY, MAX_FILES, partsOf } from "./archive.ts";
+import { ArchiveStore, type Entries } from "./archive_store.ts";
+import { hasShrunk } from "./generations.ts";
+import { fingerprint, ifExists, type LocalFile } from "./local_files.ts";
+import { LostPathError } from "./local_path.ts";
+import { isSupported, maxFileBytes, type Packed, Packer } from "./packer.ts";
+import { NewerFilesError, type Takeover, takeOver, type TakeoverOptions } from "./takeover.ts";
 
-export interface LeaderFilesOptions extends Pick<FileOptions, "owner"> {
+export interface LeaderFilesOptions extends Omit<TakeoverOptions, "reader" | "backupDir"> {
   configuration: FilesConfiguration;
-  state: Entries & Pick<LeaderState, "ended">;
-  epoch: bigint;
+  state: Entries & Pick<LeaderState, "ended"> & { status: Pick<LeaderState["status"], "broken"> };
   /** The size of the storage, if it has a limit. */
   maxTotalBytes?: number;
   logger: Logger;
@@ -28,20 +24,23 @@ export interface LeaderFilesOptions extends Pick<FileOptions, "owner"> {
   onChange?: () => void;
 }
 
-interface Archive {
-  parts: readonly string[];
-  length: number;
-  /**
-   * Two saves have read the files with the same fingerprint. After one, they may still change within
-   * the same tick of the file system's clock.
-   */
-  isSettled: boolean;
+/** What exists once the files are restored. */
+interface Started extends Takeover {
+  store: ArchiveStore;
+  master: string;
+  /** Aborts for a switchover, a stop of the master, or the end of leadership. */
+  stopRequested: AbortSignal;
 }
 
 const RESTORE_LIMIT_MS = 120_000;
 /** Less than the default timeouts of a switchover and of a shutdown. */
 const LAST_SAVE_LIMIT_MS = 20_000;
+const MARK_LIMIT_MS = 5000;
 const MAX_RETRY_PAUSE_MS = 30_000;
+/** This master is healthy, and can lead as soon as the other one or the operator has acted. */
+const NEWER_FILES_COOL_DOWN_MS = 5000;
+const READ_ATTEMPTS = 3;
+const SHRINK_PAUSE_MS = 250;
 
 /**
  * The files of the command during one leadership: restored before it starts, saved while it runs, and
@@ -49,18 +48,17 @@ const MAX_RETRY_PAUSE_MS = 30_000;
  */
 export class LeaderFiles implements AsyncDisposable {
   readonly #options: LeaderFilesOptions;
-  readonly #store: ArchiveStore;
+  readonly #packer: Packer;
   readonly #stopping = new AbortController();
-  /** The archives of the last save, by path and fingerprint. */
-  #archives = new Map<string, Archive>();
-  #lastSave: { count: number; bytes: number; startedAt: number } | undefined;
+  #started: Started | undefined;
+  #lastSave: Omit<FilesStatus, "saveAgeMs"> & { startedAt: number } | undefined;
   #error: string | undefined;
   #hasWarnedOfType = false;
   #saving: Promise<void> | undefined;
 
   constructor(options: LeaderFilesOptions) {
     this.#options = options;
-    this.#store = new ArchiveStore(options.state);
+    this.#packer = new Packer(options.maxTotalBytes);
   }
 
   /** Undefined until the files are restored. */
@@ -75,68 +73,85 @@ export class LeaderFiles implements AsyncDisposable {
     return this.#error;
   }
 
-  /** Restores the files and starts saving them. After a failure, nothing is ever saved. */
-  async restore(signal: AbortSignal): Promise<RecoveryOutcome> {
-    const { configuration: { backupDir }, epoch, logger } = this.#options;
-    const backup = new Backup(backupDir, epoch);
-    const limit = { act: "Restoring", timeoutMs: RESTORE_LIMIT_MS, signal };
+  /** Restores the files, unless this host has the newest, and starts saving. After a failure, nothing is saved. */
+  async restore(
+    { master, signal }: { master: string; signal: AbortSignal },
+  ): Promise<RecoveryOutcome> {
+    const { configuration: { backupDir }, state, maxTotalBytes, logger } = this.#options;
     try {
-      await withLimit((signal) => this.#restore({ backup, signal }), limit);
+      const takeover = await withLimit(
+        (signal) => takeOver({ ...this.#options, reader: state.reader, backupDir }, signal),
+        { act: "Restoring", timeoutMs: RESTORE_LIMIT_MS, signal },
+      );
+      const store = new ArchiveStore(state, { manifest: takeover.last, maxTotalBytes });
+      const started = this.#started = { ...takeover, store, master, stopRequested: signal };
+      const { count = 0, bytes = 0 } = takeover.last ?? {};
+      this.#lastSave = { count, bytes, startedAt: monotonicNow() };
+      this.#report(takeover.problem);
+      this.#saving = takeover.backup.finish(logger).then(() => this.#saveRegularly(started));
+      return { kind: "recovered" };
     } catch (error) {
       if (signal.aborted) return { kind: "interrupted" };
-      return { kind: "refused", reason: `cannot restore its files: ${explain(error)}` };
+      return error instanceof NewerFilesError
+        ? { kind: "refused", reason: error.message, coolDownMs: NEWER_FILES_COOL_DOWN_MS }
+        : { kind: "refused", reason: `cannot restore its files: ${explain(error)}` };
     }
-    this.#saving = backup.finish(logger).then(() => this.#saveRegularly());
-    return { kind: "recovered" };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     const { state, logger } = this.#options;
+    const started = this.#started;
     this.#stopping.abort();
-    if (this.#saving === undefined) return;
+    if (started === undefined) return;
     try {
       await withLimit(async (signal) => {
         await this.#saving;
-        await this.#save({ signal });
+        await this.#save(started, signal);
       }, { act: "Saving", timeoutMs: LAST_SAVE_LIMIT_MS, signal: state.ended });
       logger.info("files saved", { ...this.status });
     } catch (error) {
-      logger.error("cannot save the files: the next leader gets those of the last save", {
-        saveAgeMs: this.status?.saveAgeMs,
-        error: asError(error),
-      });
+      const isMarked = await withLimit(
+        (signal) => this.#markUnsaved(started, { problem: explain(error), signal }),
+        { act: "Marking the files as unsaved", timeoutMs: MARK_LIMIT_MS },
+      ).catch(() => false);
+      logger.error(
+        isMarked
+          ? "cannot save the files: only this host can lead until they are saved"
+          : "cannot save the files: another leader gets those of the last save",
+        { saveAgeMs: this.status?.saveAgeMs, error: asError(error) },
+      );
     }
   }
 
-  async #restore(options: { backup: Backup; signal: AbortSignal }): Promise<void> {
-    const { configuration: { paths }, owner, logger } = this.#options;
-    const size = { count: 0, bytes: 0 };
-    for (const [name, files] of await this.#store.load(options)) {
-      const path = paths.get(name);
-      if (path === undefined) {
-        logger.warn("discarding saved files whose path is no longer configured", { path: name });
-        continue;
-      }
-      await restorePath(path, files, { ...options, owner });
-      for (const { content } of files.filter(({ content }) => content !== undefined)) {
-        size.count += 1;
-        size.bytes += content!.length;
-      }
+  /** After a planned stop, leadership stays with the data. A failure of the host or the command must move it. */
+  async #markUnsaved(
+    { store, master, base, writer, stopRequested }: Started,
+    { problem, signal }: { problem: string; signal: AbortSignal },
+  ): Promise<boolean> {
+    const { paths, handover, state } = this.#options;
+    for (const path of paths) {
+      const isSaved = store.manifest?.paths.has(path.name) ?? false;
+      const error = await path.rememberUnsaved({ isSaved, signal }).catch(asError);
+      if (error instanceof LostPathError) return false;
     }
-    this.#lastSave = { ...size, startedAt: monotonicNow() };
-    logger.info("files restored", size);
+    if (state.ended.aborted || !stopRequested.aborted) return false;
+    if ((await handover.switchover({ signal }))?.isForced) return false;
+    await handover.markUnsaved({ master, problem, base, writer });
+    return true;
   }
 
-  async #saveRegularly(): Promise<void> {
+  async #saveRegularly(started: Started): Promise<void> {
     const { configuration: { intervalMs }, state: { ended }, logger } = this.#options;
     const { signal } = this.#stopping;
-    let pauseMs = intervalMs;
+    // The first save tells former leaders that their files are outdated. The start of the command has priority.
+    let pauseMs = Math.min(intervalMs, 1000);
     while (await delay(pauseMs, { signal }).then(() => true, () => false)) {
-      const error = await this.#save({ signal }).then(() => undefined, explain);
+      const error = await this.#save(started, signal).then(() => undefined, asError);
       if (signal.aborted || ended.aborted) return;
-      this.#report(error);
-      pauseMs = Math.max(intervalMs, error ? Math.min(2 * pauseMs, MAX_RETRY_PAUSE_MS) : 0);
-      await this.#store.deleteUnused({ signal }).catch((error) => {
+      this.#report(error && explain(error));
+      const backoffMs = error instanceof StateError ? Math.min(2 * pauseMs, MAX_RETRY_PAUSE_MS) : 0;
+      pauseMs = Math.max(intervalMs, backoffMs);
+      await started.store.thinOut({ damaged: this.#damaged(started), signal }).catch((error) => {
         logger.debug("deletion of old files postponed to the next save", { error });
       });
     }
@@ -152,94 +167,76 @@ export class LeaderFiles implements AsyncDisposable {
     onChange?.();
   }
 
-  /** Reads all changed files before it writes any, so that they are from nearly the same moment. */
-  async #save(options: { signal: AbortSignal }): Promise<void> {
-    const { owner } = this.#options;
+  #damaged({ damaged }: Started): Set<string> {
+    return new Set(this.#options.state.status.broken.map(({ name }) => name)).union(damaged);
+  }
+
+  async #save(started: Started, signal: AbortSignal): Promise<void> {
+    const { store } = started;
     const startedAt = monotonicNow();
-    const found = await this.#scan(options);
-    const size = measure([...found.values()].flat(), this.#options.maxTotalBytes);
-    const manifest = new Map<string, (readonly string[])[]>();
-    const archives = new Map<string, Archive>();
-    const parts = new Map<string, Uint8Array>();
-    let length = 0;
-    for (const [path, files] of found) {
-      manifest.set(path, []);
-      for (const group of groupFiles(files)) {
-        const key = `${path}\0${fingerprint(group)}`;
-        const known = this.#archives.get(key);
-        const archive = known?.isSettled
-          ? known
-          : { ...await pack(group, parts, { ...options, owner }), isSettled: known !== undefined };
-        if ((length += archive.length) > MAX_ARCHIVE_BYTES) throw tooLarge(length);
-        archives.set(key, archive);
-        manifest.get(path)!.push(archive.parts);
-      }
+    const damaged = this.#damaged(started);
+    const isUsed = !damaged.isDisjointFrom(partsOf(store.manifest).add(MANIFEST_ENTRY));
+    if (isUsed) this.#packer.stored(undefined);
+    const { packed, names } = await this.#read(started, signal);
+    const { manifest, parts } = packed;
+    const isFirst = store.manifest === undefined;
+    await store.commit(manifest, parts, {
+      damaged: damaged.intersection(partsOf(manifest).add(MANIFEST_ENTRY)),
+      signal,
+    });
+    this.#packer.stored(packed);
+    started.damaged.clear();
+    if (isFirst && store.manifest !== undefined) {
+      const { stateId } = await this.#options.state.reader.identity({ signal }) ?? {};
+      for (const path of this.#options.paths) path.remember({ stateId });
     }
-    await this.#store.commit(manifest, parts);
-    this.#archives = archives;
-    this.#lastSave = { ...size, startedAt };
+    const { count = 0, bytes = 0 } = manifest;
+    const share = Math.max(bytes / maxFileBytes(this.#options.maxTotalBytes), names / MAX_FILES);
+    this.#lastSave = { count, bytes, limitPercent: Math.floor(100 * share), startedAt };
   }
 
-  async #scan(options: { signal: AbortSignal }): Promise<Map<string, LocalFile[]>> {
-    const { configuration: { paths }, owner, logger } = this.#options;
-    const isSupported = ({ stat }: LocalFile) => stat.isFile || stat.isDirectory;
-    const found = new Map<string, LocalFile[]>();
-    for (const [name, path] of paths) {
-      const files = await scan(realRoot(path, owner), options);
-      const skipped = files.find((file) => !isSupported(file));
-      if (skipped !== undefined && !this.#hasWarnedOfType) {
-        logger.warn("only regular files and directories are saved", { skipped: skipped.path });
-        this.#hasWarnedOfType = true;
+  /**
+   * Reads all changed files before any is written, so that they are from nearly the same moment. Starts again if a
+   * directory has changed meanwhile: one file may name another that the scan has missed, or `rm -r` is at work.
+   */
+  async #read(
+    { store: { manifest: last }, writer }: Started,
+    signal: AbortSignal,
+  ): Promise<{ packed: Packed; names: number }> {
+    const { configuration: { intervalMs }, paths, owner } = this.#options;
+    const deadline = monotonicNow() + intervalMs / 2;
+    for (let attempt = 1;; attempt++) {
+      const found = new Map<string, LocalFile[]>();
+      for (const path of paths) {
+        const isSaved = last?.paths.has(path.name) ?? false;
+        found.set(path.name, await path.scanForSave({ isSaved, signal }));
       }
-      // A first leader without files must not make the next one delete the originals.
-      if (!this.#store.manifest.has(name) && !files.some(({ stat }) => stat.isFile)) continue;
-      found.set(name, files.filter(isSupported));
+      const all = [...found.values()].flat();
+      this.#warnOfType(all);
+      const packed = await this.#packer.pack(found, { last, writer, owner, signal });
+      const result = { packed, names: all.length };
+      if (this.#stopping.signal.aborted || packed.parts.size === 0) return result;
+      if (attempt === 1 && hasShrunk(last, packed.manifest)) {
+        await delay(SHRINK_PAUSE_MS, { signal });
+      } else if (attempt === READ_ATTEMPTS || monotonicNow() > deadline) return result;
+      else if (!all.some(hasOtherNames)) return result;
     }
-    return found;
+  }
+
+  #warnOfType(files: readonly LocalFile[]): void {
+    const skipped = this.#hasWarnedOfType ? undefined : files.find((file) => !isSupported(file));
+    if (skipped === undefined) return;
+    this.#options.logger.warn("only regular files and directories are saved", {
+      skipped: skipped.path,
+    });
+    this.#hasWarnedOfType = true;
   }
 }
 
-/** Reads files into an archive, and adds its parts to `contents`. */
-async function pack(
-  files: readonly LocalFile[],
-  contents: Map<string, Uint8Array>,
-  options: FileOptions,
-): Promise<Omit<Archive, "isSettled">> {
-  const archive = encodeArchive(await readFiles(files, options));
-  const parts: string[] = [];
-  for (let offset = 0; offset < archive.length; offset += FILE_PART_BYTES) {
-    const part = archive.subarray(offset, offset + FILE_PART_BYTES);
-    const name = await partEntry(part);
-    contents.set(name, part);
-    parts.push(name);
-  }
-  return { parts, length: archive.length };
-}
-
-/** Counts the regular files. Throws beyond the limits, before any file is read. */
-function measure(
-  all: readonly LocalFile[],
-  maxTotalBytes = Infinity,
-): { count: number; bytes: number } {
-  if (all.length > MAX_FILES) throw new Error(`there are more than ${MAX_FILES}`);
-  const files = all.filter(({ stat }) => stat.isFile);
-  const bytes = files.reduce((sum, { stat }) => sum + stat.size, 0);
-  if (bytes > MAX_BYTES) throw tooLarge(bytes);
-  // A save needs room next to the previous one. Attempts that cannot fit would make other writes fail.
-  if (bytes > maxTotalBytes / 2) {
-    throw new Error(
-      `they have ${
-        Math.ceil(bytes / 2 ** 20)
-      } MiB, more than half of masterd.storage.zookeeper.max-size`,
-    );
-  }
-  return { count: files.length, bytes };
-}
-
-function tooLarge(bytes: number): Error {
-  return new Error(
-    `they have ${Math.ceil(bytes / 2 ** 20)} MiB, and the limit is ${MAX_BYTES / 2 ** 20} MiB`,
-  );
+function hasOtherNames(file: LocalFile): boolean {
+  if (!file.stat.isDirectory) return false;
+  const stat = ifExists(() => Deno.lstatSync(file.path));
+  return stat === undefined || fingerprint([{ ...file, stat }]) !== fingerprint([file]);
 }
 
 function explain(error: unknown): string {

@@ -84,11 +84,23 @@ export async function scan(
     files.push({ name, path, stat });
     if (!stat.isDirectory) return;
     for (const child of ifExists(() => [...Deno.readDirSync(path)]) ?? []) {
+      if (isOfFileSystem(child.name)) continue;
       names.push(name === "" ? child.name : `${name}/${child.name}`);
       if (names.length > MAX_FILES) throw new Error(`${root} has more than ${MAX_FILES} files`);
     }
   }, { signal });
   return files.sort((one, other) => one.name < other.name ? -1 : 1);
+}
+
+/** The root of a volume contains `lost+found`, which only root can read. */
+export function isOfFileSystem(name: string): boolean {
+  return /(^|\/)lost\+found(\/|$)/.test(name);
+}
+
+/** Number and size of the regular files. */
+export function measure(all: readonly LocalFile[]): { count: number; bytes: number } {
+  const files = all.filter(({ stat }) => stat.isFile);
+  return { count: files.length, bytes: files.reduce((sum, { stat }) => sum + stat.size, 0) };
 }
 
 /** A text that changes when one of the files does, unless that happens within one tick of the clock. */

@@ -23,7 +23,7 @@ interface RestoreOptions extends FileOptions {
 
 /**
  * Makes a configured path equal to its saved files, which must come from `decodeArchives`. This is not
- * atomic, and need not be: no command starts after a failure, and every leadership restores again.
+ * atomic, and need not be: no command starts after a failure, and the next leadership restores again.
  */
 export async function restorePath(
   path: string,
@@ -79,7 +79,11 @@ async function removeOutdated(
   return kept;
 }
 
-async function isEqual({ path, stat }: LocalFile, saved: SavedFile | undefined): Promise<boolean> {
+/** Compares type and content. */
+export async function isEqual(
+  { path, stat }: LocalFile,
+  saved: SavedFile | undefined,
+): Promise<boolean> {
   if (saved === undefined) return false;
   if (saved.content === undefined) return stat.isDirectory;
   if (!stat.isFile || stat.size !== saved.content.length) return false;
@@ -109,15 +113,21 @@ function setAttributes(path: string, file: SavedFile, { owner }: FileOptions): v
 
 /**
  * Keeps the local files that one restore replaces or deletes: they may contain changes that were never
- * saved. A failure, such as a full disk, is logged and does not prevent the failover.
+ * saved. A failure, such as a full disk, is logged and does not prevent the failover, except for
+ * originals, of which no other copy exists. Their backup is never deleted.
  */
 export class Backup {
   readonly #directory: string;
+  readonly #hasOriginals: boolean;
   #count = 0;
   #error: Error | undefined;
 
-  constructor(parent: string, epoch: bigint) {
-    this.#directory = join(parent, String(epoch));
+  constructor(
+    parent: string,
+    { epoch, hasOriginals = false }: { epoch: bigint; hasOriginals?: boolean },
+  ) {
+    this.#directory = join(parent, hasOriginals ? `${epoch}-originals` : String(epoch));
+    this.#hasOriginals = hasOriginals;
   }
 
   /** Copies a file into the backup. */
@@ -130,11 +140,12 @@ export class Backup {
       if (stat.size > SMALL_BYTES) await Deno.copyFile(path, copy);
       else Deno.copyFileSync(path, copy);
     } catch (error) {
+      if (this.#hasOriginals) throw error;
       this.#error = error as Error;
     }
   }
 
-  /** Deletes older backups, except the previous one and the first, which has the host's original files. */
+  /** Deletes older backups, except the previous one and the first, in which earlier releases kept originals. */
   async finish(logger: Logger): Promise<void> {
     if (this.#count === 0) return;
     const fields = { files: this.#count, backup: this.#directory };

@@ -1,10 +1,13 @@
+import { aborted } from "../../async/abortable.ts";
+import { runTogether } from "../../async/run_together.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { formatHostPort } from "../../config/host_port.ts";
 import type { SessionSource } from "../../daemon/high_availability/services.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
 import { rpcOrigin } from "../../http/call.ts";
 import type { LeaderPlace, StateCalls } from "../../http/state_calls.ts";
-import type { StateAccess, StateStatus } from "../../http/status.ts";
+import type { StandbyFiles, StateAccess, StateStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
 import type { CommandUser } from "../../process/command_user.ts";
 import { CoolDown } from "../../process/cool_down.ts";
@@ -13,7 +16,10 @@ import { StateStore, type StateStoreOptions } from "../../state/state_store.ts";
 import { fencedStorage } from "../../state/zookeeper_storage.ts";
 import type { Storage } from "../../storage/storage.ts";
 import { isFilesEntry } from "../files/archive.ts";
+import { Handover } from "../files/handover.ts";
 import { LeaderFiles } from "../files/leader_files.ts";
+import { type LocalPath, localPaths } from "../files/local_path.ts";
+import { watchStandbyFiles } from "../files/standby_files.ts";
 import type { LeadershipEnd } from "../role.ts";
 import { type FencedStore, LeaderState } from "./leader_state.ts";
 import { LeadershipToken } from "./leadership_token.ts";
@@ -68,6 +74,8 @@ export class StateService implements AsyncDisposable {
   readonly #api: StateApi;
   readonly #stopping = new AbortController();
   readonly #coolDown: CoolDown;
+  readonly #paths: readonly LocalPath[];
+  #standbyFiles: StandbyFiles | undefined;
   #leaderState: LeaderState | undefined;
   #files: LeaderFiles | undefined;
   #access: StateAccess | undefined;
@@ -75,7 +83,8 @@ export class StateService implements AsyncDisposable {
   #nextToken: LeadershipToken;
 
   constructor(options: StateServiceOptions) {
-    const { configuration: { jobmanager } } = options;
+    const { configuration: { jobmanager, state: { files } }, commandUser: owner, logger } = options;
+    this.#paths = files ? localPaths(files, { owner, logger }) : [];
     this.#options = options;
     this.#nextToken = new LeadershipToken(options.tokenPath);
     this.#coolDown = new CoolDown(jobmanager.command?.coolDownMs ?? COOL_DOWN_MS);
@@ -98,7 +107,9 @@ export class StateService implements AsyncDisposable {
 
   /** Whether this master could read the state as the leader; undefined if it leads, or does not know. */
   get access(): StateAccess | undefined {
-    return this.#leaderState === undefined ? this.#access : undefined;
+    if (this.#leaderState !== undefined) return undefined;
+    const files = this.#standbyFiles;
+    return files ? { kind: "readable", isNeeded: true, ...this.#access, files } : this.#access;
   }
 
   /** Whether the command got this token for the latest leadership. */
@@ -127,13 +138,17 @@ export class StateService implements AsyncDisposable {
         const recovered = leaderState.recover(signal);
         token = this.#writeToken();
         let outcome = await recovered;
-        if (files && outcome.kind === "recovered") outcome = await files.restore(signal);
+        const master = formatHostPort({ host: address.host, port: address.webuiPort });
+        if (files && outcome.kind === "recovered") {
+          outcome = await files.restore({ master, signal });
+        }
         if (outcome.kind === "interrupted") return { kind: "ended" };
         if (outcome.kind === "refused") {
-          const { reason } = outcome;
-          return { kind: "gave-up", reason, coolDownMs: this.#coolDown.giveUp() };
+          const { reason, coolDownMs = this.#coolDown.giveUp() } = outcome;
+          return { kind: "gave-up", reason, coolDownMs };
         }
         this.#coolDown.reset();
+        this.#standbyFiles = undefined;
         leaderState.startMaintenance();
         const { commandPort } = this.#options;
         const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
@@ -155,14 +170,26 @@ export class StateService implements AsyncDisposable {
   /** Checks regularly, while another master leads, whether this one could use the state. */
   async watch(signal: AbortSignal): Promise<void> {
     const { configuration: { state }, times = MAINTENANCE_TIMES, logger } = this.#options;
-    await watchAsStandby({
-      openReader: (signal) => this.#openReader(signal),
+    const standby = {
+      openReader: (signal: AbortSignal) => this.#openReader(signal),
       isLeading: () => this.#leaderState !== undefined,
-      requiresEntries: state.required.length > 0,
-      onResult: (access) => this.#access = access,
-      times,
       logger,
-    }, signal);
+    };
+    await runTogether([
+      (signal) =>
+        watchAsStandby({
+          ...standby,
+          requiresEntries: state.required.length > 0,
+          onResult: (access) => this.#access = access,
+          times,
+        }, signal),
+      (signal) =>
+        state.files === undefined ? aborted(signal) : watchStandbyFiles({
+          ...standby,
+          paths: this.#paths,
+          onResult: (files) => this.#standbyFiles = files,
+        }, signal),
+    ], signal);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -190,12 +217,23 @@ export class StateService implements AsyncDisposable {
     });
   }
 
-  #openFiles(state: LeaderState, { epoch }: Leadership): LeaderFiles | undefined {
+  #openFiles(
+    state: LeaderState,
+    { epoch, lost, fence: { zk, path } }: FencedLeadership,
+  ): LeaderFiles | undefined {
+    const { zookeeper } = this.#options.configuration;
     const { configuration: { state: { files: configuration, maxTotalBytes } }, logger } =
       this.#options;
     const onChange = () => this.#options.onChange?.(this.status!);
     return configuration &&
       new LeaderFiles({
+        paths: this.#paths,
+        handover: new Handover({
+          zk,
+          namespace: zookeeper.namespace,
+          fence: { path, epoch, lost },
+          acl: nodeAcl(zookeeper),
+        }),
         owner: this.#options.commandUser,
         configuration,
         state,

@@ -3,7 +3,7 @@ import type { Configuration } from "../../../src/config/configuration.ts";
 import type {
   PlannedSwitchover,
   PlannedSwitchoverOptions,
-} from "../../../src/daemon/planned_switchover.ts";
+} from "../../../src/cluster/planned_switchover.ts";
 import { SwitchoverService } from "../../../src/master/switchover_service.ts";
 import { recordedLog } from "../daemon/fakes.ts";
 

@@ -1,3 +1,4 @@
+import { isGenerationEntry, isPartEntry } from "../../../master/files/archive.ts";
 import type { Entry } from "../../../state/entry.ts";
 import type { EntryList } from "../../../state/state_reader.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
@@ -26,7 +27,10 @@ export async function listEntries(
 function toTable(entries: readonly Entry[], style: Style): string {
   return table(
     ["NAME", "VERSION", "SIZE", "EPOCH", "WRITTEN"],
-    entries.map(({ name, version, length, epoch, writtenAt }) => [
+    // Hundreds of them would hide the entries of the command.
+    entries.filter(({ name }) => !isPartEntry(name) && !isGenerationEntry(name)).map((
+      { name, version, length, epoch, writtenAt },
+    ) => [
       name,
       String(version),
       formatSize(length),

@@ -37,6 +37,85 @@ export const SITUATIONS: readonly [
     /^b:8081 cannot read the state of the leader: permission denied$/,
   ],
   [
+    "files-originals",
+    {
+      masters: [
+        LEADER,
+        master(
+          "b:8081",
+          reports({
+            stateAccess: {
+              kind: "readable",
+              isNeeded: true,
+              files: { kind: "originals", problem: "why" },
+            },
+          }),
+        ),
+      ],
+    },
+    /^b:8081: why$/,
+  ],
+  [
+    "files-unrestorable",
+    {
+      masters: [
+        LEADER,
+        master(
+          "b:8081",
+          reports({
+            stateAccess: {
+              kind: "readable",
+              isNeeded: true,
+              files: { kind: "unrestorable", problem: "why" },
+            },
+          }),
+        ),
+      ],
+    },
+    /^b:8081: why$/,
+  ],
+  [
+    "files-unlisted",
+    {
+      masters: [
+        LEADER,
+        master(
+          "b:8081",
+          reports({
+            stateAccess: {
+              kind: "readable",
+              isNeeded: true,
+              files: { kind: "unlisted", problem: "why" },
+            },
+          }),
+        ),
+      ],
+    },
+    /^b:8081: why$/,
+  ],
+  [
+    "files-near-limit",
+    {
+      masters: [
+        master("a:8081", {
+          kind: "master",
+          status: {
+            ...reports({ role: "leader" }).status,
+            state: {
+              kind: "healthy",
+              entries: 2,
+              broken: [],
+              brokenCount: 0,
+              files: { count: 1, bytes: 1, saveAgeMs: 1, limitPercent: 80 },
+            },
+          },
+        }),
+        master("b:8081"),
+      ],
+    },
+    /reached 80 % of their limit$/,
+  ],
+  [
     "workers-rejected",
     { masters: [leading("a:8081", { rejectedWorkers: 2, workerHosts: ["w"] }), master("b:8081")] },
     /^a:8081 has 1 workers, the maximum, and rejects 2 others$/,

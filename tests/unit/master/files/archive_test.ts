@@ -13,7 +13,7 @@ const file = (name: string) => ({ ...directory(name), content: Buffer.from("x") 
 Deno.test("saved files of format 1 can be read", () => {
   const part = `masterd.files.${"0".repeat(32)}`;
   const manifest = Buffer.from(`{"format":1,"paths":{"/data":[["${part}"]]}}`);
-  assert.deepEqual(decodeManifest(manifest), new Map([["/data", [[part]]]]));
+  assert.deepEqual(decodeManifest(manifest).paths, new Map([["/data", [[part]]]]));
   const archive =
     'a\nb\n{"files":[{"name":"","mode":416,"uid":1,"gid":2,"modifiedMs":7,"length":3}]}';
   assert.deepEqual(decodeArchives([Buffer.from(archive)]), [

@@ -23,7 +23,7 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
     }
     case "failed": {
       const what = failure(result.why, result.plan.target.participant, timeoutMs);
-      return `${what}; ${consequence(result)}`;
+      return [what, consequence(result), result.filesProblem].filter(Boolean).join("; ");
     }
   }
 }
@@ -66,6 +66,8 @@ function refusalMessage(refusal: SwitchoverRefusal): string {
     case "foreign-between":
       return `${refusal.participant} is before ${refusal.target} in the queue, ` +
         "and is not masterd: it cannot give up its place";
+    case "files":
+      return `${refusal.problem}. Fix this first, or accept the loss of files with \`masterd switchover --force\``;
     case "paused":
       return "Failovers and switchovers are paused: run `masterd resume` first";
     case "under-way":

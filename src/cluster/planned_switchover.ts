@@ -1,6 +1,7 @@
-import { isFinal, type SessionEvent, ZooKeeper } from "zookeeper";
+import { isFinal, resolveHost, type SessionEvent, ZooKeeper } from "zookeeper";
 import { withLimit } from "../async/abortable.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { parseHostPort } from "../config/host_port.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import {
@@ -12,14 +13,19 @@ import {
 import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/plan.ts";
 import { describeError } from "../log/logger.ts";
 import { StateError } from "../state/errors.ts";
-import { recordAction, type RecordOptions } from "./audit_records.ts";
-import { clientOptions, nodeAcl } from "./high_availability/zookeeper_access.ts";
-import { StartError } from "./start_error.ts";
+import { recordAction, type RecordOptions } from "../daemon/audit_records.ts";
+import { clientOptions, nodeAcl } from "../daemon/high_availability/zookeeper_access.ts";
+import { StartError } from "../daemon/start_error.ts";
+import { WebClient } from "../daemon/web_client.ts";
+import { askMaster } from "./collect/ask_master.ts";
+import { filesProblem } from "./diagnosis/files_rules.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
   to: string | undefined;
   timeoutMs: number;
+  /** Accepts the loss of files that are not saved. */
+  isForced?: boolean;
   /** Called before anything is changed. */
   onPlan: (plan: SwitchoverPlan) => void;
   signal: AbortSignal;
@@ -29,10 +35,12 @@ export type PlannedSwitchover =
   | { kind: "leads-already"; leader: LeaderInformation }
   | { kind: "refused"; refusal: SwitchoverRefusal }
   | { kind: "session-lost"; plan: SwitchoverPlan; error: Error }
-  | { plan: SwitchoverPlan } & Exclude<SwitchoverOutcome, { kind: "refused" }>;
+  | { plan: SwitchoverPlan; filesProblem?: string }
+    & Exclude<SwitchoverOutcome, { kind: "refused" }>;
 
 /** How long to try to reach ZooKeeper. */
 const CONNECT_LIMIT_MS = 10_000;
+const STATUS_LIMIT_MS = 3000;
 
 /**
  * Moves leadership from the current leader to another master, with its own session.
@@ -40,7 +48,7 @@ const CONNECT_LIMIT_MS = 10_000;
  */
 export async function planAndSwitchOver(
   configuration: Configuration,
-  { to, timeoutMs, onPlan, actor, logger, signal }: PlannedSwitchoverOptions,
+  { to, timeoutMs, isForced, onPlan, actor, logger, signal }: PlannedSwitchoverOptions,
 ): Promise<PlannedSwitchover> {
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") {
@@ -52,16 +60,57 @@ export async function planAndSwitchOver(
   const planning = await prepareSwitchover(zk, { layout, to, signal });
   if (planning.kind !== "plan") return planning;
   const { plan } = planning;
+  const problem = isForced ? undefined : await findFilesProblem(configuration, plan, signal);
+  if (problem !== undefined) return { kind: "refused", refusal: { kind: "files", problem } };
   onPlan(plan);
   const failureTimeouts = failureTimeoutsOf(configuration);
   try {
     const acl = nodeAcl(zookeeper);
-    const outcome = await switchOver(zk, plan, { layout, acl, timeoutMs, failureTimeouts, signal });
+    const outcome = await switchOver(zk, plan, {
+      layout,
+      acl,
+      timeoutMs,
+      isForced,
+      failureTimeouts,
+      signal,
+    });
+    if (outcome.kind === "failed") {
+      return {
+        plan,
+        ...outcome,
+        filesProblem: await findFilesProblem(configuration, plan, signal),
+      };
+    }
     return outcome.kind === "refused" ? outcome : { plan, ...outcome };
   } catch (error) {
     if (signal.aborted || !isFinal(zk.state)) throw error;
     return { kind: "session-lost", plan, error: error as Error };
   }
+}
+
+/** Spares the command a useless restart. Masters that cannot be asked still protect their files themselves. */
+async function findFilesProblem(
+  configuration: Configuration,
+  { from, target }: SwitchoverPlan,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { state, rest, highAvailability: { clusterId } } = configuration;
+  if (state.files === undefined) return undefined;
+  const ask = async (name: string) => {
+    const answer = await askMaster(parseHostPort(name, { defaultPort: rest.port }), {
+      clusterId,
+      web: await WebClient.withToken(configuration),
+      resolve: resolveHost,
+      limitMs: STATUS_LIMIT_MS,
+      signal,
+    });
+    return answer.kind === "master" ? filesProblem({ name, status: answer.status }) : undefined;
+  };
+  const problems = await Promise.all(
+    [from, target].map(({ participant }) => ask(participant).catch(() => undefined)),
+  );
+  signal.throwIfAborted();
+  return problems[0] ?? problems[1];
 }
 
 async function openSession(
