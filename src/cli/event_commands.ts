@@ -4,7 +4,7 @@ import { COMMON, JSON_OUTPUT } from "./common_options.ts";
 /** Past leaderships, the event journals of the masters, and logs. */
 export const EVENT_COMMANDS: Readonly<Record<string, Command>> = {
   "history": {
-    summary: "Lists past leaderships with the time without a leader and its cause",
+    summary: "Lists past leaderships with the time without service and its cause",
     notes: [
       "Reads up to 50 leaderships from ZooKeeper, newest first. No master needs to run. GAP BEFORE is the time",
       "without a published leader, as observed by the new leader; - if it did not observe all of it. CAUSE is",

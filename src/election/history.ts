@@ -20,7 +20,9 @@ export interface PastLeadership {
   endedAt: string | null;
   /** Null unless the leader recorded a reason before it gave up leadership. */
   ending: Ending | null;
-  /** How long there was no leader before it; null if unknown. */
+  /** How long its command had been stopping or down when it gave up leadership. */
+  stopMs?: number;
+  /** The time without service before it, including `stopMs` of the previous one; null if unknown. */
   gapMs: number | null;
   cause: LeadershipCause;
   /** The leader's process and session, from which others can determine later how it ended. */
@@ -89,13 +91,14 @@ export function withBegun(
 /** Records the end of a leadership, if it is in the history. */
 export function withEnded(
   leaderships: readonly PastLeadership[],
-  { epoch, endedAt, ending }: { epoch: string; endedAt: string; ending: Ending },
+  { epoch, ...end }: { epoch: string; endedAt: string; ending: Ending; stopMs?: number },
 ): readonly PastLeadership[] {
-  return leaderships.map((one) => one.epoch === epoch ? { ...one, endedAt, ending } : one);
+  return leaderships.map((one) => one.epoch === epoch ? { ...one, ...end } : one);
 }
 
 function decodeLeadership(entry: unknown): PastLeadership | undefined {
   const { epoch, host, port, publishedAt, endedAt, ending, gapMs, cause, process } = fields(entry);
+  const { stopMs } = fields(entry);
   if (typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
   if (!isText(host) || !isPort(port) || !isText(publishedAt)) return undefined;
   return {
@@ -105,6 +108,7 @@ function decodeLeadership(entry: unknown): PastLeadership | undefined {
     publishedAt,
     endedAt: isText(endedAt) ? endedAt : null,
     ending: ENDINGS.find((known) => known === ending) ?? null,
+    ...(typeof stopMs === "number" && stopMs >= 0 && { stopMs }),
     gapMs: typeof gapMs === "number" && gapMs >= 0 ? gapMs : null,
     cause: CAUSES.find((known) => known === cause) ?? "unknown",
     process: decodeProcess(process),

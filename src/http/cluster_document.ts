@@ -83,7 +83,7 @@ export interface LeaseStatus {
 }
 
 /** A leadership without the fields that only masters use. */
-export type PastLeadership = Omit<RecordedLeadership, "ending" | "process">;
+export type PastLeadership = Omit<RecordedLeadership, "ending" | "stopMs" | "process">;
 
 /** The most severe finding about the cluster, and what to do. */
 export interface ClusterVerdict {

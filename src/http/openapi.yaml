@@ -798,7 +798,7 @@ components:
         endedAt: { type: [string, "null"], format: date-time }
         gapMs: {
           type: [number, "null"],
-          description: How long there was no leader before it; null if unknown,
+          description: The time without service before it; null if unknown,
         }
         cause: { enum: [first, switchover, stopped, crashed, expired, command failed, unknown] }
     Pause:

@@ -7,7 +7,7 @@ import { authenticationChannel } from "./open_connection.ts";
 import { type Call, callError } from "./pending_calls.ts";
 import { ServerList } from "./server_list.ts";
 import type { SessionCredentials } from "./session_options.ts";
-import { openServer, type Socket, writeAll } from "./transport.ts";
+import { openServer, resolveHost, type Socket, writeAll } from "./transport.ts";
 import { FrameSplitter } from "./wire/frame_splitter.ts";
 import { JuteReader, ProtocolError } from "./wire/jute_reader.ts";
 import { JuteWriter } from "./wire/jute_writer.ts";
@@ -59,7 +59,7 @@ export async function closeSession(
   const closeAt = async (server: Server, delayMs: number) => {
     await sleep(delayMs, ended);
     let loginUse: LoginUse = "if-ready";
-    while (!ended.aborted) {
+    for (let round = 0; !ended.aborted; round++) {
       let hasLoggedIn: boolean = false;
       try {
         using prepared = login && await prepareLogin(login, server, { loginUse, signal: ended });
@@ -68,6 +68,7 @@ export async function closeSession(
         const outcome = await attempt(server, credentials, {
           after,
           progress,
+          round,
           openSocket,
           authentications: all,
           signal: ended,
@@ -121,6 +122,8 @@ interface Progress {
 interface AttemptContext extends Pick<CloseOptions, "openSocket" | "signal"> {
   after: Promise<unknown>;
   progress: Progress;
+  /** The number of earlier attempts at this server. */
+  round: number;
   authentications: readonly Authentication[];
 }
 
@@ -144,13 +147,18 @@ function attempt(
   credentials: SessionCredentials,
   context: AttemptContext,
 ): Promise<CloseOutcome> {
-  const { after, progress, authentications, openSocket, signal } = context;
+  const { after, progress, round, authentications, openSocket, signal } = context;
   const reason = new Error(
     `Server ${formatServer(server)} did not respond within ${ATTEMPT_LIMIT_MS} ms`,
   );
   return withTimeout({ ms: ATTEMPT_LIMIT_MS, reason, signal }, async (limited) => {
     const socket = await openServer(server, {
       timeoutMs: ATTEMPT_LIMIT_MS,
+      // Each attempt starts at another address, because a server without a quorum accepts connections, too.
+      resolve: async (hostname) => {
+        const all = await resolveHost(hostname);
+        return all.map((_, index) => all[(index + round) % all.length]!);
+      },
       openSocket,
       signal: limited,
     });

@@ -34,7 +34,7 @@ Deno.test("an open page follows a failover", async () => {
   server.setCluster(TAKEN_OVER);
   await page.untilText("#masters", /Leads db-2\.example:8081/);
   assert.match(await title(page), /^! db-2\.example:8081 leads/);
-  assert.match(await page.text("#history"), /db-2\.example:8081 .*41 ms without a leader/);
+  assert.match(await page.text("#history"), /db-2\.example:8081 .*41 ms without service/);
   assert.deepEqual(page.complaints, []);
 });
 

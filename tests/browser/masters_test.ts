@@ -17,5 +17,5 @@ Deno.test("the open page of a standby shows the new leader after the old one is 
   );
   await leader.kill();
   await page.untilText("#masters", new RegExp(`^Leads localhost:${second} this page`));
-  await page.untilText("#history", /without a leader, after a crash/);
+  await page.untilText("#history", /without service, after a crash/);
 });

@@ -2,7 +2,8 @@ import { ownProgram } from "../../daemon/own_program.ts";
 import { prepareRelease, releaseSession } from "../../daemon/release_session.ts";
 import { createLogger } from "../../log/logger.ts";
 import { runGuard } from "../../process/guard.ts";
-import { LineWriter } from "../../process/lines.ts";
+import { type ByteSink, LineWriter } from "../../process/lines.ts";
+import { RotatingLog } from "../../process/rotating_log.ts";
 import type { CommandContext } from "../command_context.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";
@@ -11,11 +12,18 @@ import type { Options } from "../options.ts";
 // daemon, because it has to exit after its command to be able to kill it.
 const IGNORED_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
 
+/** The log of the daemon. Standard error would stay the old file after a rotation. */
+function logSink(path: string | undefined): ByteSink {
+  if (!path) return Deno.stderr;
+  const log = new RotatingLog(path, { maxBytes: Infinity, kept: 0, onStatus: () => {} });
+  return { write: (bytes) => log.write(bytes).then(() => bytes.length) };
+}
+
 /** Runs a command for the daemon that started this process, and kills it when the daemon requests it or dies. */
 export async function guard(options: Options, context: CommandContext): Promise<number> {
   context.limitTo?.({ sasl: options.flag("sasl") });
   for (const name of IGNORED_SIGNALS) Deno.addSignalListener(name, () => {});
-  const errors = new LineWriter(Deno.stderr);
+  const errors = new LineWriter(logSink(context.environment.MASTERD_LOG_FILE));
   const logger = createLogger("guard", { write: (line) => errors.write(line) });
   const sessionFile = options.text("session-file");
   const finished = new AbortController();

@@ -12,7 +12,7 @@ export interface Failover {
   port: number | null;
   publishedAt: string;
   endedAt: string | null;
-  /** How long there was no leader before it; null if unknown. */
+  /** The time without service before it; null if unknown. */
   gapMs: number | null;
   /** Why the leadership before it ended. */
   cause: string;

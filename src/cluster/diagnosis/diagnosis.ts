@@ -3,7 +3,7 @@ import { CLOCK_RULES } from "./clock_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
 import type { Finding, Rule, Severity } from "./finding.ts";
-import { HOST_RULES } from "./host_rules.ts";
+import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
@@ -23,6 +23,7 @@ export const RULES: readonly Rule[] = [
   ...MASTER_RULES,
   ...WORKER_RULES,
   ...CLOCK_RULES,
+  ...LAST_RULES,
 ];
 
 /** What the rules say about a snapshot. Views only display it. Each list has the most severe first. */

@@ -103,6 +103,10 @@ export const HOST_RULES: readonly Rule[] = [
       "Fix this before the leader fails: its successor could not use the state, and would not lead at all if " +
       "masterd.state.required names an entry",
   }),
+];
+
+/** What only doctor knows comes last, so that it does not displace the verdict of the other views. */
+export const LAST_RULES: readonly Rule[] = [
   rule({
     name: "disk-full",
     severity: "warning",

@@ -14,10 +14,8 @@ Deno.test("status --wait returns once a cluster has started, and status then sho
   const nobody = await cluster.status();
   assert.equal(nobody.code, 1);
   assert.deepEqual(nobody.errors, [
-    "masterd: there is no leader",
-    `masterd: master ${first} does not answer: Connection refused (not registered in ZooKeeper)`,
-    `masterd: master ${second} does not answer: Connection refused (not registered in ZooKeeper)`,
-    "masterd: workers: no leader reports which are registered",
+    `masterd: critical: No master is running: ${first} does not answer (Connection refused) ` +
+    `and ${second} does not answer (Connection refused)`,
   ]);
   const waiting = cluster.begin("--wait", "60", "--roles");
   const { leader } = await cluster.start();
@@ -39,7 +37,7 @@ Deno.test("status --wait returns once a cluster has started, and status then sho
 
   const other = await cluster.status("-z", "/cluster_two");
   assert.equal(other.code, 1);
-  assert.match(other.errors[1]!, /is not there: a master of the cluster \/cluster_one answers/);
+  assert.match(other.errors[1]!, /is not there \(a master of the cluster \/cluster_one answers/);
 });
 
 Deno.test("status reports a frozen leader, and the new one after the old one resumes", async () => {
@@ -78,7 +76,7 @@ Deno.test("status finds masters without a fixed port, and masters missing from c
 
   cluster.master(cluster.ports[0]);
   const third = await until(() => cluster.json(), ({ masters }) => masters.length === 3);
-  assert.equal(third.code, 0);
+  assert.equal(third.code, 1);
   assert.equal(third.masters.find(({ isListed }) => !isListed)?.remark, "not in conf/masters");
 });
 
@@ -109,14 +107,9 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
   const { code, out, errors } = await cluster.status("--wait", "0.1");
   assert.equal(code, 75);
   assert.equal(out.findIndex((line) => line === ""), 4, out.join("\n"));
-  const epoch = /\(epoch (\d+)\)/.exec(out.at(-1)!)?.[1];
-  const problems = errors.filter((line) => !line.startsWith("masterd: note: "));
-  assert.deepEqual(problems.slice(0, 2), [
-    `masterd: 127.0.0.1:${liar.port} (epoch 99) reports that it is the leader, ` +
-    `but ZooKeeper names ${name} (epoch ${epoch})`,
-    `masterd: master 127.0.0.1:${silent.port} does not answer: no answer in time ` +
-    "(not registered in ZooKeeper)",
-  ]);
+  const text = errors.join("\n");
+  assert.ok(text.includes(`critical: ${name} and 127.0.0.1:${liar.port} each report that`), text);
+  assert.ok(text.includes(`127.0.0.1:${silent.port} does not answer: no answer in time`), text);
 });
 
 Deno.test("status reports masters without ZooKeeper, and exits immediately when interrupted", async () => {
@@ -126,12 +119,12 @@ Deno.test("status reports masters without ZooKeeper, and exits immediately when 
   cluster.server.freeze();
   const frozen = await cluster.json("--wait", "0.1");
   assert.equal(frozen.code, 75);
-  assert.equal(frozen.problems[0]?.kind, "election-unreachable");
+  assert.ok(frozen.problems.some(({ kind }) => kind === "election-unreachable"));
   assert.ok(frozen.masters.every(({ role }) => role !== "unreachable"));
   for (const master of [leader, standby]) await master.kill();
   const dark = await cluster.status();
   assert.equal(dark.code, 69, dark.errors.join("\n"));
-  assert.match(dark.errors[0]!, /^masterd: ZooKeeper does not answer: /);
+  assert.match(dark.errors[0]!, /^masterd: critical: ZooKeeper has no quorum: /);
 
   const waiting = cluster.begin("--wait", "600");
   // Before that, Deno would exit without any output.

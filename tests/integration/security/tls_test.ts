@@ -98,6 +98,27 @@ async function lookalikes({ issue, path }: Pki): Promise<Certificate[]> {
   ];
 }
 
+test("a server can reply after its client has finished sending", async ({ caFile, issue }) => {
+  const tls = { ...await issue("server"), requiresClientCertificate: false };
+  const listener = listen({ hostname: "127.0.0.1", port: 0 }, { tls, logger: console });
+  using stack = new DisposableStack();
+  stack.defer(listener.close);
+  const tcp = await Deno.connect(listener.addr as Deno.ConnectOptions);
+  using client = await Deno.startTls(tcp, {
+    hostname: "localhost",
+    caCerts: [await Deno.readTextFile(caFile)],
+  });
+  const accepted = await listener.accept();
+  stack.defer(accepted.close);
+  const [{ socket }] = await Promise.all([accepted.open(), client.handshake()]);
+  await client.closeWrite();
+  assert.equal(await socket.read(new Uint8Array(1)), null);
+  for (const length of [1, 2]) {
+    await socket.write(new Uint8Array(length));
+    assert.equal(await client.read(new Uint8Array(10)), length);
+  }
+});
+
 test("TLS carries 4 MB in both directions, and verifies names and addresses", async ({ caFile, issue }) => {
   await using server = startEcho(await issue("server", { isRsa: true }));
   await server.visit({ caFile }, { length: 4_000_000 });

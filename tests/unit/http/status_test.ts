@@ -42,6 +42,13 @@ async function codeOf(path: string, role: Role, kind: ConnectionStatus["kind"] =
   return (await ask(path, { role, connection: { kind } })).status;
 }
 
+Deno.test("statusRoutes() answers OPTIONS like GET", async () => {
+  const answer = answerBy(statusRoutes(() => STATUS));
+  for (const path of ["/leader", "/standby", "/ready", "/live", "/api/v1/status"]) {
+    assert.equal((await answer(request("OPTIONS", path))).status, path === "/standby" ? 503 : 200);
+  }
+});
+
 Deno.test("statusRoutes() returns the full status as JSON", async () => {
   const response = await ask("/api/v1/status");
   assert.equal(response.status, 200);

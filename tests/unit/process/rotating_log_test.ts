@@ -82,11 +82,12 @@ Deno.test("RotatingLog continues when it can write again, and reports this", asy
     kept: 1,
     onStatus: (error) => troubles.push(error),
   });
+  await Deno.writeTextFile(`${directory}/late`, "not a directory");
   await log.write(encoder.encode("lost\n"));
   await Deno.remove(`${directory}/late`);
   await log.write(encoder.encode("kept\n"));
   assert.equal(troubles.length, 2);
-  assert.ok(troubles[0] instanceof Deno.errors.NotFound);
+  assert.ok(troubles[0] instanceof Deno.errors.AlreadyExists);
   assert.equal(troubles[1], undefined);
   assert.equal(await Deno.readTextFile(path), "kept\n");
   await Deno.remove(directory, { recursive: true });

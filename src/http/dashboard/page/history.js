@@ -38,7 +38,7 @@ function summaryOf(history) {
   const count = countText(history.length, "leadership");
   if (gaps.length === 0) return `${count}, no gap measured`;
   const middle = durationText(gaps[Math.floor(gaps.length / 2)] ?? 0);
-  return `${count}; gaps without a leader: median ${middle}, longest ${
+  return `${count}; gaps without service: median ${middle}, longest ${
     durationText(gaps.at(-1) ?? 0)
   }`;
 }
@@ -74,7 +74,7 @@ function renderLeadership({ epoch, host, port, publishedAt, endedAt }, { nowMs, 
 }
 
 /**
- * The time without a leader before a leadership, and its cause.
+ * The time without service before a leadership, and its cause.
  * @param {PastLeadership} leadership
  */
 function renderGap({ epoch, gapMs, cause }) {
@@ -89,7 +89,7 @@ function renderGap({ epoch, gapMs, cause }) {
     { key, class: isLong ? "gap long" : "gap" },
     isLong && mark("warning"),
     element("b", {}, length),
-    `${gapMs === null ? "" : " without a leader"}, ${REASONS[cause] ?? REASONS.unknown}`,
+    `${gapMs === null ? "" : " without service"}, ${REASONS[cause] ?? REASONS.unknown}`,
   );
 }
 

@@ -109,7 +109,10 @@ Deno.test("doctor, status, check-config and the log report Flink in the queue, a
   const finding = findings.find(({ name }) => name === "foreign-candidates")!;
   assert.ok(finding.sentence.includes(path), finding.sentence);
   assert.match(finding.advice!, /give one of them another high-availability\.cluster-id/);
-  assert.match((await cluster.home.run("status")).text, /note: another program, for example Flink/);
+  assert.match(
+    (await cluster.home.run("status")).text,
+    /warning: Another program, for example Flink/,
+  );
   const check = await cluster.home.run("check-config", "--online");
   assert.match(check.text, /cluster-id: another program, for example Flink, uses the ID/);
 });
