@@ -1,3 +1,4 @@
+import { monotonicNow } from "../os/clock.ts";
 import type { Server } from "./connect_string.ts";
 
 /**
@@ -7,6 +8,8 @@ import type { Server } from "./connect_string.ts";
 export class ServerList {
   readonly #servers: readonly Server[];
   #next = 0;
+  #last: Server | undefined;
+  #avoided: { server: Server | undefined; until: number } | undefined;
 
   constructor(servers: readonly Server[], random: () => number = Math.random) {
     this.#servers = shuffled(servers, random);
@@ -21,7 +24,19 @@ export class ServerList {
     const server = this.#servers[this.#next % this.#servers.length];
     if (server === undefined) throw new RangeError("Cannot choose a server: the list is empty");
     this.#next++;
-    return server;
+    if (server === this.#avoided?.server && monotonicNow() < this.#avoided.until) {
+      return this.next();
+    }
+    return this.#last = server;
+  }
+
+  /**
+   * Skips the last server for a while, because it was silent. During an election the others refuse connections at once,
+   * and waiting for a lost host in every round would outlast a lease. Only one of at least three servers is skipped, so
+   * that the rest includes a member of every quorum.
+   */
+  avoidLast(durationMs: number): void {
+    if (this.size >= 3) this.#avoided = { server: this.#last, until: monotonicNow() + durationMs };
   }
 }
 

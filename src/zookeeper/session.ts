@@ -75,7 +75,7 @@ export class Session {
 
   /** The session timeout that the server granted last, or else the requested one. */
   get #timeoutMs(): number {
-    if (this.#state.kind === "suspended") return this.#state.negotiatedTimeoutMs;
+    if ("negotiatedTimeoutMs" in this.#state) return this.#state.negotiatedTimeoutMs;
     return this.#options.sessionTimeoutMs;
   }
 
@@ -137,7 +137,9 @@ export class Session {
 
   /** Ends the current connection, if there is one, and connects to another server. */
   reconnect(reason: Error): void {
-    this.#connection?.end(reason);
+    if (this.#connection === undefined) return;
+    this.#servers.avoidLast(this.#timeoutMs / 2);
+    this.#connection.end(reason);
   }
 
   /**
@@ -191,7 +193,9 @@ export class Session {
 
   /** Connects once and waits until this connection ends; returns how long it was usable. */
   async #useOneConnection(server: Server, signal: AbortSignal): Promise<number> {
+    const slowAt = monotonicNow() + connectTimeoutFor(this.#timeoutMs, this.#servers.size) / 2;
     const connection = await this.#establish(server, signal).catch((error) => {
+      if (monotonicNow() > slowAt) this.#servers.avoidLast(this.#timeoutMs / 2);
       if (!signal.aborted) this.#attemptFailed(server, asError(error));
     });
     if (connection === undefined) return 0;
