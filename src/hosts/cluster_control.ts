@@ -32,10 +32,13 @@ export async function controlDaemons(
   }
 }
 
-/** Stops the workers, then the standbys, then the leader, then the ZooKeeper servers, and returns the exit code. */
+/** Stops the workers, then the standbys, then the leader, then unused ZooKeeper servers, and returns the exit code. */
 export async function stopDaemons(
   { masters, workers, servers = [] }: ClusterDaemons,
-  { readRoles, ...operation }: Operation & { readRoles: () => Promise<readonly MasterRole[]> },
+  { readRoles, findOtherUsers, ...operation }: Operation & {
+    readRoles: () => Promise<readonly MasterRole[]>;
+    findOtherUsers: () => Promise<string | undefined>;
+  },
 ): Promise<number> {
   const calls = new HostCalls(operation);
   const run = (steps: readonly StopStep[]) =>
@@ -44,7 +47,13 @@ export async function stopDaemons(
     await run(stopAll(workers));
     const roles = masters.length > 1 ? await readRoles() : [];
     for (const steps of masterStopOrder(masters, roles)) await run(steps);
-    await run(servers.map((daemon) => ({ verb: "stop", daemon })));
+    const users = servers.length > 0 ? await findOtherUsers() : undefined;
+    if (users === undefined) await run(servers.map((daemon) => ({ verb: "stop", daemon })));
+    else {
+      operation.output.print(
+        `ZooKeeper keeps running for ${users}. To stop it anyway: masterd stop-zookeeper-quorum`,
+      );
+    }
     return calls.exitCode;
   } finally {
     calls.printSummary();

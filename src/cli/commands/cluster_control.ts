@@ -13,6 +13,7 @@ import {
   type ServerDaemon,
 } from "../../hosts/host.ts";
 import type { Operation } from "../../hosts/installation.ts";
+import { findOtherUsers } from "../../hosts/zookeeper_users.ts";
 import type { CommandContext } from "../command_context.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
@@ -63,7 +64,11 @@ export async function stopCluster(options: Options, context: CommandContext): Pr
     };
     // Without the roles, the order of the stop is not ideal, but the cluster must stop all the same.
     const readRoles = () => currentRoles(configuration, operation).catch(() => []);
-    return await stopDaemons(daemons, { ...operation, readRoles });
+    return await stopDaemons(daemons, {
+      ...operation,
+      readRoles,
+      findOtherUsers: () => findOtherUsers(configuration.zookeeper, operation.signal),
+    });
   });
 }
 

@@ -1,0 +1,68 @@
+import { connect, openServer } from "zookeeper";
+import { withLimit } from "../async/abortable.ts";
+import { delay } from "../async/delay.ts";
+import { findClusters, type ListedNode } from "../cluster/listing/find_clusters.ts";
+import { counted, listed } from "../cluster/text.ts";
+import type { ZooKeeperConfiguration } from "../config/configuration.ts";
+import { clientOptions } from "../daemon/high_availability/zookeeper_access.ts";
+import { ask, transport } from "../zookeeper_access/sockets.ts";
+
+const ASK_LIMIT_MS = 2000;
+const LIST_LIMIT_MS = 10_000;
+/** Connections of monitoring, and of daemons that have just stopped, are gone after this time. */
+const RECOUNT_AFTER_MS = 1000;
+
+/**
+ * Describes who uses the servers after the daemons of this cluster have stopped; undefined if nobody does. Connections
+ * reveal other programs, and clusters with another root or other credentials.
+ */
+export async function findOtherUsers(
+  zookeeper: ZooKeeperConfiguration,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const replies = await askServers(zookeeper, signal);
+  if (replies.length === 0) return undefined;
+  const clusters = await otherClusters(zookeeper, signal).catch(() => []);
+  signal.throwIfAborted();
+  if (clusters.length > 0) {
+    return `${counted(clusters.length, "other cluster")}: ${listed(clusters)}`;
+  }
+  if (countClients(replies) === 0) return undefined;
+  await delay(RECOUNT_AFTER_MS, { signal });
+  const clients = countClients(await askServers(zookeeper, signal));
+  return clients === 0 ? undefined : counted(clients, "other client");
+}
+
+/** The replies to `srvr` of the servers that can have clients. */
+async function askServers(
+  { servers, tls }: ZooKeeperConfiguration,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const options = { openSocket: transport(tls).openSocket, timeoutMs: ASK_LIMIT_MS };
+  const replies = await Promise.all(servers.map(({ host: hostname, port }) => {
+    const request = async (signal: AbortSignal) =>
+      await ask(await openServer({ hostname, port }, { ...options, signal }), "srvr", signal);
+    return withLimit(request, { act: "Asking", timeoutMs: ASK_LIMIT_MS, signal }).catch(() => []);
+  }));
+  signal.throwIfAborted();
+  return replies.flat().filter((reply) => !reply.includes("not currently serving"));
+}
+
+/** Each server also counts the connection that asks. */
+function countClients(replies: readonly string[]): number {
+  const counts = replies.map((reply) => Number(/^Connections: (\d+)/m.exec(reply)?.[1] ?? 0));
+  return counts.reduce((sum, count) => sum + Math.max(0, count - 1), 0);
+}
+
+function otherClusters(zookeeper: ZooKeeperConfiguration, signal: AbortSignal): Promise<string[]> {
+  const { quorum, root, namespace } = zookeeper;
+  return withLimit(async (signal) => {
+    await using zk = await connect(quorum, { ...clientOptions(zookeeper), signal });
+    const { nodes } = await findClusters(zk, { root, signal });
+    return nodes.filter(isRunning).map(({ path }) => path).filter((path) => path !== namespace);
+  }, { act: "Listing the clusters", timeoutMs: LIST_LIMIT_MS, signal });
+}
+
+function isRunning(node: ListedNode): boolean {
+  return node.kind === "no-leader" || "leader" in node && node.leader !== undefined;
+}
