@@ -7,11 +7,13 @@ import {
   ProblemList,
 } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { parseDuration } from "../../config/duration.ts";
 import { type HostLine, type HostLineOptions, parseHostLines } from "../../config/host_lines.ts";
 import { parsePort } from "../../config/host_port.ts";
 import { KEYS } from "../../config/keys.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../config/sources.ts";
+import { MIN_FAILOVER_MS } from "../../daemon/failover_timing.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import { createConfFromExample } from "../../hosts/example_conf.ts";
@@ -20,6 +22,7 @@ import {
   compareFiles,
   type GeneratedFile,
   hasSecret,
+  readGenerated,
   writeFiles,
 } from "../../hosts/init/generated_files.ts";
 import { accessFinding, checkHost, type InspectedHost } from "../../hosts/init/host_checks.ts";
@@ -45,6 +48,7 @@ const KEY_OPTIONS = {
   "zookeeperNamespace": KEYS.clusterId,
 };
 const CLIENT_PORT = 2181;
+const FAILOVER_RANGE = { minMs: MIN_FAILOVER_MS, maxMs: 600_000 };
 const CHECK_TIMEOUT_MS = 90_000;
 
 /** Checks the hosts, writes the configuration for them, and prints the next command. */
@@ -53,7 +57,8 @@ export async function init(options: Options, context: CommandContext): Promise<n
   const { confDir } = directories;
   const request = requestFrom(options);
   const tokens = await tokenSettings(request, directories);
-  const bodies = planCluster({ ...request, settings: [...tokens, ...request.settings] });
+  const previous = await readGenerated(confDir, "flink-conf.yaml");
+  const bodies = planCluster({ ...request, previous, settings: [...tokens, ...request.settings] });
   if (options.flag("dry-run")) {
     for (const [name, body] of Object.entries(bodies)) {
       context.print(`==> ${join(confDir, name)} <==\n${body}`);
@@ -74,7 +79,7 @@ export async function init(options: Options, context: CommandContext): Promise<n
     // The checks can take long enough for somebody to edit a file.
     const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
       .filter(({ isKept }) => !isKept);
-    await warnOfNewStorage(configuration, { ...directories, context });
+    await warnOfChanges(configuration, { ...directories, context });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
     const names = listed(changed.map(({ name }) => name));
@@ -113,6 +118,7 @@ function requestFrom(options: Options): ClusterRequest {
     workers: options.list("worker").map((text) => parseHost(text, {})),
     clientPort: options.parsed("zookeeper-port", (text) => parsePort(text, { min: 1 })) ??
       CLIENT_PORT,
+    failoverMs: options.parsed("failover-time", (text) => parseDuration(text, FAILOVER_RANGE)),
     settings: [
       ...properties.map(({ key, value }) => [key, value] as const),
       ...Object.entries(KEY_OPTIONS).filter(([option]) => options.flag(option))
@@ -217,8 +223,8 @@ async function checkHosts(
   );
 }
 
-async function warnOfNewStorage(
-  { highAvailability: { storageDir } }: Configuration,
+async function warnOfChanges(
+  { highAvailability: { storageDir }, zookeeper: { tickTimeMs } }: Configuration,
   { context, ...directories }: Directories & { context: CommandContext },
 ): Promise<void> {
   const old = await readConfiguration({
@@ -226,6 +232,13 @@ async function warnOfNewStorage(
     environment: context.environment,
     dynamicProperties: [],
   });
+  const oldTickMs = old.configuration.zookeeper.tickTimeMs;
+  if (old.configuration.isManaged && oldTickMs !== tickTimeMs) {
+    context.printError(
+      `warning: the tick time changes from ${oldTickMs} ms to ${tickTimeMs} ms; if the cluster is running, stop it ` +
+        "and its ZooKeeper servers before the next step: leases are unsafe while servers have longer ticks than masters",
+    );
+  }
   const oldUrl = old.configuration.highAvailability.storageDir?.url;
   if (oldUrl === undefined || oldUrl === storageDir?.url) return;
   context.printError(

@@ -13,6 +13,7 @@ import { checkEtcHosts } from "../../config/zoo_cfg/etc_hosts.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { checkConnectionLimit, countConnections } from "../../config/zoo_cfg/connection_limit.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
+import { checkFailoverTiming } from "../failover_timing.ts";
 import { checkLease, checkServerTicks } from "../lease_check.ts";
 import { localHostTest, localIdentity, readEtcHosts } from "../local_host.ts";
 import { chooseServer, type ServerKind } from "../zookeeper_server/server_choice.ts";
@@ -54,6 +55,7 @@ export async function runPreflight(
   const findings = joinFindings([
     files,
     checkLease(loaded),
+    { problems: [], warnings: checkFailoverTiming(installation) },
     checkZooKeeperAccess(loaded),
     { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },
     await checkStorage(installation, { signal }),

@@ -5,6 +5,8 @@ import { findConfFile, hasConfFile } from "../../config/conf_file.ts";
 import { SECRET_NAME } from "../../config/secrets.ts";
 import { OperationError } from "../errors.ts";
 
+const HEADER = "# Written by masterd init";
+
 export interface GeneratedFile {
   readonly name: string;
   readonly text: string;
@@ -43,6 +45,12 @@ export async function compareFiles(
   );
 }
 
+/** The text of a file, if init has written it. */
+export async function readGenerated(confDir: string, name: string): Promise<string | undefined> {
+  const text = (await findConfFile(confDir, name))?.text;
+  return text?.includes(HEADER) ? text : undefined;
+}
+
 /** Replaces the files only after all are written, so that a full disk changes nothing. */
 export async function writeFiles(files: readonly GeneratedFile[], confDir: string): Promise<void> {
   const draftOf = (name: string) => join(confDir, `.${name}.${Deno.pid}`);
@@ -70,5 +78,5 @@ function isUnchanged(text: string): boolean {
 
 function header(body: string): string {
   const checksum = createHash("sha256").update(body).digest("hex").slice(0, 12);
-  return `# Written by masterd init (${checksum}), which does not overwrite your changes.`;
+  return `${HEADER} (${checksum}), which does not overwrite your changes.`;
 }

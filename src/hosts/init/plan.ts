@@ -4,6 +4,8 @@ import { KEYS } from "../../config/keys.ts";
 import { hostKey, isLoopback } from "../../config/locality.ts";
 import type { SshHost } from "../../config/logins.ts";
 import { parseYamlList } from "../../config/yaml_inline.ts";
+import { type Timing, USUAL_TIMING, zooCfgTiming } from "../../daemon/failover_timing.ts";
+import { planTiming } from "./timing.ts";
 
 /** The cluster that the user asks for. */
 export interface ClusterRequest {
@@ -12,6 +14,9 @@ export interface ClusterRequest {
   /** By default one on each host of a master. */
   readonly workers: readonly SshHost[];
   readonly clientPort: number;
+  readonly failoverMs?: number;
+  /** The flink-conf.yaml that init wrote before, if any. */
+  readonly previous?: string;
   /** They override the defaults. With a quorum, the cluster gets no ZooKeeper servers of its own. */
   readonly settings: readonly (readonly [key: string, value: string])[];
 }
@@ -22,12 +27,14 @@ export type ConfFiles = Readonly<
 
 export const WEB_PORT = 8081;
 export const PEER_PORTS = [2888, 3888] as const;
+/** Also marks a file whose timing init has derived. */
+const TIMING_NOTE = "# The session timeout and the tick time must match the ZooKeeper servers.";
 const ENSEMBLE_SIZE = 3;
 const LOCAL_MASTERS = [WEB_PORT, WEB_PORT + 1].map((port) => ({ host: "localhost", port }));
 
 /** Assigns daemons to the hosts, and returns the configuration files. */
 export function planCluster(request: ClusterRequest): ConfFiles {
-  const { clientPort } = request;
+  const { clientPort, failoverMs, previous } = request;
   const masters = request.masters.length > 0 ? request.masters : LOCAL_MASTERS;
   const masterHosts = distinct(masters);
   const workers = request.workers.length > 0 ? request.workers : masterHosts;
@@ -38,10 +45,16 @@ export function planCluster(request: ClusterRequest): ConfFiles {
   const serverCount = hosts.length < ENSEMBLE_SIZE ? 1 : ENSEMBLE_SIZE;
   const servers = given.has(KEYS.quorum.name) ? [] : hosts.slice(0, serverCount);
   const bindKeys = isPrivate ? [KEYS.bindHost, KEYS.restBindAddress] : [];
+  // A cluster from before --failover-time may be running, and changing its ticks takes several steps.
+  const keepsTiming = failoverMs === undefined && previous?.includes(TIMING_NOTE) === false;
+  const timing = keepsTiming ? USUAL_TIMING : planTiming(given, failoverMs);
   const settings = new Map([
     [KEYS.highAvailability.name, "zookeeper"],
     [KEYS.quorum.name, servers.map((host) => formatHostPort({ host, port: clientPort })).join()],
-    [KEYS.sessionTimeout.name, "10 s"],
+    [KEYS.sessionTimeout.name, duration(timing.sessionTimeoutMs)],
+    ...keepsTiming
+      ? []
+      : [[KEYS.tickTime.name, duration(timing.tickTimeMs)], [KEYS.failsafe.name, "true"]] as const,
     [KEYS.clusterId.name, "/cluster_one"],
     [KEYS.storageDir.name, masterHosts.length > 1 ? "zookeeper:" : "state/recovery"],
     [KEYS.managed.name, "true"],
@@ -52,6 +65,7 @@ export function planCluster(request: ClusterRequest): ConfFiles {
   return {
     "flink-conf.yaml": text([
       "# docs/configuration.md describes all keys. `masterd check-config` prints their values.",
+      ...keepsTiming ? [] : [TIMING_NOTE],
       ...[...settings].map(([key, value]) => `${key}: ${yamlValue(value)}`),
     ]),
     "masters": text([
@@ -59,13 +73,13 @@ export function planCluster(request: ClusterRequest): ConfFiles {
       ...masters.map((master) => hostLine(master, master.port ?? webPort)),
     ]),
     "workers": text(["# One worker per line: its host.", ...workers.map((host) => hostLine(host))]),
-    "zoo.cfg": text(zooCfgLines(servers, { clientPort, isPrivate })),
+    "zoo.cfg": text(zooCfgLines(servers, { clientPort, isPrivate, timing })),
   };
 }
 
 function zooCfgLines(
   servers: readonly string[],
-  { clientPort, isPrivate }: { clientPort: number; isPrivate: boolean },
+  { clientPort, isPrivate, timing }: { clientPort: number; isPrivate: boolean; timing: Timing },
 ): string[] {
   const isEnsemble = servers.length > 1;
   const ensembleLines = [
@@ -76,9 +90,7 @@ function zooCfgLines(
   const firstId = isEnsemble ? 1 : 0;
   return [
     "# The ZooKeeper servers that masterd starts. Server N stores its data in state/zookeeper-N.",
-    "tickTime=2000",
-    "initLimit=10",
-    "syncLimit=5",
+    ...zooCfgTiming(timing),
     "maxClientCnxns=1000",
     "snapSizeLimitInKb=262144",
     "autopurge.purgeInterval=1",
@@ -105,6 +117,10 @@ function distinct(hosts: readonly SshHost[]): SshHost[] {
 function currentName(key: string): string {
   const meaning = lookUpKey(key);
   return meaning.kind === "known" ? meaning.name : key;
+}
+
+function duration(ms: number): string {
+  return ms % 1000 === 0 ? `${ms / 1000} s` : `${ms} ms`;
 }
 
 function yamlValue(value: string): string {
