@@ -4,11 +4,10 @@ import { parseArgs } from "node:util";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import type { TestProcess } from "../../support/process.ts";
-import { until } from "../../support/until.ts";
-import type { Host } from "../host.ts";
 import { rights } from "../namespaces.ts";
 import { Network } from "../network.ts";
 import type { ClientReport } from "./clients.ts";
+import { ask, startScript } from "./scripts.ts";
 import {
   type Fault,
   FAULTS,
@@ -126,11 +125,6 @@ async function startAll(
   };
 }
 
-function startScript(host: Host, name: string, ...args: string[]): TestProcess {
-  const path = new URL(name, import.meta.url).pathname;
-  return host.start(Deno.execPath(), "run", "--no-check", "--allow-all", path, ...args);
-}
-
 async function runRound(fault: Fault, { systems, witnesses, clients }: Observed): Promise<Round> {
   await Promise.all(systems.map((system) => system.whole()));
   const leaders = await Promise.all(systems.map((system) => holder(system)));
@@ -156,15 +150,6 @@ async function sawOverlap(witnesses: readonly TestProcess[]): Promise<boolean> {
       periods.some(({ from, to }) => from < other.to && other.from < to)
     )
   );
-}
-
-/** Returns the lines of JSON that a script has printed since the last request. */
-async function ask<T>(script: TestProcess): Promise<T[]> {
-  const lines = () => script.lines.map(({ text }) => text);
-  const start = lines().lastIndexOf("done") + 1;
-  await script.writeLine("report");
-  const answer = await until(() => lines().slice(start), (lines) => lines.includes("done"));
-  return answer.slice(0, answer.indexOf("done")).map((line) => JSON.parse(line));
 }
 
 /** Prints the results; returns whether masterd kept its guarantees. */

@@ -157,7 +157,7 @@ export async function startKeepalived(hosts: readonly Host[], stateUrl: string):
   };
 }
 
-async function run(host: Host, command: string): Promise<string> {
+export async function run(host: Host, command: string): Promise<string> {
   const { code, lines, errors } = await host.run(command);
   if (code !== 0) throw new Error(`${command} failed on ${host.name}: ${errors}`);
   return lines.join("\n");
@@ -167,7 +167,7 @@ function pids(host: Host, pattern: RegExp): number[] {
   return [...host.processes()].filter(([, words]) => pattern.test(words)).map(([pid]) => pid);
 }
 
-function signal(host: Host, pattern: RegExp, name: Deno.Signal): void {
+export function signal(host: Host, pattern: RegExp, name: Deno.Signal): void {
   const found = pids(host, pattern);
   if (found.length === 0) throw new Error(`No process on ${host.name} matches ${pattern}`);
   for (const pid of found) signalProcess(pid, name);
