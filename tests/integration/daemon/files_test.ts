@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { until } from "../../support/until.ts";
+import { filesCluster } from "./files_cluster.ts";
 import { StateCluster } from "./state_cluster.ts";
 
 const COMMAND = `cp data seen
@@ -26,4 +28,158 @@ Deno.test("files are saved after the command has stopped, and restored before it
   cluster.master(port);
   await untilSaved();
   assert.equal(await Deno.readTextFile(`${home.homeDir}/seen`), "ended\n");
+});
+
+/** A command that runs the script `on-stop` once, when it is stopped. */
+const CONF =
+  `masterd.jobmanager.command: sh -c 'trap "sh on-stop; rm -f on-stop; exit" TERM; mkdir -p data; touch data/jobs; sleep 999 & wait'
+masterd.jobmanager.ready: "exec: test -e data/jobs"
+masterd.jobmanager.files: data/
+masterd.jobmanager.files-interval: 100 ms`;
+
+Deno.test("newer files are not replaced without the operator's decision", async (t) => {
+  await using cluster = await filesCluster(() => CONF);
+  const { a, b } = cluster;
+
+  await t.step("originals are reported, and can be chosen", async () => {
+    await b.sh("mkdir data; echo original >data/jobs");
+    await a.start("leader");
+    await b.start("standby");
+    await b.until(({ stateAccess }) => stateAccess?.files);
+    assert.match(await a.cli("status", 1), /data has files that were never saved/);
+    assert.match(await a.cli("switchover", 1), /never saved.*--force/);
+    assert.match(await b.cli("state save", 1), /while masters are running/);
+    await b.stop();
+    await a.stop();
+    await b.cli("state save");
+    await a.start("leader");
+    assert.equal(await a.sh("cat data/jobs; echo old >data/jobs"), "original");
+    await b.start("standby");
+  });
+
+  await t.step("leadership returns if the last save fails", async () => {
+    await a.sh("echo 'truncate -s 17M data/log; echo new >data/jobs' >on-stop");
+    await a.until(({ state }) => state?.files?.bytes === 4);
+    assert.match(await a.cli("switchover", 75), /rolled back.*Cannot save the files/);
+    assert.equal(await a.sh("cat data/jobs"), "new");
+  });
+
+  await t.step("a switchover is refused while saves fail, unless it is forced", async () => {
+    await b.until(({ cannotLead }) => cannotLead === undefined);
+    assert.match(await a.cli("switchover", 1), /Cannot save the files: they have 18 MiB/);
+    await a.cli("switchover --force");
+    assert.equal(await b.sh("cat data/jobs"), "old");
+  });
+
+  await t.step(
+    "a stopped leader's unsaved files block others until they are discarded",
+    async () => {
+      await b.sh("truncate -s 17M data/log");
+      await b.stop();
+      await a.until(({ cannotLead }) =>
+        cannotLead?.includes(`localhost:${b.port} has newer files`)
+      );
+      assert.match((await a.home.run("doctor")).text, /masterd state restore last/);
+      await until(() => a.home.run("state", "restore", "last"), ({ code }) => code === 0);
+      await a.until(({ role }) => role === "leader");
+      assert.equal(await a.sh("cat data/*"), "old");
+    },
+  );
+});
+
+Deno.test("a leader keeps its files after an outage of ZooKeeper", async () => {
+  await using cluster = await filesCluster(() => CONF);
+  const { a } = cluster;
+  await a.start("leader");
+  await a.until(({ state }) => state?.files?.count === 1);
+  await cluster.withoutZooKeeper(async () => {
+    await a.sh("echo unsaved >data/jobs");
+    await a.until(({ command }) => command?.kind === "idle");
+  });
+  await a.until(({ role }) => role === "leader");
+  assert.equal(await a.sh("cat data/jobs"), "unsaved");
+});
+
+Deno.test("the recovery procedures of the manual", async (t) => {
+  await using cluster = await filesCluster((directory) =>
+    `${CONF}\nhigh-availability.storageDir: ${directory}/storage`
+  );
+  const { a, b, directory } = cluster;
+  const generations = async () => JSON.parse(await a.cli("state files --json")).generations;
+  const checksum = await a.sh("mkdir data; seq 100000 >data/jobs; cksum data/*");
+  const assertLeadsWithFiles = async (host: typeof a) => {
+    await host.start("leader");
+    assert.equal(await host.sh("cksum data/*"), checksum);
+  };
+  await a.start("leader");
+  await a.until(({ state }) => state?.files?.count === 1);
+  for (const file of ["data/jobs", "conf/masters"]) await a.cli(`state put entry ${file}`);
+
+  await t.step("a lost directory comes back from the last save", async () => {
+    await a.sh("rm -r data");
+    await a.until(({ state }) => state?.lastError?.includes("data has disappeared"));
+    await a.stop();
+    await assertLeadsWithFiles(b);
+  });
+
+  await t.step("a generation replaces a bad save", async () => {
+    await b.sh("echo bad >data/jobs");
+    await b.stop();
+    const [, { id }] = await generations();
+    await b.cli(`state restore ${id} --to copy`);
+    assert.equal(await b.sh("cd copy; cksum data/*"), checksum);
+    await b.cli(`state restore ${id}`);
+    await assertLeadsWithFiles(b);
+    await b.stop();
+  });
+
+  await t.step("the files of a host replace a damaged save", async () => {
+    await b.sh(`for blob in ${directory}/storage/*/*/masterd.files.*; do echo x >$blob; done`);
+    await b.cli("state save");
+    await assertLeadsWithFiles(a);
+    await a.until(({ state }) => state?.kind === "healthy");
+    await a.stop();
+  });
+
+  await t.step("an export survives the loss of ZooKeeper and the storage", async () => {
+    const describe = () =>
+      Promise.all(
+        ["ls --json", "history entry", "get entry"].map((words) => a.cli(`state ${words}`)),
+      );
+    const before = await describe();
+    await a.cli("state export backup");
+    assert.equal(await a.sh("head -c -80 backup >truncated; stat -c %a backup"), "600");
+    assert.match(await a.cli("state import truncated --force", 1), /truncated or damaged/);
+    assert.match(await a.cli("state import backup", 1), /--force/);
+    assert.equal(await a.cli("state ls --json"), before[0]);
+
+    await cluster.withoutZooKeeper(() => a.sh(`rm -r ${directory}/*`));
+    await a.cli("state export backup", 1);
+    await a.cli("state import backup");
+    assert.deepEqual(await describe(), before);
+    await a.sh("echo later >>data/jobs");
+    await assertLeadsWithFiles(a);
+    await a.stop();
+  });
+
+  await t.step("an export replaces a lost storage with another one", async () => {
+    await a.sh(
+      `rm -r data ${directory}/storage; sed -i 's|${directory}/storage|zookeeper:|' conf/flink-conf.yaml`,
+    );
+    await a.cli("state import backup --force");
+    await a.cli("state fsck");
+    await assertLeadsWithFiles(a);
+    await a.stop();
+  });
+
+  await t.step(
+    "the last leader's files survive the loss of ZooKeeper without an export",
+    async () => {
+      await cluster.withoutZooKeeper(() => a.sh(`rm -r ${directory}/*`));
+      await a.cli("state save");
+      await a.cli(`state move ${directory}/storage`);
+      await b.sh("rm -r data");
+      await assertLeadsWithFiles(b);
+    },
+  );
 });

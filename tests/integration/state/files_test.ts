@@ -1,5 +1,17 @@
 import assert from "node:assert/strict";
+import { OPEN_ACL } from "zookeeper";
 import { createLogger } from "../../../src/log/logger.ts";
+import type { StandbyFiles } from "../../../src/http/status.ts";
+import {
+  collect,
+  readGenerations,
+  readSavedFiles,
+} from "../../../src/master/files/archive_reader.ts";
+import { Handover } from "../../../src/master/files/handover.ts";
+import { localPaths } from "../../../src/master/files/local_path.ts";
+import { watchStandbyFiles } from "../../../src/master/files/standby_files.ts";
+import { StateStore } from "../../../src/state/state_store.ts";
+import { ZooKeeperStorage } from "../../../src/state/zookeeper_storage.ts";
 import { LeaderFiles, type LeaderFilesOptions } from "../../../src/master/files/leader_files.ts";
 import { StateError } from "../../../src/state/errors.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
@@ -12,8 +24,10 @@ const NEVER_MS = 3_600_000;
 const LISTING =
   "cd data; find . -printf '%p %y %m %U %G\\n' -type f -printf '%p %Ts\\n' -exec cksum {} + | sort";
 
+const start = () => ({ master: "host:8081", signal: testTimeout() });
+
 /** Hosts `a` and `b`, each a directory, whose `data` follows the leader. */
-async function createHosts(server: ZooKeeperServer) {
+async function createHosts(server: ZooKeeperServer, maxTotalBytes = 2 ** 25) {
   const options = { signal: testTimeout() };
   const root = await Deno.makeTempDir({ prefix: "masterd_files_" });
   const namespace = `/${crypto.randomUUID()}`;
@@ -22,23 +36,40 @@ async function createHosts(server: ZooKeeperServer) {
     namespace,
     ...options,
   });
-  const { store } = master;
+  const logger = createLogger("files", { write: () => {} });
+  const fence = { path: master.latch, epoch: 1n, lost: master.lost.signal };
+  const access = { zk: master.zk, namespace, fence, acl: OPEN_ACL };
+  const storage = new ZooKeeperStorage({
+    ...access,
+    session: () => master.zk,
+    maxBytes: maxTotalBytes,
+    timeoutMs: NEVER_MS,
+  });
+  const store = new StateStore({ ...access, storage, historyLength: 3, logger });
   const state: LeaderFilesOptions["state"] = {
     reader: store.reader,
+    status: { broken: [] },
     ended: master.lost.signal,
     put: (name, content) => store.put(name, content, options),
     delete: (name) => store.delete(name, options),
   };
   let epoch = 0n;
-  const open = (host: string, intervalMs = NEVER_MS) => {
-    const paths = new Map([["data", `${root}/${host}/data`]]);
-    const configuration = { paths, intervalMs, backupDir: `${root}/${host}/backup` };
-    const logger = createLogger("files", { write: () => {} });
+  const configurationOf = (host: string, intervalMs = NEVER_MS) => (
+    {
+      paths: new Map([["data", `${root}/${host}/data`]]),
+      intervalMs,
+      backupDir: `${root}/${host}/backup`,
+    }
+  );
+  const open = (host: string, intervalMs?: number, ended = state.ended) => {
+    const configuration = configurationOf(host, intervalMs);
     return new LeaderFiles({
       configuration,
-      state,
+      paths: localPaths(configuration, { logger }),
+      handover: new Handover(access),
+      state: { ...state, put: (...args) => state.put(...args), ended },
       epoch: ++epoch,
-      maxTotalBytes: 2 ** 25,
+      maxTotalBytes,
       logger,
     });
   };
@@ -52,14 +83,27 @@ async function createHosts(server: ZooKeeperServer) {
     state,
     open,
     run,
+    /** The result of one check as a standby. */
+    check: async (host: string): Promise<StandbyFiles | undefined> => {
+      const done = new AbortController();
+      const paths = localPaths(configurationOf(host), { logger });
+      const openReader = () => Promise.resolve(store.reader);
+      const onResult = (result?: StandbyFiles) => done.abort({ result });
+      await watchStandbyFiles(
+        { paths, openReader, isLeading: () => false, onResult, logger },
+        done.signal,
+      ).catch(() => {});
+      return done.signal.reason.result;
+    },
     entries: async () => (await store.reader.list(options)).entries.map(({ name }) => name),
-    /** One leadership with this command. */
-    lead: async (host: string, script: string) => {
-      await using files = open(host);
-      assert.deepEqual(await files.restore(options.signal), { kind: "recovered" });
+    /** One leadership with this command. If it `isLost`, there is no last save. */
+    lead: async (host: string, script: string, { isLost = false } = {}) => {
+      await using files = open(host, NEVER_MS, isLost ? AbortSignal.abort() : undefined);
+      assert.deepEqual(await files.restore(start()), { kind: "recovered" });
       return await run(host, script);
     },
     [Symbol.asyncDispose]: async () => {
+      await store[Symbol.asyncDispose]();
       await master[Symbol.asyncDispose]();
       await run(".", "chmod -R u+rwx .");
       await Deno.remove(root, { recursive: true });
@@ -86,8 +130,8 @@ Deno.test("LeaderFiles", async (t) => {
       chmod 660 data/keys/k; echo 2 >data/keys/k; ${LISTING}`,
     );
     assert.equal(await hosts.lead("a", LISTING), second);
-    await hosts.lead("a", "chmod 700 data/keys; rm -r data");
-    await hosts.lead("b", "test ! -e data");
+    await hosts.lead("a", "chmod 700 data/keys; rm -r data/*");
+    assert.equal(await hosts.lead("b", "ls data"), "");
   });
 
   await t.step("follows no link below the path, and restores no set-user-ID bit", async () => {
@@ -114,7 +158,7 @@ Deno.test("LeaderFiles", async (t) => {
       await hosts.lead("b", "true");
     }
     assert.equal(
-      await hosts.run("b", "find backup -type f -exec cat {} + | sort"),
+      await hosts.run("b", "find backup/*/ -type f -exec cat {} + | sort"),
       "2\n3\noriginal",
     );
   });
@@ -128,18 +172,20 @@ Deno.test("LeaderFiles", async (t) => {
         ? Promise.reject(new StateError("storage", "full"))
         : put(name, ...rest);
     await using files = hosts.open("a", 10);
-    await files.restore(testTimeout());
+    await files.restore(start());
     await hosts.run("a", "truncate -s 65M data");
     await until(() => files.error, (error) => /65 MiB, and the limit is 64 MiB/.test(error ?? ""));
     await hosts.run("a", "truncate -s 17M data");
     await until(() => files.error, (error) => /17 MiB, more than half/.test(error ?? ""));
     await hosts.run("a", "echo newer >next; mv next data");
     await until(() => files.error, (error) => error === "Cannot save the files: full");
-    assert.equal(await hosts.lead("b", "cat data"), "old");
+    assert.equal(await hosts.lead("b", "cat data", { isLost: true }), "old");
+    await hosts.run("a", "echo newest >next; mv next data");
     hosts.state.put = put;
-    await until(() => files.error, (error) => error === undefined);
-    await until(hosts.entries, (names) => names.length === 2);
-    assert.equal(await hosts.lead("b", "cat data"), "newer");
+    await until(() => files.status?.bytes, (bytes) => bytes === 7);
+    // The last save and one generation, each with one part.
+    await until(hosts.entries, (names) => names.length === 4);
+    assert.equal(await hosts.lead("c", "cat data"), "newest");
   });
 
   await t.step("changes neither side if a part is missing", async () => {
@@ -149,9 +195,106 @@ Deno.test("LeaderFiles", async (t) => {
     await hosts.run("b", "echo local >data");
     {
       await using files = hosts.open("b");
-      assert.equal((await files.restore(testTimeout())).kind, "refused");
+      assert.equal((await files.restore(start())).kind, "refused");
     }
     assert.equal(await hosts.run("b", "cat data"), "local");
     assert.deepEqual(await hosts.entries(), ["masterd.files"]);
+    // The last leader repairs the save.
+    await hosts.lead("a", "true");
+    assert.equal(await hosts.lead("b", "cat data"), "saved");
+  });
+
+  await t.step("keeps unsaved files only if they are intact and nobody else has led", async () => {
+    const cases = [
+      ["true", "saved unsaved"],
+      ["echo more >>data/f", "saved unsaved more"],
+      ["rm -r data", "saved"],
+      ["rm data/f", "saved"],
+      [": >data/f", "saved"],
+      ["echo snapshot >data/f; touch -d 2020-01-01 data/f", "saved"],
+      [undefined, "saved"],
+    ] as const;
+    for (const [script, expected] of cases) {
+      await using hosts = await createHosts(server);
+      await hosts.lead("a", "mkdir data; echo saved >data/f");
+      await hosts.lead("a", "echo unsaved >>data/f", { isLost: true });
+      await (script ? hosts.run("a", script) : hosts.lead("b", "true"));
+      assert.equal(await hosts.lead("a", "echo $(cat data/f)"), expected, script);
+    }
+  });
+
+  await t.step("does not save a lost directory, even if the command creates it again", async () => {
+    await using hosts = await createHosts(server);
+    await hosts.lead("a", "mkdir data; echo precious >data/f");
+    for (const script of ["rm -r data", "mkdir new; echo x >new/f; rm -r data; mv new data"]) {
+      await hosts.lead("a", script);
+      assert.equal(await hosts.lead("a", "cat data/f"), "precious");
+    }
+    await hosts.lead("a", "mkdir new; echo replaced >new/f; mv data old; mv new data");
+    assert.equal(await hosts.lead("b", "cat data/f"), "replaced");
+  });
+
+  await t.step("ignores lost+found, and notices that a volume is gone", async () => {
+    await using hosts = await createHosts(server);
+    // Without privileges, a link to another file system stands for the mount.
+    const volume = await Deno.makeTempDir({ dir: "/dev/shm" });
+    await using _ = { [Symbol.asyncDispose]: () => Deno.remove(volume, { recursive: true }) };
+    await hosts.run("a", `ln -s ${volume} data; mkdir data/lost+found; echo 1 >data/f`);
+    await hosts.lead("a", "true");
+    assert.equal(await hosts.lead("b", "ls data"), "f");
+    assert.equal(await hosts.lead("a", "echo $(ls data); rm data; mkdir data"), "f lost+found");
+    assert.equal(await hosts.lead("b", "ls data"), "f");
+  });
+
+  await t.step("reports what a standby would lose or could not restore", async () => {
+    await using hosts = await createHosts(server);
+    await hosts.lead("a", "echo 1 >data");
+    await hosts.run(".", "mkdir b c d; echo 1 >b/data; echo original >c/data; ln -s data d/data");
+    const kinds = () =>
+      Promise.all([..."abcde"].map(async (host) => (await hosts.check(host))?.kind));
+    const expected = [undefined, undefined, "originals", "unrestorable", undefined];
+    assert.deepEqual(await kinds(), expected);
+    await hosts.lead("e", "echo 2 >data");
+    assert.deepEqual(await kinds(), expected);
+    await hosts.lead("c", "true");
+    assert.equal(
+      await hosts.run("c", "find backup/*-originals -type f -exec cat {} +"),
+      "original",
+    );
+  });
+
+  await t.step("writes little more than what was appended", async () => {
+    await using hosts = await createHosts(server);
+    await hosts.run(
+      "a",
+      "mkdir data; for n in $(seq 50); do head -c 4000 /dev/urandom >data/$n; done",
+    );
+    const { put } = hosts.state;
+    let written = 0;
+    hosts.state.put = async (name, content, options) => {
+      const bytes = await collect(content);
+      written += bytes.length;
+      return await put(name, ReadableStream.from([bytes]), options);
+    };
+    await using files = hosts.open("a", 10);
+    await files.restore(start());
+    for (let round = 1; round <= 62; round++) {
+      await hosts.run("a", "dd if=/dev/urandom bs=10000 count=1 >>data/2");
+      await until(() => files.status?.bytes, (bytes) => bytes === 200_000 + round * 10_000);
+      if (round === 2) written = 0;
+    }
+    assert.ok(written < 2.2 * 600_000, `${written} bytes`);
+    assert.equal(await hosts.lead("b", LISTING, { isLost: true }), await hosts.run("a", LISTING));
+  });
+
+  await t.step("keeps the last good save in a storage that bad saves fill", async () => {
+    await using hosts = await createHosts(server, 2 ** 20);
+    await hosts.lead("a", "head -c 400000 /dev/urandom >data");
+    for (const host of "babababa") await hosts.lead(host, "head -c 190000 /dev/urandom >data");
+    assert.equal(await hosts.lead("c", "cksum data"), await hosts.run("a", "cksum data"));
+    const { reader } = hosts.state;
+    const [oldest] = await readGenerations(reader, (await reader.list(start())).entries, start());
+    const saved = await readSavedFiles(reader, oldest!, start());
+    assert.equal(saved.get("data")![0]!.content!.length, 400_000);
   });
 });

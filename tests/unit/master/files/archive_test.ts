@@ -4,6 +4,7 @@ import {
   decodeArchives,
   decodeManifest,
   encodeArchive,
+  encodeManifest,
   groupFiles,
 } from "../../../../src/master/files/archive.ts";
 
@@ -41,4 +42,12 @@ Deno.test("groupFiles() keeps the other groups when a file is deleted", () => {
   const before = groupsOf(files);
   assert.ok(before.size > 40 && before.size < 160, `${before.size} groups`);
   assert.equal(groupsOf(files.toSpliced(17, 1)).difference(before).size, 1);
+});
+
+Deno.test("a manifest with its lineage is read, and written with the same bytes", () => {
+  const text =
+    `{"format":1,"paths":{"data":[["masterd.files.${"0".repeat(32)}"]]},"origins":{"data":"a"},` +
+    '"writer":"b","adopted":["c"],"savedAt":"2026-01-01T00:00:00.000Z","count":1,"bytes":2,' +
+    '"replacedAtMs":3,"isProtected":true}';
+  assert.equal(String(encodeManifest(decodeManifest(Buffer.from(text)))), text);
 });
