@@ -25,7 +25,12 @@ import {
   readGenerated,
   writeFiles,
 } from "../../hosts/init/generated_files.ts";
-import { accessFinding, checkHost, type InspectedHost } from "../../hosts/init/host_checks.ts";
+import {
+  accessFinding,
+  checkHost,
+  formatFinding,
+  type InspectedHost,
+} from "../../hosts/init/host_checks.ts";
 import { type HostNeeds, readHostFacts } from "../../hosts/init/host_facts.ts";
 import { hostNeeds } from "../../hosts/init/host_needs.ts";
 import { type ClusterRequest, planCluster, WEB_PORT } from "../../hosts/init/plan.ts";
@@ -208,10 +213,10 @@ async function checkHosts(
     const findings = failure
       ? [accessFinding(host, failure)]
       : checkHost(results[index]!, inspected);
-    const count = findings.filter(({ severity }) => severity === "error").length;
+    const count = findings.filter(({ severity }) => severity === "critical").length;
     if (count === 0) output.print(`${host.name}: ok`);
-    for (const { severity, message } of findings) {
-      output.printError(`${host.name}: ${severity}: ${message}`);
+    for (const finding of findings) {
+      output.printError(`${host.name}: ${formatFinding(finding)}`);
     }
     errors += count;
   }

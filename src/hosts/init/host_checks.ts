@@ -1,3 +1,4 @@
+import type { Finding } from "../../cluster/diagnosis/finding.ts";
 import { duration, listed } from "../../cluster/text.ts";
 import { isIPv4, isIPv6 } from "../../config/ip_address.ts";
 import { isLoopback } from "../../config/locality.ts";
@@ -8,13 +9,7 @@ import { TOOLS } from "./host_needs.ts";
 
 export type InspectedHost = HostNeeds & HostFacts;
 
-/** A problem and how to fix it. With an error, the cluster cannot start. */
-export interface HostFinding {
-  readonly severity: "error" | "warning" | "note";
-  readonly message: string;
-}
-
-type Findings = Generator<HostFinding>;
+type Findings = Generator<Finding>;
 
 const MIN_GLIBC = "2.27";
 const MAX_CLOCK_OFFSET_MS = 5000;
@@ -23,11 +18,23 @@ const MB = 1024 * 1024;
 const MIN_FREE_BYTES = 200 * MB;
 const LOW_FREE_BYTES = 1024 * MB;
 
-const error = (message: string): HostFinding => ({ severity: "error", message });
-const warning = (message: string): HostFinding => ({ severity: "warning", message });
+/** The cluster cannot start. */
+function error(name: string, sentence: string, advice: string | null): Finding {
+  return { name, severity: "critical", sentence, advice };
+}
+
+function warning(name: string, sentence: string, advice: string): Finding {
+  return { name, severity: "warning", sentence, advice };
+}
+
+/** One line of `masterd init`. */
+export function formatFinding({ severity, sentence, advice }: Finding): string {
+  const label = { critical: "error", warning: "warning", ok: "note" }[severity];
+  return `${label}: ${sentence}${advice === null ? "" : `; ${advice}`}`;
+}
 
 /** Compares what a host has with what it needs, and with the other hosts. */
-export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): HostFinding[] {
+export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): Finding[] {
   return [
     ...checkSystem(host),
     ...checkResources(host),
@@ -42,11 +49,13 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): H
 export function accessFinding(
   { name, user, sshPort }: Host,
   { reason, isUnreachable }: HostFailure,
-): HostFinding {
-  if (!isUnreachable) return error(reason);
+): Finding {
+  if (!isUnreachable) return error("ssh", reason, null);
   const login = `${sshPort ? `-p ${sshPort} ` : ""}${user ? `${user}@` : ""}${name}`;
   return error(
-    `${reason.replace(/\.$/, "")}. \`ssh ${login} true\` must work without a question; ` +
+    "ssh",
+    `${reason.replace(/\.$/, "")}`,
+    `\`ssh ${login} true\` must work without a question; ` +
       `\`ssh-copy-id ${login}\` sets up the keys`,
   );
 }
@@ -55,20 +64,26 @@ function* checkSystem(host: InspectedHost): Findings {
   const { architecture, glibc, clockOffsetMs } = host;
   if (architecture !== Deno.build.arch && !host.package) {
     yield error(
-      `this masterd runs on ${Deno.build.arch}, not on ${architecture}; use another host`,
+      "architecture",
+      `this masterd runs on ${Deno.build.arch}, not on ${architecture}`,
+      "use another host",
     );
   }
   if (glibc === undefined || glibc.localeCompare(MIN_GLIBC, "en", { numeric: true }) < 0) {
     yield error(
-      `masterd needs glibc ${MIN_GLIBC}, found ${glibc ?? "none"}; use Debian 10, RHEL 8 or newer`,
+      "glibc",
+      `masterd needs glibc ${MIN_GLIBC}, found ${glibc ?? "none"}`,
+      "use Debian 10, RHEL 8 or newer",
     );
   }
   if (Math.abs(clockOffsetMs) > MAX_CLOCK_OFFSET_MS) {
     yield warning(
+      "clocks-apart",
       `the clock is ${duration(clockOffsetMs)} ${
         clockOffsetMs > 0 ? "ahead of" : "behind"
       } this host, ` +
-        "so logs and history will be out of order; run on both: timedatectl set-ntp true",
+        "so logs and history will be out of order",
+      "run on both: timedatectl set-ntp true",
     );
   }
 }
@@ -77,13 +92,15 @@ function* checkResources(host: InspectedHost): Findings {
   const { ports, usedPorts, freeBytes, homeDir, missingPrograms, isInstalled } = host;
   for (const { port, remedy } of ports.filter(({ port }) => usedPorts.includes(port))) {
     const hint = isInstalled ? " (bin/stop-cluster.sh, if it is this cluster)" : "";
-    yield error(`port ${port} is in use; stop its program${hint}, or ${remedy}`);
+    yield error("port-taken", `port ${port} is in use`, `stop its program${hint}, or ${remedy}`);
   }
   if (freeBytes < LOW_FREE_BYTES) {
-    const message = `only ${
-      Math.floor(freeBytes / MB)
-    } MB are free for ${homeDir}; free at least 1 GB`;
-    yield freeBytes < MIN_FREE_BYTES ? error(message) : warning(message);
+    const message = `only ${Math.floor(freeBytes / MB)} MB are free for ${homeDir}`;
+    yield (freeBytes < MIN_FREE_BYTES ? error : warning)(
+      "disk-full",
+      message,
+      "free at least 1 GB",
+    );
   }
   for (const program of missingPrograms) {
     const remedy = TOOLS.has(program)
@@ -91,7 +108,7 @@ function* checkResources(host: InspectedHost): Findings {
       : host.package
       ? "install it there"
       : `install it there, or put it into ${homeDir}/bin, which is copied to all hosts`;
-    yield error(`${program} is missing or not executable; ${remedy}`);
+    yield error("program-missing", `${program} is missing or not executable`, remedy);
   }
 }
 
@@ -104,17 +121,21 @@ function* checkUser(
   );
   for (const path of topmost) {
     yield error(
-      `the user ${user} cannot write to ${path}; run as root: install -d -o ${user} ${
-        quoted(path)
-      }`,
+      "unwritable",
+      `the user ${user} cannot write to ${path}`,
+      `run as root: install -d -o ${user} ${quoted(path)}`,
     );
   }
-  if (uid === 0) yield warning("your commands will run as root; prefer an unprivileged user");
+  if (uid === 0) {
+    yield warning("root-user", "your commands will run as root", "prefer an unprivileged user");
+  }
   const first = all.find((other) => other.storageDir !== undefined);
   if (storageDir !== undefined && first !== undefined && first.uid !== uid) {
     yield warning(
+      "different-uids",
       `the user has UID ${uid}, but ${first.uid} on ${first.host.name}, so a new leader may be unable to read ` +
-        `${storageDir}; use the same UID on all hosts, or omit --storage-dir`,
+        storageDir,
+      `use the same UID on all hosts, or omit --storage-dir`,
     );
   }
 }
@@ -123,22 +144,31 @@ function* checkZooKeeper({ server, apache, hasJava, serverIds, homeDir }: Inspec
   if (server?.kind === "apache" || server?.kind === "auto" && apache !== "absent") {
     if (apache === "absent") {
       yield error(
-        "Apache ZooKeeper is missing; run as root: apt-get install zookeeper, or export ZOOKEEPER_HOME in ~/.profile",
+        "zookeeper-missing",
+        "Apache ZooKeeper is missing",
+        "run as root: apt-get install zookeeper, or export ZOOKEEPER_HOME in ~/.profile",
       );
     }
     if (apache === "invalid home") {
-      yield error("ZOOKEEPER_HOME has no directory lib; set it to an unpacked ZooKeeper release");
+      yield error(
+        "zookeeper-missing",
+        "ZOOKEEPER_HOME has no directory lib",
+        "set it to an unpacked ZooKeeper release",
+      );
     }
     if (!hasJava) {
       yield error(
-        "Java is missing; run as root: apt-get install default-jre-headless, or export JAVA_HOME in ~/.profile",
+        "java-missing",
+        "Java is missing",
+        "run as root: apt-get install default-jre-headless, or export JAVA_HOME in ~/.profile",
       );
     }
   }
   for (const id of serverIds.filter((id) => id !== server?.id)) {
     yield warning(
-      `the new configuration does not use the ZooKeeper data in ${homeDir}/state/zookeeper-${id}; ` +
-        "to keep its state, name the same hosts in the same order as before",
+      "unused-data",
+      `the new configuration does not use the ZooKeeper data in ${homeDir}/state/zookeeper-${id}`,
+      "to keep its state, name the same hosts in the same order as before",
     );
   }
 }
@@ -146,7 +176,11 @@ function* checkZooKeeper({ server, apache, hasJava, serverIds, homeDir }: Inspec
 function* checkNames(viewer: InspectedHost, all: readonly InspectedHost[]): Findings {
   const twin = all.find(({ identity }) => identity === viewer.identity)!;
   if (twin !== viewer) {
-    yield error(`this is the same host as ${twin.host.name}; use one name and user for it`);
+    yield error(
+      "same-host",
+      `this is the same host as ${twin.host.name}`,
+      "use one name and user for it",
+    );
   }
   for (const name of viewer.names) {
     const target = all.find(({ host }) => host.name === name);
@@ -154,22 +188,24 @@ function* checkNames(viewer: InspectedHost, all: readonly InspectedHost[]): Find
     const remedy = `write "${target?.addresses[0] ?? "ADDRESS"} ${name}" into /etc/hosts`;
     if (isLoopback(name)) {
       if (all.length > 1) {
-        yield error(`${name} is a different machine on each host; use a host name`);
+        yield error("host-name", `${name} is a different machine on each host`, "use a host name");
       }
     } else if (addresses.length === 0) {
-      yield error(`cannot resolve ${name}; add it to DNS, or ${remedy}`);
+      yield error("host-name", `cannot resolve ${name}`, `add it to DNS, or ${remedy}`);
     } else if (addresses.some(isLoopback) && target?.identity === viewer.identity) {
-      const message =
-        `its own name resolves to ${addresses.find(isLoopback)}; masterd and ZooKeeper listen ` +
-        "on all addresses, and your command should, too";
-      yield { severity: "note", message };
+      yield {
+        name: "host-name",
+        severity: "ok",
+        sentence: `its own name resolves to ${addresses.find(isLoopback)}`,
+        advice: "masterd and ZooKeeper listen on all addresses, and your command should, too",
+      };
     } else if (target !== undefined && !addresses.some((one) => target.addresses.includes(one))) {
       const message = `${name} resolves to ${
         listed(addresses)
       }, which is not an address of that host`;
-      if (isWrongAddress(addresses, all)) yield error(`${message}; ${remedy}`);
+      if (isWrongAddress(addresses, all)) yield error("host-name", message, remedy);
       else if (target.addresses.length > 0) {
-        yield warning(`${message}; unless NAT forwards it, ${remedy}`);
+        yield warning("host-name", message, `unless NAT forwards it, ${remedy}`);
       }
     }
   }

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { checkHost, type InspectedHost } from "../../../../src/hosts/init/host_checks.ts";
+import {
+  checkHost,
+  formatFinding,
+  type InspectedHost,
+} from "../../../../src/hosts/init/host_checks.ts";
 import { parseFacts } from "../../../../src/hosts/init/host_facts.ts";
 
 function healthy(name: string, address: string): InspectedHost {
@@ -64,7 +68,7 @@ for (const [what, change, expected] of CASES) {
     const host = { ...healthy("b", "10.0.0.2"), ...change };
     const findings = checkHost(host, [healthy("a", "10.0.0.1"), host]);
     assert.equal(findings.length, expected ? 1 : 0);
-    if (expected) assert.match(`${findings[0]!.severity}: ${findings[0]!.message}`, expected);
+    if (expected) assert.match(formatFinding(findings[0]!), expected);
   });
 }
 

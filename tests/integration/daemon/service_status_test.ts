@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { until } from "../../support/until.ts";
+import { StatusCluster } from "../cli/status_cluster.ts";
+
+Deno.test("a leader survives a hang-up, names its program, and the history includes its slow stop", async () => {
+  const script = "trap 'sleep 1; exit' TERM; while :; do sleep 0.1; done # secret";
+  await using cluster = await StatusCluster.create({
+    conf: `masterd.jobmanager.command: ${JSON.stringify(["/bin/sh", "-c", script])}\n`,
+    sessionTimeout: "10 s",
+  });
+  const { leader } = await cluster.start();
+  // SIGUSR1 opens the debugger of `deno run`; the test of the launcher sends it.
+  for (const signal of ["SIGHUP", "SIGUSR2"] as const) {
+    leader.signal(signal);
+    await leader.waitForLine((line) => line.includes(`ignoring a signal signal=${signal}`));
+  }
+  const { out } = await cluster.status("--wait", "60");
+  assert.ok(out.at(-1)!.includes(`${cluster.names[0]} leads`));
+  assert.ok(
+    out.includes("program: sh") && out.includes(`${cluster.server.address}  standalone`),
+    out.join("\n"),
+  );
+  const document = await cluster.document(cluster.ports[1]);
+  assert.equal(document.program, "sh");
+  assert.doesNotMatch(JSON.stringify([document, out]), /secret/);
+
+  const startedAt = performance.now();
+  assert.equal((await cluster.home.run("switchover")).code, 0);
+  const { history } = await until(
+    () => cluster.document(cluster.ports[1]),
+    ({ history }) => history.length === 2,
+  );
+  const gapMs = history[0]!.gapMs!;
+  assert.ok(gapMs >= 1000 && gapMs < performance.now() - startedAt, `${gapMs} ms`);
+});
