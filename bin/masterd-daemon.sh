@@ -3,8 +3,8 @@
 #
 # Environment (timeouts with their defaults, in seconds):
 #   MASTERD_START_TIMEOUT    30  until a daemon is ready; after that the start fails
-#   MASTERD_STOP_TIMEOUT     40  between SIGTERM and SIGKILL
-#   MASTERD_LOCK_TIMEOUT     60  for another start or stop to finish
+#   MASTERD_STOP_TIMEOUT     40  between SIGTERM and SIGKILL, plus the command's stop timeout
+#   MASTERD_LOCK_TIMEOUT     60  for another start or stop to finish, plus the same
 #   MASTERD_RELEASE_TIMEOUT  15  for closing the ZooKeeper session of a dead master
 # Set for daemons: MASTERD_READY_FILE, which they write when they are ready, and for masters MASTERD_SESSION_FILE, which
 # remains after a crash, so that `masterd release` can close the session.

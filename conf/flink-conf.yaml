@@ -177,9 +177,19 @@ rest.bind-address: localhost
 # With hot, the command starts on every master, and must wait for its activation: see docs/program.md.
 # masterd.jobmanager.standby: cold
 
-# Time between SIGTERM and SIGKILL. It must fit into the lease; check-config rejects higher values. Default: a quarter
-# of the session timeout.
+# The signal that stops the command, and the time until SIGKILL in a planned stop.
+# masterd.jobmanager.stop-signal: SIGTERM
+# masterd.jobmanager.stop-timeout: 90 s
+
+# The time until SIGKILL if the lease is about to end. It must fit into the lease; check-config rejects higher values.
+# Default: a quarter of the session timeout.
 # masterd.jobmanager.stop-grace: 2 s
+
+# Hooks around each run of the command. The second one also runs after a crash, and must be safe to repeat.
+# masterd.jobmanager.before-start: bin/attach-volume
+# masterd.jobmanager.before-start-timeout: 60 s
+# masterd.jobmanager.after-stop: bin/detach-volume
+# masterd.jobmanager.after-stop-timeout: 2 s
 
 # A command that exits is restarted after a delay, which doubles each time. If it exits three times in a row before it
 # is stable, the master gives up leadership, and does not take part in the election during the cool-down.
@@ -205,7 +215,9 @@ rest.bind-address: localhost
 # Command that runs on each worker, and what happens to it when the leader changes: restart, signal (SIGHUP) or none.
 # masterd.taskmanager.command: bin/worker --threads 4
 # masterd.taskmanager.on-leader-change: restart
-# masterd.taskmanager.stop-grace: 10 s
+# masterd.taskmanager.stop-signal: SIGTERM
+# masterd.taskmanager.stop-timeout: 90 s
+# masterd.taskmanager.stop-grace: 90 s
 # masterd.taskmanager.restart-delay: 1 s
 # masterd.taskmanager.restart-delay-max: 30 s
 # masterd.taskmanager.stable-after: 60 s

@@ -121,7 +121,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       "timeout": {
         kind: "text",
         placeholder: "SECONDS",
-        summary: "Timeout, including stop and start of the command (default: 30)",
+        summary: "Timeout (default: 30, plus the stop and ready timeouts of the command)",
       },
       ...JSON_OUTPUT,
       ...COMMON,
@@ -165,7 +165,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       "timeout": {
         kind: "text",
         placeholder: "SECONDS",
-        summary: "Timeout for each failover (default: 30)",
+        summary: "Timeout for each failover (default: as for switchover)",
       },
       ...JSON_OUTPUT,
       ...COMMON,

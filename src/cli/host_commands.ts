@@ -114,7 +114,8 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
     scriptUsage: "rolling-restart.sh [--zookeeper] [--force] [-D key=value]... [-z cluster-id]",
     notes: [
       "Restarts the standbys, then the leader after a switchover, then the workers. Each daemon must recover within",
-      "MASTERD_RESTART_TIMEOUT seconds (60). Stops at the first failure. Repeat -D and -z of start-cluster.",
+      "MASTERD_RESTART_TIMEOUT seconds (60, plus the stop and ready timeouts of the command).",
+      "Stops at the first failure. Repeat -D and -z of start-cluster.",
       "",
       ...HOST_NOTES,
     ],

@@ -34,7 +34,7 @@ export async function runOperation(
         properties,
         environment,
       },
-      ssh: sshSettings(configuration.env.sshOptions, environment),
+      ssh: sshSettings(configuration.env.sshOptions, environment, configuration),
       output,
       signal: interruption.signal,
     });

@@ -1,7 +1,9 @@
 import { isFinal, resolveHost, type SessionEvent, ZooKeeper } from "zookeeper";
 import { withLimit } from "../async/abortable.ts";
+import { longestStartMs, longestStopMs } from "../config/command_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { parseHostPort } from "../config/host_port.ts";
+import { readNewestHistory } from "../election/history_node.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import {
@@ -35,7 +37,7 @@ export type PlannedSwitchover =
   | { kind: "leads-already"; leader: LeaderInformation }
   | { kind: "refused"; refusal: SwitchoverRefusal }
   | { kind: "session-lost"; plan: SwitchoverPlan; error: Error }
-  | { plan: SwitchoverPlan; filesProblem?: string }
+  | { plan: SwitchoverPlan; filesProblem?: string; wasKilled?: boolean }
     & Exclude<SwitchoverOutcome, { kind: "refused" }>;
 
 /** How long to try to reach ZooKeeper. */
@@ -81,7 +83,14 @@ export async function planAndSwitchOver(
         filesProblem: await findFilesProblem(configuration, plan, signal),
       };
     }
-    return outcome.kind === "refused" ? outcome : { plan, ...outcome };
+    if (outcome.kind === "refused") return outcome;
+    const history = await withLimit((signal) => readNewestHistory(zk, layout.history, { signal }), {
+      act: "Reading the history",
+      timeoutMs: CONNECT_LIMIT_MS,
+      signal,
+    }).catch(() => []);
+    const { wasKilled } = history.find(({ epoch }) => epoch === String(plan.from.czxid)) ?? {};
+    return { plan, ...outcome, wasKilled };
   } catch (error) {
     if (signal.aborted || !isFinal(zk.state)) throw error;
     return { kind: "session-lost", plan, error: error as Error };
@@ -138,14 +147,12 @@ async function openSession(
   }
 }
 
-// A leader stops its command within its lease. The next one may have to wait until a session expires,
+// A leader stops its command within its stop timeout. The next one may have to wait until a session expires,
 // and then until its own command is ready.
 function failureTimeoutsOf({ zookeeper, jobmanager }: Configuration): FailureTimeouts {
   const { sessionTimeoutMs, tickTimeMs } = zookeeper;
-  const { ready, readyTimeoutMs } = jobmanager.command ?? {};
-  const startMs = ready === undefined ? 0 : readyTimeoutMs ?? 0;
   return {
-    handoverMs: sessionTimeoutMs,
-    leaderMs: 2 * (sessionTimeoutMs + tickTimeMs) + startMs,
+    handoverMs: sessionTimeoutMs + longestStopMs(jobmanager.command),
+    leaderMs: 2 * (sessionTimeoutMs + tickTimeMs) + longestStartMs(jobmanager.command),
   };
 }

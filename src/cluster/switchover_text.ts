@@ -1,6 +1,7 @@
 import { formatHostPort } from "../config/host_port.ts";
 import { nearest } from "../config/edit_distance.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
+import { CONFIRMATION_LIMIT_MS } from "../election/switchover/documents.ts";
 import type { FailureReason } from "../election/switchover/switch_over.ts";
 import type { SwitchoverRefusal } from "../election/switchover/plan.ts";
 import type { PlannedSwitchover } from "./planned_switchover.ts";
@@ -19,7 +20,7 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
       const { plan, leader, gapMs, totalMs } = result;
       const gap = gapMs === undefined ? "not measured" : milliseconds(gapMs);
       return `switched over from ${named(plan.leader)} to ${named(leader)}: ` +
-        `gap ${gap}, total ${milliseconds(totalMs)}`;
+        `gap ${gap}, total ${milliseconds(totalMs)}${killWarning(result)}`;
     }
     case "failed": {
       const what = failure(result.why, result.plan.target.participant, timeoutMs);
@@ -28,11 +29,19 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
   }
 }
 
+function killWarning({ wasKilled }: { wasKilled?: boolean }): string {
+  return wasKilled
+    ? "; warning: the old command did not stop within masterd.jobmanager.stop-timeout and was killed"
+    : "";
+}
+
 function failure(why: FailureReason, target: string, timeoutMs: number): string {
   const time = `${timeoutMs / 1000} s`;
   switch (why) {
     case "not-ready":
-      return `${target} was not ready within ${time}`;
+      return `${target} was not ready within ${
+        Math.min(timeoutMs, CONFIRMATION_LIMIT_MS) / 1000
+      } s`;
     case "timeout":
       return `${target} did not become leader within ${time}`;
     case "target-gone":

@@ -1,3 +1,4 @@
+import { CONFIRMATION_LIMIT_MS } from "../election/switchover/documents.ts";
 import type { CommandOptions } from "../process/command_options.ts";
 import type { HealthOptions } from "../process/health_checks.ts";
 import type { ProbeTarget } from "../process/probe.ts";
@@ -29,4 +30,29 @@ export interface JobmanagerCommand extends CommandConfiguration {
 /** The command that runs on a worker. */
 export interface TaskmanagerCommand extends CommandConfiguration {
   readonly onLeaderChange: "restart" | "signal" | "none";
+}
+
+/** The programs that must exist before a master is elected. A before-start hook may mount that of the command. */
+export function requiredPrograms(
+  { argv, beforeStart, afterStop }: JobmanagerCommand,
+): { program: string; isHook: boolean }[] {
+  const hooks = [beforeStart, afterStop].flatMap((hook) =>
+    hook ? [{ program: hook.argv[0], isHook: true }] : []
+  );
+  return beforeStart ? hooks : [{ program: argv[0], isHook: false }, ...hooks];
+}
+
+/** The longest time that a planned stop can take. */
+export function longestStopMs(command: CommandConfiguration | undefined): number {
+  return (command?.stopTimeoutMs ?? 0) + (command?.afterStop?.timeoutMs ?? 0);
+}
+
+/** The longest time from an election until the command is ready. */
+export function longestStartMs(command: JobmanagerCommand | undefined): number {
+  return (command?.beforeStart?.timeoutMs ?? 0) + (command?.ready ? command.readyTimeoutMs : 0);
+}
+
+/** The default timeout of a switchover. */
+export function switchoverTimeoutMs(command: JobmanagerCommand | undefined): number {
+  return CONFIRMATION_LIMIT_MS + longestStopMs(command) + longestStartMs(command);
 }

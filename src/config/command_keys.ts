@@ -88,8 +88,48 @@ export const COMMAND_KEYS = {
   jobmanagerStopGrace: optional({
     name: "masterd.jobmanager.stop-grace",
     description:
-      "Time between SIGTERM and SIGKILL when the leader's command is stopped. Default: a quarter of the session timeout.",
+      "Time between the stop signal and SIGKILL if the lease is about to end or the leader's command has failed its checks. Default: a quarter of the session timeout.",
     parse: (text) => parseDuration(text),
+  }),
+  jobmanagerStopTimeout: optional({
+    name: "masterd.jobmanager.stop-timeout",
+    description:
+      "Time between the stop signal and SIGKILL in a planned stop of the leader's command. Default: stop-grace if that is set, otherwise 90 s.",
+    parse: (text) => parseDuration(text),
+  }),
+  jobmanagerStopSignal: defaulted({
+    name: "masterd.jobmanager.stop-signal",
+    default: "SIGTERM",
+    description: "Signal that asks the leader's command to stop.",
+    parse: parseStopSignal,
+  }),
+  jobmanagerBeforeStart: optional<Argv>({
+    name: "masterd.jobmanager.before-start",
+    description:
+      "Hook that runs before each start or activation of the leader's command. If it fails, the command is not started.",
+    parse: parseArgv,
+    parseItems: checkArgv,
+    show: formatArgv,
+  }),
+  jobmanagerBeforeStartTimeout: defaulted({
+    name: "masterd.jobmanager.before-start-timeout",
+    default: "60 s",
+    description: "Timeout of the before-start hook.",
+    parse: parsePositiveDuration,
+  }),
+  jobmanagerAfterStop: optional<Argv>({
+    name: "masterd.jobmanager.after-stop",
+    description:
+      "Hook that runs after each end of the leader's command, also after a crash, and before leadership is released.",
+    parse: parseArgv,
+    parseItems: checkArgv,
+    show: formatArgv,
+  }),
+  jobmanagerAfterStopTimeout: defaulted({
+    name: "masterd.jobmanager.after-stop-timeout",
+    default: "2 s",
+    description: "Timeout of the after-stop hook. This time is reserved in the lease.",
+    parse: parsePositiveDuration,
   }),
   jobmanagerRestartDelay: defaulted({
     name: "masterd.jobmanager.restart-delay",
@@ -149,11 +189,22 @@ export const COMMAND_KEYS = {
         none: "none" as const,
       }),
   }),
-  taskmanagerStopGrace: defaulted({
+  taskmanagerStopGrace: optional({
     name: "masterd.taskmanager.stop-grace",
-    default: "10 s",
-    description: "Time between SIGTERM and SIGKILL when a worker's command is stopped.",
+    description: "Default of masterd.taskmanager.stop-timeout.",
     parse: (text) => parseDuration(text),
+  }),
+  taskmanagerStopTimeout: optional({
+    name: "masterd.taskmanager.stop-timeout",
+    description:
+      "Time between the stop signal and SIGKILL in a planned stop of a worker's command. Default: stop-grace if that is set, otherwise 90 s.",
+    parse: (text) => parseDuration(text),
+  }),
+  taskmanagerStopSignal: defaulted({
+    name: "masterd.taskmanager.stop-signal",
+    default: "SIGTERM",
+    description: "Signal that asks a worker's command to stop.",
+    parse: parseStopSignal,
   }),
   taskmanagerRestartDelay: defaulted({
     name: "masterd.taskmanager.restart-delay",
@@ -200,6 +251,28 @@ export const COMMAND_KEYS = {
     parse: parseBoolean,
   }),
 } as const;
+
+const STOP_SIGNALS = [
+  "TERM",
+  "INT",
+  "QUIT",
+  "HUP",
+  "USR1",
+  "USR2",
+  "WINCH",
+  "PWR",
+  "KILL",
+] as const;
+
+function parseStopSignal(text: string): Deno.Signal {
+  const given = text.trim().toUpperCase().replace(/^SIG/, "");
+  const name = STOP_SIGNALS.find((name) => name === given);
+  if (name !== undefined) return `SIG${name}`;
+  throw invalidValue(
+    text,
+    `${JSON.stringify(text)} is not a stop signal; write one of SIG${STOP_SIGNALS.join(", SIG")}`,
+  );
+}
 
 function parseUserName(text: string): string {
   if (/^\w[\w.@-]*$/.test(text.trim())) return text.trim();

@@ -222,7 +222,8 @@ export const KEYS = {
   shutdownTimeout: defaulted({
     name: "cluster.services.shutdown-timeout",
     default: "30 s",
-    description: "Graceful shutdown timeout.",
+    description:
+      "Graceful shutdown timeout. Unless it is set, the stop timeout of the command is added.",
     parse: parsePositiveDuration,
   }),
   pidDir: defaulted({

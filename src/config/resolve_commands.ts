@@ -1,4 +1,5 @@
-import type { Argv } from "../process/command_options.ts";
+import type { Argv, Hook } from "../process/command_options.ts";
+import { detachingWarnings } from "../process/detaching.ts";
 import type { ProbeTarget } from "../process/probe.ts";
 import type { RestartOptions } from "../process/restart_policy.ts";
 import type { JobmanagerCommand, TaskmanagerCommand } from "./command_configuration.ts";
@@ -6,6 +7,9 @@ import { COMMAND_KEYS as KEYS } from "./command_keys.ts";
 import { argvWarnings } from "./argv_warnings.ts";
 import type { DefaultedKey, Key } from "./key.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
+
+/** As in systemd. */
+const STOP_TIMEOUT_MS = 90_000;
 
 const ALL_KEYS: readonly Key<unknown>[] = Object.values(KEYS);
 const JOBMANAGER_KEYS = ALL_KEYS.filter(({ name }) => name.startsWith("masterd.jobmanager."));
@@ -20,14 +24,21 @@ const HEALTH_CHECK_KEYS = [
 /** Resolves the settings of both commands. A command is undefined if its key is not set. */
 export function resolveCommands(
   resolver: SettingResolver,
-  timeouts: { sessionTimeoutMs: number; shutdownTimeoutMs: number },
+  timeouts: { sessionTimeoutMs: number; shutdownLimitMs: number },
 ): { jobmanager?: JobmanagerCommand; taskmanager?: TaskmanagerCommand } {
   const logMaxBytes = resolver.get(KEYS.commandLogSize);
   const jobmanager = resolveJobmanager(resolver, { ...timeouts, logMaxBytes });
   const taskmanager = resolveTaskmanager(resolver, { logMaxBytes });
   warnOfUnusedKeys(resolver);
-  warnOfGracePeriod(resolver, KEYS.jobmanagerStopGrace, { ...timeouts, ...jobmanager });
-  warnOfGracePeriod(resolver, KEYS.taskmanagerStopGrace, { ...timeouts, ...taskmanager });
+  warnOfStopTimeout(resolver, [KEYS.jobmanagerStopTimeout, KEYS.jobmanagerStopGrace], {
+    ...timeouts,
+    ...jobmanager,
+  });
+  warnOfStopTimeout(resolver, [KEYS.taskmanagerStopTimeout, KEYS.taskmanagerStopGrace], {
+    ...timeouts,
+    ...taskmanager,
+  });
+  warnOfDetaching(resolver, jobmanager, taskmanager);
   warnOfArguments(resolver, KEYS.jobmanagerCommand, jobmanager?.argv);
   warnOfArguments(resolver, KEYS.taskmanagerCommand, taskmanager?.argv);
   const ready = jobmanager?.ready;
@@ -51,6 +62,7 @@ function resolveJobmanager(
   context: { sessionTimeoutMs: number; logMaxBytes: number },
 ): JobmanagerCommand | undefined {
   const argv = resolver.get(KEYS.jobmanagerCommand);
+  const stopGraceMs = resolver.getOr(KEYS.jobmanagerStopGrace, context.sessionTimeoutMs / 4);
   const command = {
     standby: resolver.get(KEYS.jobmanagerStandby),
     ready: resolveHealthCheck(resolver),
@@ -60,7 +72,18 @@ function resolveJobmanager(
       timeoutMs: resolver.get(KEYS.jobmanagerHealthTimeout),
       failures: resolver.get(KEYS.jobmanagerHealthFailures),
     },
-    stopGraceMs: resolver.getOr(KEYS.jobmanagerStopGrace, context.sessionTimeoutMs / 4),
+    stopGraceMs,
+    stopTimeoutMs: resolver.getOr(
+      KEYS.jobmanagerStopTimeout,
+      resolver.isSet(KEYS.jobmanagerStopGrace) ? stopGraceMs : STOP_TIMEOUT_MS,
+    ),
+    stopSignal: resolver.get(KEYS.jobmanagerStopSignal),
+    beforeStart: resolveHook(
+      resolver,
+      KEYS.jobmanagerBeforeStart,
+      KEYS.jobmanagerBeforeStartTimeout,
+    ),
+    afterStop: resolveHook(resolver, KEYS.jobmanagerAfterStop, KEYS.jobmanagerAfterStopTimeout),
     logMaxBytes: context.logMaxBytes,
     restart: {
       ...resolveDelays(resolver, KEYS.jobmanagerRestartDelay, KEYS.jobmanagerRestartDelayMax),
@@ -89,9 +112,12 @@ function resolveTaskmanager(
   { logMaxBytes }: { logMaxBytes: number },
 ): TaskmanagerCommand | undefined {
   const argv = resolver.get(KEYS.taskmanagerCommand);
+  const stopGraceMs = resolver.getOr(KEYS.taskmanagerStopGrace, STOP_TIMEOUT_MS);
   const command = {
     onLeaderChange: resolver.get(KEYS.taskmanagerOnLeaderChange),
-    stopGraceMs: resolver.get(KEYS.taskmanagerStopGrace),
+    stopGraceMs,
+    stopTimeoutMs: resolver.getOr(KEYS.taskmanagerStopTimeout, stopGraceMs),
+    stopSignal: resolver.get(KEYS.taskmanagerStopSignal),
     logMaxBytes,
     restart: {
       ...resolveDelays(resolver, KEYS.taskmanagerRestartDelay, KEYS.taskmanagerRestartDelayMax),
@@ -101,6 +127,19 @@ function resolveTaskmanager(
     },
   };
   return argv && { argv, ...command };
+}
+
+function resolveHook(
+  resolver: SettingResolver,
+  key: Key<Argv>,
+  timeout: DefaultedKey<number>,
+): Hook | undefined {
+  const [argv, timeoutMs] = [resolver.get(key), resolver.get(timeout)];
+  warnOfArguments(resolver, key, argv);
+  if (!resolver.isSet(key) && resolver.isSet(KEYS.jobmanagerCommand)) {
+    resolver.warnOfUnused([timeout], key.name);
+  }
+  return argv && { argv, timeoutMs };
 }
 
 function resolveDelays(
@@ -132,19 +171,43 @@ function warnOfUnusedKeys(resolver: SettingResolver): void {
   }
 }
 
-// When a daemon is stopped, the shutdown timeout also limits the grace period of its command.
-function warnOfGracePeriod(
+// When a daemon is stopped, a configured shutdown timeout also limits the stop of its command.
+function warnOfStopTimeout(
   resolver: SettingResolver,
-  key: Key<number>,
-  times: { stopGraceMs?: number; shutdownTimeoutMs: number },
+  keys: readonly Key<number>[],
+  { stopTimeoutMs = 0, shutdownLimitMs }: { stopTimeoutMs?: number; shutdownLimitMs: number },
 ): void {
-  const { stopGraceMs = 0, shutdownTimeoutMs } = times;
-  if (stopGraceMs < shutdownTimeoutMs) return;
+  const key = keys.find((key) => resolver.isSet(key));
+  if (key === undefined || stopTimeoutMs < shutdownLimitMs) return;
   resolver.warn(
     key,
-    `${stopGraceMs} ms are not shorter than cluster.services.shutdown-timeout, ` +
-      `${shutdownTimeoutMs} ms, after which the command is killed; write less, or a longer timeout`,
+    `${stopTimeoutMs} ms are not shorter than cluster.services.shutdown-timeout, ` +
+      `${shutdownLimitMs} ms, after which the command is killed; write less, or a longer timeout`,
   );
+}
+
+function warnOfDetaching(
+  resolver: SettingResolver,
+  jobmanager: JobmanagerCommand | undefined,
+  taskmanager: TaskmanagerCommand | undefined,
+): void {
+  const afterStop = {
+    key: KEYS.jobmanagerAfterStop.name,
+    isSet: jobmanager?.afterStop !== undefined,
+  };
+  const options = { afterStop, userKey: KEYS.jobmanagerUser.name };
+  for (const message of detachingWarnings(jobmanager?.argv ?? [], options)) {
+    resolver.warn(KEYS.jobmanagerCommand, message);
+  }
+  for (
+    const message of detachingWarnings(jobmanager?.beforeStart?.argv ?? [], {
+      afterStop,
+      isHook: true,
+    })
+  ) resolver.warn(KEYS.jobmanagerBeforeStart, message);
+  for (const message of detachingWarnings(taskmanager?.argv ?? [])) {
+    resolver.warn(KEYS.taskmanagerCommand, message);
+  }
 }
 
 function warnOfArguments(

@@ -1,3 +1,4 @@
+import { longestStopMs } from "./command_configuration.ts";
 import type {
   Configuration,
   EnvConfiguration,
@@ -21,7 +22,9 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   const kerberos = resolveKerberos(resolver);
   const zookeeper = resolveZooKeeper(resolver, { clusterId, isZooKeeper, kerberos });
   const shutdownTimeoutMs = resolver.get(KEYS.shutdownTimeout);
-  const commands = resolveCommands(resolver, { ...zookeeper, shutdownTimeoutMs });
+  const shutdownLimitMs = resolver.isSet(KEYS.shutdownTimeout) ? shutdownTimeoutMs : Infinity;
+  const commands = resolveCommands(resolver, { ...zookeeper, shutdownLimitMs });
+  const stopMs = Math.max(longestStopMs(commands.jobmanager), longestStopMs(commands.taskmanager));
   const configuration: Configuration = {
     confDir,
     highAvailability,
@@ -48,7 +51,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     },
     heartbeat: resolveHeartbeat(resolver),
     registration: resolveRegistration(resolver),
-    shutdownTimeoutMs,
+    shutdownTimeoutMs: Math.min(shutdownTimeoutMs + stopMs, shutdownLimitMs),
     ...resolveState(resolver, highAvailability, kerberos),
     ...resolveTokens(resolver),
     secretsDir: resolver.get(KEYS.secretsDir),

@@ -28,6 +28,7 @@ export function checkLease(loaded: Loaded): Findings {
   if (!isZooKeeper(loaded)) return report;
   checkTicks(loaded, report);
   checkStopGrace(loaded, report);
+  checkAfterStop(loaded, report);
   checkVirtualIp(loaded, report);
   return report;
 }
@@ -127,6 +128,21 @@ function checkStopGrace(loaded: Loaded, findings: Collected): void {
   const message = "if the servers shorten the session timeout to 20 ticks: " +
     `${graceFacts(stopGraceMs, granted)}, or set the servers' maxSessionTimeout`;
   findings.warnings.push({ ...place, key: STOP_GRACE, message });
+}
+
+/** The hook runs after the grace period, and must end before the lease. */
+function checkAfterStop({ configuration, places }: Loaded, { problems }: Collected): void {
+  const { zookeeper, jobmanager: { command } } = configuration;
+  if (command?.afterStop === undefined) return;
+  const { stopGraceMs, afterStop: { timeoutMs } } = command;
+  const leftMs = Math.floor(longestStopGrace(zookeeper) - stopGraceMs);
+  // A grace period that is too long by itself has its own message.
+  if (leftMs < 0 || timeoutMs <= leftMs) return;
+  const { name: key } = KEYS.jobmanagerAfterStopTimeout;
+  const message =
+    `${timeoutMs} ms do not fit into a lease after a stop grace period of ${stopGraceMs} ms; ` +
+    `write at most ${leftMs} ms, a shorter ${STOP_GRACE}, or a longer ${SESSION_TIMEOUT}`;
+  problems.push({ ...places.get(key) ?? places.get(KEYS.jobmanagerAfterStop.name), key, message });
 }
 
 /** Like the grace period, the time in which the kernel removes the address must fit into the lease. */

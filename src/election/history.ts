@@ -22,6 +22,8 @@ export interface PastLeadership {
   ending: Ending | null;
   /** How long its command had been stopping or down when it gave up leadership. */
   stopMs?: number;
+  /** Its command did not stop in time, and got SIGKILL. */
+  wasKilled?: boolean;
   /** The time without service before it, including `stopMs` of the previous one; null if unknown. */
   gapMs: number | null;
   cause: LeadershipCause;
@@ -91,14 +93,20 @@ export function withBegun(
 /** Records the end of a leadership, if it is in the history. */
 export function withEnded(
   leaderships: readonly PastLeadership[],
-  { epoch, ...end }: { epoch: string; endedAt: string; ending: Ending; stopMs?: number },
+  { epoch, ...end }: {
+    epoch: string;
+    endedAt: string;
+    ending: Ending;
+    stopMs?: number;
+    wasKilled?: boolean;
+  },
 ): readonly PastLeadership[] {
   return leaderships.map((one) => one.epoch === epoch ? { ...one, ...end } : one);
 }
 
 function decodeLeadership(entry: unknown): PastLeadership | undefined {
   const { epoch, host, port, publishedAt, endedAt, ending, gapMs, cause, process } = fields(entry);
-  const { stopMs } = fields(entry);
+  const { stopMs, wasKilled } = fields(entry);
   if (typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
   if (!isText(host) || !isPort(port) || !isText(publishedAt)) return undefined;
   return {
@@ -109,6 +117,7 @@ function decodeLeadership(entry: unknown): PastLeadership | undefined {
     endedAt: isText(endedAt) ? endedAt : null,
     ending: ENDINGS.find((known) => known === ending) ?? null,
     ...(typeof stopMs === "number" && stopMs >= 0 && { stopMs }),
+    ...(wasKilled === true && { wasKilled }),
     gapMs: typeof gapMs === "number" && gapMs >= 0 ? gapMs : null,
     cause: CAUSES.find((known) => known === cause) ?? "unknown",
     process: decodeProcess(process),

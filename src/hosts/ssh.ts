@@ -57,10 +57,16 @@ const SSH_CAUSES: readonly (readonly [message: RegExp, cause: string])[] = [
   [/No route to host|unreachable|Connection refused/, "unreachable"],
 ];
 
-export function sshSettings(options: readonly string[], environment: Environment): SshSettings {
+export function sshSettings(
+  options: readonly string[],
+  environment: Environment,
+  { shutdownTimeoutMs = 0 } = {},
+): SshSettings {
+  // One call can stop a worker and a master.
+  const defaultSeconds = Math.max(600, Math.ceil(3 * shutdownTimeoutMs / 1000));
   return {
     options,
-    timeoutMs: 1000 * (numberVariable(environment, "MASTERD_SSH_TIMEOUT") ?? 600),
+    timeoutMs: 1000 * (numberVariable(environment, "MASTERD_SSH_TIMEOUT") ?? defaultSeconds),
     parallel: numberVariable(environment, "MASTERD_SSH_PARALLEL", { unit: "hosts", max: 9999 }) ??
       16,
   };

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
 import { AnySignal } from "../async/any_signal.ts";
+import { backoff } from "../async/backoff.ts";
 import { delay } from "../async/delay.ts";
 import { LatestValue } from "../async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/command_configuration.ts";
@@ -10,6 +11,7 @@ import { longestStopGrace } from "../daemon/lease_check.ts";
 import { ownProgram } from "../daemon/own_program.ts";
 import { type LeaderAddress, leaderAddress, type Leadership } from "../election/leadership.ts";
 import type { Logger } from "../log/logger.ts";
+import type { Hook } from "../process/command_options.ts";
 import type { CommandState } from "../process/command_state.ts";
 import { type Confinement, guardOptions } from "../process/confinement.ts";
 import { CoolDown } from "../process/cool_down.ts";
@@ -19,7 +21,7 @@ import { HotStandby } from "../process/hot_standby.ts";
 import type { Listener } from "../process/listeners.ts";
 import { describeProbe } from "../process/probe.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../process/restart_loop.ts";
-import { Supervisor } from "../process/supervisor.ts";
+import { type Protection, Supervisor, type Unfinished } from "../process/supervisor.ts";
 import type { Workload } from "../process/workload.ts";
 import type { AccessSettings } from "../zookeeper_access/settings.ts";
 import { accessOptions } from "../zookeeper_access/options.ts";
@@ -43,6 +45,8 @@ export interface LeaderCommandOptions {
   onSessions?: (sessions: readonly SessionCredentials[]) => void;
   /** Called when the command exited by itself and will be restarted; must not throw. */
   onRestart?: () => void;
+  /** What the previous daemon has left. */
+  unfinished?: Unfinished;
   /** The processes of this host by default. */
   system?: GuardSystem;
 }
@@ -66,6 +70,7 @@ export interface StartOptions {
 }
 
 const KILL_INTERVAL_MS = 1000;
+const CLEANUP_PAUSES = { initialMs: 1000, maxMs: 10_000 };
 const CLOSE_LIMIT_MS = 5000;
 
 /** The command that is active only while this master leads. */
@@ -75,13 +80,13 @@ export class LeaderCommand implements AsyncDisposable {
   readonly #supervisor: Supervisor;
   readonly #coolDown: CoolDown;
   #hotStandby: HotStandby | undefined;
-  #workload: Workload | undefined;
   #sessions: readonly SessionCredentials[] = [];
   #foreignListeners: readonly Listener[] = [];
   #closing: Promise<void> = Promise.resolve();
 
   constructor(options: LeaderCommandOptions) {
     const { command: { argv, stopGraceMs, logMaxBytes, coolDownMs, zookeeperPort } } = options;
+    const { command: { stopTimeoutMs, stopSignal, beforeStart, afterStop }, unfinished } = options;
     const { quorum, guard, logFile, logKept, logger, system, onWorkload } = options;
     const relay = quorum === undefined || zookeeperPort === undefined
       ? undefined
@@ -90,21 +95,43 @@ export class LeaderCommand implements AsyncDisposable {
     this.#coolDown = new CoolDown(coolDownMs);
     this.#supervisor = new Supervisor({
       guard,
-      command: { argv, stopGraceMs, logMaxBytes, relay },
+      command: {
+        argv,
+        stopGraceMs,
+        stopTimeoutMs,
+        stopSignal,
+        beforeStart,
+        afterStop,
+        logMaxBytes,
+        relay,
+      },
+      unfinished: unfinished && withHook(unfinished, afterStop),
       logFile,
       logKept,
       logger,
       system,
       onWorkload: (workload) => {
         onWorkload?.(workload);
-        this.#workload = workload;
         if (workload === undefined && quorum !== undefined) {
           this.#closing = this.#closeSessions(quorum);
         }
       },
       onSessions: (sessions) => this.#sessionsChanged(sessions),
-      beforeStart: (signal = new AbortController().signal) => this.#beforeStart(signal),
+      beforeStart: (signal) => this.#beforeStart(signal),
     });
+  }
+
+  /** The state, as the HTTP API shows it. */
+  get status(): CommandState & Partial<Protection> {
+    return { ...this.state.value, ...this.#supervisor.protection };
+  }
+
+  /** Repeats the cleanup of the last command until it succeeds. Until then, this master could not start another. */
+  async untilClean(signal: AbortSignal): Promise<void> {
+    const pauses = backoff(CLEANUP_PAUSES);
+    while (await this.#supervisor.cleanUp() !== undefined) {
+      await delay(pauses.next().value, { signal });
+    }
   }
 
   /** With hot standbys, keeps one running until the result is disposed of. The signal is that of the master. */
@@ -225,11 +252,19 @@ export class LeaderCommand implements AsyncDisposable {
     leadership: Leadership,
     { address, environment, sessionTimeoutMs }: StartOptions,
   ) {
-    const { confDir } = this.#options;
+    const { confDir, command: { afterStop } } = this.#options;
     return {
       environment: { ...leaderEnvironment(leadership, address, confDir), ...environment },
-      deadline: () => leadership.deadline(),
-      onRenewal: (listener: () => void) => leadership.onRenewal(listener),
+      deadline: () => leadership.deadline() - (afterStop?.timeoutMs ?? 0),
+      onRenewal: (listener: () => void) => {
+        const unsubscribe = leadership.onRenewal(listener);
+        // The loss moves the deadline, too, and must end a planned stop that is in progress.
+        leadership.lost.addEventListener("abort", listener);
+        return () => {
+          unsubscribe();
+          leadership.lost.removeEventListener("abort", listener);
+        };
+      },
       maxStopGraceMs: this.#maxStopGraceMs(sessionTimeoutMs),
     };
   }
@@ -237,8 +272,11 @@ export class LeaderCommand implements AsyncDisposable {
   /** Servers may grant a shorter session than was configured, and with it a shorter lease. */
   #maxStopGraceMs(sessionTimeoutMs: number | undefined): number | undefined {
     if (sessionTimeoutMs === undefined) return undefined;
-    const { command: { stopGraceMs }, tickTimeMs, logger } = this.#options;
-    const longestMs = longestStopGrace({ sessionTimeoutMs, tickTimeMs });
+    const { command: { stopGraceMs, afterStop }, tickTimeMs, logger } = this.#options;
+    const longestMs = Math.max(
+      0,
+      longestStopGrace({ sessionTimeoutMs, tickTimeMs }) - (afterStop?.timeoutMs ?? 0),
+    );
     if (stopGraceMs > longestMs) {
       logger.warn("the stop grace period is reduced to fit into the lease", {
         stopGraceMs,
@@ -251,22 +289,21 @@ export class LeaderCommand implements AsyncDisposable {
 
   /**
    * Leadership must not be released while a process of the command is alive. If a process survives even
-   * SIGKILL, or the search for processes fails, this waits until the current deadline of the lease, as long
-   * as other masters would wait if this one had died. (The lease itself is still renewed.)
+   * SIGKILL, or the search for processes or the after-stop hook fails, this waits until the current deadline of
+   * the lease, as long as other masters would wait if this one had died. (The lease itself is still renewed.)
    */
   async #untilDead(leadership: Leadership): Promise<void> {
     const { logger, system = HOST } = this.#options;
     const { lost } = leadership;
     const deadline = leadership.deadline();
-    while (this.#workload !== undefined && !lost.aborted) {
-      const { left } = await system.killWorkload(this.#workload, { signal: lost })
-        .catch(() => ({ left: undefined }));
-      if (left === 0) return;
+    while (!lost.aborted) {
+      const reason = await this.#supervisor.cleanUp({ needsProof: true });
+      if (reason === undefined) return;
       const leftMs = deadline - system.now();
       if (leftMs <= 0) {
-        return logger.error("releasing leadership although the command may be alive", { left });
+        return logger.error("releasing leadership although the command may be alive", { reason });
       }
-      logger.error("keeping leadership because the command may be alive", { left });
+      logger.error("keeping leadership because the command may be alive", { reason });
       await delay(Math.min(KILL_INTERVAL_MS, leftMs), { signal: lost }).catch(() => {});
     }
   }
@@ -277,7 +314,7 @@ export async function openLeaderCommand(
   { configuration, logger }: { configuration: Configuration; logger: Logger },
   { webuiPort, sessionFile, confinement, ...callbacks }:
     & { webuiPort: number; sessionFile: string | undefined; confinement: Confinement }
-    & Pick<LeaderCommandOptions, "onWorkload" | "onSessions" | "onRestart">,
+    & Pick<LeaderCommandOptions, "onWorkload" | "onSessions" | "onRestart" | "unfinished">,
 ): Promise<LeaderCommand | undefined> {
   const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;
   const { jobmanager: { command }, zookeeper: { quorum, tickTimeMs } } = configuration;
@@ -307,6 +344,12 @@ export async function openLeaderCommand(
     logKept: logMax,
     logger: logger.named("command"),
   });
+}
+
+/** Uses the hook of the current configuration, in which the operator may have corrected or removed it. */
+function withHook({ workload, reason }: Unfinished, hook: Hook | undefined): Unfinished {
+  const afterStop = hook && { environment: {}, ...workload.afterStop, ...hook, cwd: Deno.cwd() };
+  return { workload: { ...workload, afterStop }, reason };
 }
 
 function leaderEnvironment(
@@ -344,6 +387,7 @@ const REASONS = {
 } as const;
 
 function leadershipEnd(end: RestartLoopEnd): LeadershipEnd {
-  if (end.kind === "stopped") return { kind: "ended" };
-  return { kind: "gave-up", reason: REASONS[end.reason], coolDownMs: end.coolDownMs };
+  const killed = end.lastEnd && "wasKilled" in end.lastEnd && { wasKilled: true };
+  if (end.kind === "stopped") return { kind: "ended", ...killed };
+  return { kind: "gave-up", reason: REASONS[end.reason], coolDownMs: end.coolDownMs, ...killed };
 }

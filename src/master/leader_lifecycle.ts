@@ -23,7 +23,7 @@ export interface Candidate {
   /** Absent where no state is kept. */
   state?: Pick<StateService, "open">;
   /** Absent where no command is configured. */
-  command?: Pick<LeaderCommand, "standBy" | "prepare" | "start" | "endCoolDown">;
+  command?: Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start" | "endCoolDown">;
   /** Absent where none are configured. */
   virtualIps?: Pick<VirtualIps, "hold">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
@@ -87,6 +87,7 @@ async function standBy(
   { services, address, command, onProblem }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
+  await command?.untilClean(signal);
   await using _ = command?.standBy(address, signal);
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
   const onQueued = () => onProblem?.(undefined);

@@ -23,6 +23,7 @@ import {
 } from "../election/leadership.ts";
 import type { NodeStatus } from "../http/status.ts";
 import type { Logger } from "../log/logger.ts";
+import { RESUME_CHECK_MS } from "../os/clock.ts";
 import type { Confinement } from "../process/confinement.ts";
 import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
@@ -211,6 +212,7 @@ async function openComponents(
     webuiPort,
     confinement,
     sessionFile: recorder?.path,
+    unfinished: recorder?.unfinished,
     onWorkload: recorder?.workloadChanged,
     onSessions: recorder?.commandSessionsChanged,
     onRestart: () => metrics.commandRestarts(),
@@ -282,7 +284,7 @@ class Master {
       leader: this.leader.value,
       connection: services?.connection.value ?? { kind: "connecting" },
       workers: workers.list({ limit: maxWorkers }),
-      command: command?.state.value,
+      command: command?.status,
       program: configuration.jobmanager.command?.argv[0],
       virtualIps: configuration.service.virtualIps?.map(({ address }) => address),
       commandMemory: commandMemory.of(command?.state.value),
@@ -324,6 +326,7 @@ class Master {
       (signal) => followLeader({ services, leader, logger }, signal),
       (signal) => observer.follow(followed, signal),
       (signal) => heartbeat?.follow(signal) ?? aborted(signal),
+      (signal) => this.#watchDeadline(signal),
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
@@ -336,6 +339,16 @@ class Master {
           isHealthy: () => this.#isHealthy(),
         }, signal),
     ], signal);
+  }
+
+  /** Reading the deadline ends an expired leadership. After a suspend of the host, its own timer is late. */
+  async #watchDeadline(signal: AbortSignal): Promise<void> {
+    const timer = setInterval(() => {
+      const { state } = this.role;
+      if (state.kind === "leading") state.leadership.deadline();
+    }, RESUME_CHECK_MS);
+    await aborted(signal);
+    clearInterval(timer);
   }
 
   #watchProgram(signal: AbortSignal): Promise<void> {

@@ -1,6 +1,7 @@
 import { resolve } from "node:path";
 import { aborted } from "../async/abortable.ts";
 import { delay } from "../async/delay.ts";
+import { requiredPrograms } from "../config/command_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { contains } from "../config/saved_files.ts";
 import type { CommandUser } from "../process/command_user.ts";
@@ -15,12 +16,22 @@ export async function watchProgram(
   signal: AbortSignal,
 ): Promise<void> {
   if (command === undefined) return await aborted(signal);
-  const [program] = command.argv;
-  const isRestored = files?.paths.values().some((path) => contains(path, resolve(program)));
-  if (isRestored) return await aborted(signal);
+  const isRestored = (program: string) =>
+    files?.paths.values().some((path) => contains(path, resolve(program)));
+  const findProblem = async () => {
+    for (const { program, isHook } of requiredPrograms(command)) {
+      if (isRestored(program)) continue;
+      const problem = await findProgramProblem(program, {
+        cwd: ".",
+        user: isHook ? undefined : user,
+        signal,
+      });
+      if (problem !== undefined) return `it cannot run ${program}: ${problem}`;
+    }
+  };
   while (true) {
-    await findProgramProblem(program, { cwd: ".", user, signal }).then(
-      (problem) => onResult(problem && `it cannot run ${program}: ${problem}`),
+    await findProblem().then(
+      onResult,
       // A check that fails on a busy host says nothing about the program.
       () => {},
     );

@@ -17,8 +17,8 @@ export type RoleEvent =
 
 /** Why a leadership ended: it was lost, handed over or the master stops; or another master should lead. */
 export type LeadershipEnd =
-  | { kind: "ended" }
-  | { kind: "gave-up"; reason: string; coolDownMs: number };
+  | { kind: "ended"; wasKilled?: boolean }
+  | { kind: "gave-up"; reason: string; coolDownMs: number; wasKilled?: boolean };
 
 /** The current role of this master. */
 export class MasterRole {

@@ -1,3 +1,4 @@
+import { switchoverTimeoutMs } from "../config/command_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort, parseHostPort } from "../config/host_port.ts";
 import type { Actor } from "../daemon/audit_records.ts";
@@ -23,9 +24,6 @@ export function openSwitchoverService(
   if (!hasElection || configuration.tokenFile === undefined) return undefined;
   return new SwitchoverService({ configuration, logger: logger.named("switchover") });
 }
-
-/** How long the target has to become the leader. */
-const TIMEOUT_MS = 30_000;
 
 /**
  * Executes switchovers that were requested over HTTP, one at a time. Each uses its own session, because
@@ -62,6 +60,7 @@ export class SwitchoverService implements AsyncDisposable {
 
   async #carryOut(to: string | undefined, actor: Actor): Promise<SwitchoverAnswer> {
     const { configuration, logger } = this.#options;
+    const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
     logger.info("switchover requested over HTTP", { to, ...actor });
     try {
       const { switchoverText } = await import("../cluster/switchover_text.ts");
@@ -69,12 +68,12 @@ export class SwitchoverService implements AsyncDisposable {
         to,
         actor,
         logger,
-        timeoutMs: TIMEOUT_MS,
+        timeoutMs,
         onPlan: () => {},
         signal: this.#stop.signal,
       });
       const outcome = outcomeOf(result);
-      const message = switchoverText(result, TIMEOUT_MS);
+      const message = switchoverText(result, timeoutMs);
       logger.info("switchover ended", { outcome, message });
       return { outcome, message };
     } catch (error) {

@@ -16,6 +16,9 @@ export interface CommandEnd {
   error?: string;
 }
 
+/** Logged with `wasKilled`. The stop scripts look for it, because the daemon has exited when they learn of the end. */
+export const KILLED_MESSAGE = "the command did not stop in time and was killed";
+
 /** A command that did not start. */
 export interface StartFailure {
   cause: "not-started";

@@ -43,19 +43,21 @@ export interface DetachingOptions {
   afterStop?: { key: string; isSet: boolean };
   /** The key for the user of the command, where there is one. */
   userKey?: string;
+  /** A hook may exit, and may use sudo. */
+  isHook?: boolean;
 }
 
 /** Warns of well-known programs whose work would not end with the command. Scripts in files are not read. */
 export function detachingWarnings(
   argv: readonly string[],
-  { afterStop, userKey }: DetachingOptions = {},
+  { afterStop, userKey, isHook }: DetachingOptions = {},
 ): string[] {
   const warnings = new Set<string>();
   for (const [name, args] of callsIn(argv)) {
     const adviceOf = (rules: readonly Rule[]) =>
       rules.find(([program, pattern]) => program.test(name) && pattern.test(args))?.[2];
     const [foreground, stop] = [adviceOf(DAEMONIZING), adviceOf(HANDING_OVER)];
-    if (foreground) {
+    if (foreground && !isHook) {
       warnings.add(`${name} moves to the background, where masterd kills it; ${foreground}`);
     }
     if (stop && !afterStop?.isSet) {
@@ -66,7 +68,7 @@ export function detachingWarnings(
         `killing the command does not undo what ${name} does, so that can remain on two hosts; ${fix}`,
       );
     }
-    if (CHANGES_USER.test(name)) {
+    if (CHANGES_USER.test(name) && !isHook) {
       const fix = userKey ? `use ${userKey}` : "run masterd as that user";
       warnings.add(
         `${name} starts processes of another user, which masterd may be unable to stop; ${fix}`,

@@ -139,7 +139,9 @@ async function runUntilEnd(
   const verdict = await checkHealth(running, context, options, either.signal)
     .catch((error) => ({ error }));
   if (!exited.signal.aborted) options.onState({ kind: "stopping", pid: running.pid });
-  const end = exited.signal.aborted ? await running.ended : await running.stop();
+  // A command that has failed its checks gets only the grace period, because the service is down meanwhile.
+  const graceMs = verdict === "ended" ? running.stopTimeoutMs : undefined;
+  const end = exited.signal.aborted ? await running.ended : await running.stop(graceMs);
   await exit;
   if (typeof verdict === "object") throw verdict.error;
   return { verdict, end };

@@ -4,7 +4,7 @@ import type { Logger } from "../log/logger.ts";
 import { RESUME_CHECK_MS } from "../os/clock.ts";
 import { parseSession } from "../relay/session_text.ts";
 import type { RunContext } from "./command_options.ts";
-import { type CommandEnd, CommandStartError } from "./command_state.ts";
+import { type CommandEnd, CommandStartError, KILLED_MESSAGE } from "./command_state.ts";
 import type { CommandReport, GuardLink } from "./guard_link.ts";
 import type { ActivateOrder, RunOrder } from "./guard_protocol.ts";
 import { type GuardSystem, killWithLimit } from "./guard_system.ts";
@@ -292,7 +292,7 @@ export class SupervisedCommand implements RunningCommand {
 
   #logEnd({ cause, code, signal, leftovers, isGone, wasKilled, error }: CommandEnd): void {
     const { logger } = this.#options;
-    if (wasKilled) logger.warn("the command did not stop in time and was killed", { cause });
+    if (wasKilled) logger.warn(KILLED_MESSAGE, { cause });
     if (error !== undefined) logger.warn("the command cannot run like this", { reason: error });
     logger.info("command ended", {
       pid: this.#pid,

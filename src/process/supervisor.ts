@@ -27,7 +27,7 @@ export interface SupervisorOptions {
    */
   onWorkload?: (workload: Workload | undefined) => void;
   /** A command is not started until this resolves. It is called when all processes of the previous one are dead. */
-  beforeStart?: () => Promise<void>;
+  beforeStart?: (signal: AbortSignal) => Promise<void>;
   /** Called with all sessions that the command has open through its relay; must not throw. */
   onSessions?: (sessions: readonly SessionCredentials[]) => void;
   /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
@@ -44,7 +44,7 @@ export interface Unfinished {
 
 /** How the processes of a command are found on this host, and what is wrong with that. */
 export interface Protection {
-  kind: "cgroup" | "subreaper";
+  protection: "cgroup" | "subreaper";
   /** Why the running command could survive. */
   untracked?: string;
   /** Why the last command may still be active. */
@@ -77,7 +77,7 @@ export class Supervisor implements AsyncDisposable {
   get protection(): Protection | undefined {
     const { hasCgroup } = this.#guards;
     return hasCgroup === undefined ? undefined : {
-      kind: hasCgroup ? "cgroup" : "subreaper",
+      protection: hasCgroup ? "cgroup" : "subreaper",
       untracked: this.#running?.command.workload.untracked,
       unfinished: this.#unfinished?.reason,
     };
@@ -156,7 +156,7 @@ export class Supervisor implements AsyncDisposable {
     const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
     try {
       await this.#requireNothingLeft();
-      await this.#options.beforeStart?.();
+      await this.#options.beforeStart?.(signal);
       const now = () => this.#system.now();
       await untilLongEnough(context, { graceMs: order.stopGraceMs, now, signal });
       this.#requireTime(context);

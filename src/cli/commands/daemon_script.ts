@@ -102,7 +102,10 @@ async function settingsFor(
     hostname,
     host: environment.MASTERD_DAEMON_HOST || host || hostname,
     environment,
-    timeouts: readTimeouts(environment),
+    timeouts: readTimeouts(environment, {
+      shutdownTimeoutMs: configuration.shutdownTimeoutMs,
+      hookMs: configuration.jobmanager.command?.afterStop?.timeoutMs,
+    }),
     output: context,
   };
 }

@@ -1,3 +1,4 @@
+import { switchoverTimeoutMs } from "../../config/command_configuration.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { recordAction } from "../../daemon/audit_records.ts";
 import { openHighAvailabilityServices } from "../../daemon/high_availability/open.ts";
@@ -25,7 +26,6 @@ import { openZooKeeper } from "../zookeeper_session.ts";
 import { targetOf } from "./switchover.ts";
 
 const MAX_ROUNDS = 10_000;
-const DEFAULT_TIMEOUT_MS = 30_000;
 const MAX_TIMEOUT_SECONDS = 600;
 
 interface Request {
@@ -33,7 +33,7 @@ interface Request {
   to: string | undefined;
   shouldKill: boolean;
   /** The timeout of one failover. */
-  timeoutMs: number;
+  timeoutMs: number | undefined;
 }
 
 /** Causes failovers and measures them, if the configuration allows it. */
@@ -65,7 +65,8 @@ async function run(
     signal: AbortSignal;
   },
 ): Promise<DrillResult> {
-  const { rounds, to, shouldKill, timeoutMs } = request;
+  const { rounds, to, shouldKill } = request;
+  const timeoutMs = request.timeoutMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
   const { namespace } = configuration.zookeeper;
   const logger = createLogger("drill", { write: () => {} });
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
@@ -97,7 +98,7 @@ function requestOf(options: Options, { rest }: Configuration): Request {
     throw new UsageError("--kill cannot be combined with --to: the first standby takes over");
   }
   const timeoutMs = options.durationMs("timeout", { maxSeconds: MAX_TIMEOUT_SECONDS });
-  return { rounds, to, shouldKill, timeoutMs: timeoutMs ?? DEFAULT_TIMEOUT_MS };
+  return { rounds, to, shouldKill, timeoutMs };
 }
 
 function requireDrillAllowed({ highAvailability, isDrillAllowed }: Configuration): void {

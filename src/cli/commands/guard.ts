@@ -10,7 +10,7 @@ import type { Options } from "../options.ts";
 
 // The service manager sends these signals to all processes of a unit. The guard must ignore them and wait for the
 // daemon, because it has to exit after its command to be able to kill it.
-const IGNORED_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP"] as const;
+const IGNORED_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
 
 /** The log of the daemon. Standard error would stay the old file after a rotation. */
 function logSink(path: string | undefined): ByteSink {

@@ -52,19 +52,22 @@ async function read(
 }
 
 export function historyTable(leaderships: readonly PastLeadership[], style: Style): string {
-  const rows = leaderships.map(({ host, port, epoch, publishedAt, endedAt, gapMs, cause }) => [
+  const rows = leaderships.map((
+    { host, port, epoch, publishedAt, endedAt, gapMs, cause, wasKilled },
+  ) => [
     formatHostPort({ host, port }),
     epoch,
     publishedAt,
     endedAt ?? "-",
     gapMs === null ? "-" : `${Math.round(gapMs)} ms`,
     cause,
+    wasKilled ? "warning: its command was killed at the end" : "",
   ]);
-  const titles = ["LED BY", "EPOCH", "FROM", "UNTIL", "GAP BEFORE", "CAUSE"];
+  const titles = ["LED BY", "EPOCH", "FROM", "UNTIL", "GAP BEFORE", "CAUSE", ""];
   return table(titles, rows, styledTitles(style));
 }
 
 function publicPart(leadership: PastLeadership) {
-  const { epoch, host, port, publishedAt, endedAt, gapMs, cause } = leadership;
-  return { epoch, host, port, publishedAt, endedAt, gapMs, cause };
+  const { epoch, host, port, publishedAt, endedAt, gapMs, cause, wasKilled } = leadership;
+  return { epoch, host, port, publishedAt, endedAt, gapMs, cause, wasKilled };
 }

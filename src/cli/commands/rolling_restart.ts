@@ -1,3 +1,4 @@
+import { longestStartMs, longestStopMs } from "../../config/command_configuration.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { requireLease } from "../../daemon/lease_check.ts";
 import { monitorCluster } from "../../hosts/cluster_monitor.ts";
@@ -50,8 +51,13 @@ export async function restartPlanFor(
     configuration: Configuration;
   },
 ): Promise<RestartPlan> {
+  const { jobmanager: { command }, taskmanager } = configuration;
+  const commandMs = Math.max(longestStopMs(command), longestStopMs(taskmanager.command)) +
+    longestStartMs(command);
   return {
-    timeoutMs: 1000 * (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? 60),
+    timeoutMs: 1000 *
+      (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ??
+        60 + Math.ceil(commandMs / 1000)),
     masters: await configuredMasters(configuration),
     workers: await configuredWorkers(configuration),
     servers: options.flag("zookeeper")

@@ -1,3 +1,4 @@
+import { switchoverTimeoutMs } from "../../config/command_configuration.ts";
 import { formatHostPort, parseHostPort } from "../../config/host_port.ts";
 import { planAndSwitchOver, type PlannedSwitchover } from "../../cluster/planned_switchover.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
@@ -10,13 +11,12 @@ import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
 import { rounded, switchoverText } from "../../cluster/switchover_text.ts";
 
-const DEFAULT_TIMEOUT_MS = 30_000;
-
 /** Transfers leadership to another master and prints the result in one line. */
 export async function switchover(options: Options, context: CommandContext): Promise<number> {
   const maxSeconds = MAX_SWITCHOVER_MS / 1000;
-  const timeoutMs = options.durationMs("timeout", { maxSeconds }) ?? DEFAULT_TIMEOUT_MS;
+  const givenMs = options.durationMs("timeout", { maxSeconds });
   const { configuration } = await loadFor(options, context);
+  const timeoutMs = givenMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
   const to = targetOf(options, configuration.rest.port);
   using interruption = new Interruption();
   try {
@@ -68,6 +68,7 @@ function toJson(result: PlannedSwitchover, message: string): string {
     from: from && described(from),
     leader: leader && described(leader),
     gapMs: "gapMs" in result ? rounded(result.gapMs) : undefined,
+    wasKilled: "wasKilled" in result ? result.wasKilled : undefined,
     totalMs: "totalMs" in result ? rounded(result.totalMs) : undefined,
   });
 }

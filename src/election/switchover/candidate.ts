@@ -40,7 +40,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   readonly #changes: ChangeListener;
   readonly #following: Promise<void>;
   #stage: "waiting" | "leading" | "published" = "waiting";
-  #confirmed: string | undefined;
+  #confirmed: { timeoutMs: number; deadline: number } | undefined;
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
   #lastProblem: string | undefined;
 
@@ -64,6 +64,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   /** The candidate has become the leader. */
   onLeading(): void {
     this.#stage = "leading";
+    this.#startTimeout();
     this.#changes.notify();
   }
 
@@ -118,7 +119,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   async #confirm({ request }: SwitchoverState, signal: AbortSignal): Promise<void> {
     const { heartbeat, layout: { switchover: { ready: path } }, node, acl, logger } = this.#options;
     await heartbeat.confirm(signal);
-    this.#startTimeout(request);
+    this.#confirmed = { ...request, deadline: this.#options.reader.deadlineOf(request) };
     const stat = await this.#zk.exists(path, { signal });
     // An existing node belongs to an earlier switchover.
     const stale: TransactionStep[] = stat ? [{ kind: "delete", path, version: stat.version }] : [];
@@ -131,13 +132,13 @@ export class SwitchoverCandidate implements AsyncDisposable {
     logger.info("ready for a switchover", { from: request.from, switchover: request.id });
   }
 
-  /** After its confirmation, the target must be published before the timeout. */
-  #startTimeout(request: SwitchoverRequest): void {
-    if (this.#confirmed === request.id) return;
-    this.#confirmed = request.id;
-    clearTimeout(this.#lateTimer);
-    const leftMs = this.#options.reader.deadlineOf(request) - monotonicNow();
-    this.#lateTimer = setTimeout(() => this.#releaseLate(), Math.max(0, leftMs));
+  /**
+   * The target must be published within the timeout. It counts from the election, so that a slow
+   * stop of the old command does not interrupt the start of the new one.
+   */
+  #startTimeout(): void {
+    if (this.#confirmed === undefined || monotonicNow() >= this.#confirmed.deadline) return;
+    this.#lateTimer = setTimeout(() => this.#releaseLate(), this.#confirmed.timeoutMs);
   }
 
   #releaseLate(): void {

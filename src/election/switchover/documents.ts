@@ -23,6 +23,9 @@ const FORMAT = 1;
 /** The maximum time for which a request can keep candidates out of the queue. */
 export const MAX_SWITCHOVER_MS = 600_000;
 
+/** A target that has not confirmed the request by then is given up, however long the timeout is. */
+export const CONFIRMATION_LIMIT_MS = 30_000;
+
 /** Encodes a request as JSON. */
 export function encodeRequest(request: SwitchoverRequest): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...request }));

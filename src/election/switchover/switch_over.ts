@@ -15,7 +15,13 @@ import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { readLeader } from "../leader_retrieval.ts";
 import { readCandidates } from "../candidates.ts";
-import { decodeReady, decodeRequest, encodeRequest, type SwitchoverRequest } from "./documents.ts";
+import {
+  CONFIRMATION_LIMIT_MS,
+  decodeReady,
+  decodeRequest,
+  encodeRequest,
+  type SwitchoverRequest,
+} from "./documents.ts";
 import { type SwitchoverEnd, switchoverEnd, SwitchoverObserver } from "./observer.ts";
 import {
   planSwitchover,
@@ -103,11 +109,15 @@ export async function switchOver(
   try {
     const refusal = await createRequest(zk, request, plan, options);
     if (refusal !== undefined) return { kind: "refused", refusal };
-    end = await withTimeLimit(
-      options.timeoutMs,
-      options.signal,
-      (signal) => observer.until((progress) => switchoverEnd(progress, plan), signal),
-    );
+    const endWithin = (limitMs: number) =>
+      withTimeLimit(
+        limitMs,
+        options.signal,
+        (signal) => observer.until((progress) => switchoverEnd(progress, plan), signal),
+      );
+    end = await endWithin(Math.min(options.timeoutMs, CONFIRMATION_LIMIT_MS));
+    const restMs = options.timeoutMs - CONFIRMATION_LIMIT_MS;
+    if (observer.wasReady && restMs > 0) end ??= await endWithin(restMs);
   } finally {
     await removeRequest(zk, options.layout, request.id);
   }

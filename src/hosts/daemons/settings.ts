@@ -44,7 +44,12 @@ export interface Timeouts {
   readonly releaseMs: number;
 }
 
-export function readTimeouts(environment: Environment): Timeouts {
+export function readTimeouts(
+  environment: Environment,
+  { shutdownTimeoutMs = 0, hookMs = 0 } = {},
+): Timeouts {
+  // The daemon may have been started with the default shutdown timeout of 30 s.
+  const stopSeconds = Math.max(30, Math.ceil(shutdownTimeoutMs / 1000)) + 10;
   const read = (name: string, defaultSeconds: number) => {
     const text = environment[name] || `${defaultSeconds}`;
     if (/^\d{1,6}(\.\d+)?$/.test(text)) return 1000 * Number(text);
@@ -53,10 +58,9 @@ export function readTimeouts(environment: Environment): Timeouts {
   };
   return {
     startMs: read("MASTERD_START_TIMEOUT", 30),
-    // Daemons need up to 30 s for an orderly shutdown.
-    stopMs: read("MASTERD_STOP_TIMEOUT", 40),
-    lockMs: read("MASTERD_LOCK_TIMEOUT", 60),
-    releaseMs: read("MASTERD_RELEASE_TIMEOUT", 15),
+    stopMs: read("MASTERD_STOP_TIMEOUT", stopSeconds),
+    lockMs: read("MASTERD_LOCK_TIMEOUT", stopSeconds + 20),
+    releaseMs: read("MASTERD_RELEASE_TIMEOUT", 15 + Math.ceil(hookMs / 1000)),
   };
 }
 

@@ -1,9 +1,10 @@
+import { KILLED_MESSAGE } from "../../process/command_state.ts";
 import { OperationError } from "../errors.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";
 import { type Instance, lockPidDirectory, updatePidFile } from "./pid_file.ts";
 import { awaitExit, isSameProcess, sendSignal } from "./process_table.ts";
 import { cleanUpAfter, KILL_TIMEOUT_MS } from "./remains.ts";
-import type { DaemonSettings } from "./settings.ts";
+import { type DaemonSettings, logFileOf } from "./settings.ts";
 
 /** Stops all daemons in reverse order of their start, those with a name, or the one that was started last. */
 export async function stopInstances(
@@ -43,6 +44,8 @@ export async function stopInstance(instance: Instance, settings: DaemonSettings)
   const { kind, timeouts: { stopMs }, output } = settings;
   const failure = (reason: string) =>
     new OperationError(`Cannot stop the ${kind} daemon with pid ${instance.pid}: ${reason}.`);
+  using log = await Deno.open(logFileOf(instance.name, settings)).catch(() => undefined);
+  await log?.seek(0, Deno.SeekMode.End).catch(() => {});
   if (!await sendSignal(instance, "SIGTERM")) {
     throw failure("it belongs to another user. Run this command as that user or as root");
   }
@@ -53,9 +56,21 @@ export async function stopInstance(instance: Instance, settings: DaemonSettings)
       throw failure("it is still running after SIGKILL");
     }
   }
+  if (log !== undefined && await restContains(log, KILLED_MESSAGE)) {
+    output.printError(
+      `[WARN] The command of the ${kind} daemon did not stop within its stop-timeout and was killed.`,
+    );
+  }
   await cleanUpAfter(instance, settings);
   await updatePidFile(
     instance.pidFile,
     (all) => all.filter((other) => !isSameProcess(other, instance)),
   );
+}
+
+async function restContains(log: Deno.FsFile, text: string): Promise<boolean> {
+  // Much more than a daemon logs while it stops.
+  const bytes = new Uint8Array(1024 * 1024);
+  const length = await log.read(bytes).catch(() => 0);
+  return new TextDecoder().decode(bytes.subarray(0, length ?? 0)).includes(text);
 }

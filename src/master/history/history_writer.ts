@@ -80,7 +80,12 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     const ending = endingOf(leadership, end);
     this.#written = undefined;
     const endedAt = new Date().toISOString();
-    const leaderships = withEnded(written.leaderships, { epoch, endedAt, ending });
+    const leaderships = withEnded(written.leaderships, {
+      epoch,
+      endedAt,
+      ending,
+      wasKilled: end.wasKilled,
+    });
     const keeper = this.#keeper(fence);
     const write = (signal: AbortSignal) =>
       writeHistory(keeper, { leaderships, version: written.version }, signal);

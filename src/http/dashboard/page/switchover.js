@@ -5,7 +5,7 @@ import { addressText } from "./format.js";
 /** @import { Cluster } from "./types.ts" */
 
 /** Long, because the leader's command may take time to stop. */
-const ANSWER_LIMIT_MS = 150_000;
+const ANSWER_LIMIT_MS = 900_000;
 
 /** Starts switchovers. The required token is stored only in the page's input field. */
 export class Switchover {
