@@ -29,8 +29,8 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, Command>> = {
   "pause": {
     summary: "Pauses failovers: the leader keeps running, and no standby takes over",
     notes: [
-      "For maintenance. The current leader keeps running. If it fails or its lease expires, there is no leader",
-      "until `masterd resume`. If a failover or a switchover is in progress, the command waits for its end.",
+      "For maintenance. The current leader keeps running. If it fails or its lease expires, only that master leads",
+      "again before `masterd resume`. If a failover or a switchover is in progress, the command waits for its end.",
       "If failovers are already paused, nothing changes, including the reason.",
       "",
       "Exit codes:",
@@ -70,5 +70,25 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, Command>> = {
     options: { ...JSON_OUTPUT, ...COMMON },
     examples: [["resume", "Enable failovers again"]],
     load: async () => (await import("./commands/pause.ts")).resume,
+  },
+  "reset-failsafe": {
+    summary: "Makes failsafe mode forget masters and other candidates that are gone for good",
+    notes: [
+      "Turns the mode on again after an older master or another program has left the election. With --force, it",
+      "also lets a master lead that the last leader did not know. First make sure that this leader is stopped or",
+      "powered off, because it may still run its command without ZooKeeper.",
+      "",
+      "Exit codes:",
+      "   0  the members were reset, or there were none",
+      "   1  a leader may rely on the members, and --force is missing; nothing was changed",
+      "  69  ZooKeeper cannot be reached",
+      "  78  invalid configuration",
+    ],
+    options: {
+      "force": { kind: "flag", summary: "Confirms that the last leader does not run" },
+      ...COMMON,
+    },
+    examples: [["reset-failsafe --force", "Let a new master lead after the loss of all others"]],
+    load: async () => (await import("./commands/pause.ts")).resetFailsafe,
   },
 };

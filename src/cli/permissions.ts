@@ -43,6 +43,7 @@ const NEEDS: Readonly<Record<string, Needs>> = {
   "switchover": { ...ELECTION, run: true },
   "pause": { ...ZOOKEEPER, run: true },
   "resume": { ...ZOOKEEPER, run: true },
+  "reset-failsafe": { ...ZOOKEEPER, run: true },
   "state ls": STATE,
   "state history": STATE,
   "state fsck": STATE,

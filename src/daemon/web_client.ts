@@ -85,6 +85,21 @@ export class WebClient {
     }
   }
 
+  /** Sends JSON without a token. */
+  async post(
+    master: WebPort,
+    path: string,
+    options: Pick<CallOptions, "body" | "maxBytes" | "signal">,
+  ): Promise<Answer> {
+    const { base, ...transport } = await this.#locate(master);
+    try {
+      return await call(base + path, { method: "POST", ...options, ...transport });
+    } catch (error) {
+      options.signal.throwIfAborted();
+      throw this.#explain(error, master);
+    }
+  }
+
   async *events(
     master: WebPort,
     options: ReceiveOptions,

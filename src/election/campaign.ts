@@ -1,6 +1,7 @@
 import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "zookeeper";
 import { AnySignal } from "../async/any_signal.ts";
 import type { Logger } from "../log/logger.ts";
+import type { FailsafeMember } from "./failsafe/member.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import {
   joinLatch,
@@ -13,10 +14,10 @@ import {
 import { LatchLeadership } from "./latch_leadership.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { Leadership } from "./leadership.ts";
-import { isPaused, waitUntilResumed } from "./pause.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import { SwitchoverCandidate, waitForSwitchover } from "./switchover/candidate.ts";
 import { SwitchoverReader } from "./switchover/state_reader.ts";
+import { waitForTakeover, YieldError } from "./takeover.ts";
 
 export interface CampaignOptions {
   layout: ElectionLayout;
@@ -33,6 +34,10 @@ export interface CampaignOptions {
    * not immediately.
    */
   tolerateSuspendedConnections?: boolean;
+  /** The promises that this candidate has to keep. */
+  member?: FailsafeMember;
+  /** A leadership that has outlasted its latch node. The campaign wins it a new one, or ends with it. */
+  continued?: Leadership;
   /** Called whenever this candidate has joined the queue. */
   onQueued?: () => void;
   logger: Logger;
@@ -48,10 +53,11 @@ export interface CampaignOptions {
  * @throws {ZkError} SessionExpired, SessionClosed or AuthFailed: the session has ended, try again
  * with another one
  */
-export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise<Leadership> {
+export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise<LatchLeadership> {
   const latchOptions = toLatchOptions(options);
   const reader = new SwitchoverReader(zk, options);
   while (true) {
+    options.continued?.lost.throwIfAborted();
     const node = await joinLatch(zk, options.participant, latchOptions);
     options.onQueued?.();
     const switchover = new SwitchoverCandidate(zk, {
@@ -63,6 +69,7 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
     try {
       return await lead(zk, { node, switchover }, options, latchOptions);
     } catch (error) {
+      if (options.continued === undefined) options.member?.standBy();
       await switchover[Symbol.asyncDispose]();
       using limit = new ReleaseTimeout(options.signal);
       await leaveLatch(zk, node, limit.signal).catch((failure) => {
@@ -70,6 +77,8 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
       });
       if (switchover.stepAside.aborted && error === switchover.stepAside.reason) {
         await waitForSwitchover(zk, { ...options, reader });
+      } else if (error instanceof YieldError) {
+        options.logger.info("going to the end of the queue", { yieldsTo: error.message });
       } else if (error instanceof LatchNodeGoneError) {
         options.logger.warn("latch node was deleted, joining the election again", {
           path: node.path,
@@ -86,22 +95,25 @@ async function lead(
   { node, switchover }: { node: LatchNode; switchover: SwitchoverCandidate },
   options: CampaignOptions,
   latchOptions: LatchOptions,
-): Promise<Leadership> {
-  const { layout, heartbeat, version, logger } = options;
-  using either = new AnySignal([options.signal, switchover.stepAside]);
+): Promise<LatchLeadership> {
+  const { layout, heartbeat, version, continued, logger } = options;
+  const ends = [options.signal, switchover.stepAside];
+  using either = new AnySignal(continued ? [...ends, continued.lost] : ends);
   const { signal } = either;
-  // Read after the queue: when the former leader's node is gone, a pause that was started before
-  // that is visible, too.
-  const readNext = () => isPaused(zk, layout.pause, { signal });
-  if (await waitForTurn(zk, node, { ...latchOptions, readNext, signal })) {
-    await waitUntilResumed(zk, { path: layout.pause, logger, signal });
-  }
+  if (continued === undefined) {
+    await waitForTakeover(zk, node, { ...options, ...latchOptions, signal });
+  } else {await waitForTurn(zk, node, {
+      ...latchOptions,
+      readNext: () => Promise.resolve(),
+      signal,
+    });}
   const leadership = new LatchLeadership({
     publisher: { zk, layout, acl: latchOptions.acl, latchPath: node.path },
     node,
     heartbeat,
     switchover,
     tolerateSuspendedConnections: options.tolerateSuspendedConnections ?? true,
+    continued,
     version,
     logger,
     stopping: options.signal,

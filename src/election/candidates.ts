@@ -1,6 +1,10 @@
 import { isZkError, joinPath, type Watcher, type ZooKeeper } from "zookeeper";
 import { latchQueue } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
+import { leaderAddress, type LeaderDetails } from "./leadership.ts";
+
+/** Starts the name of a candidate that only blocks elections while it changes the state. */
+export const STATE_COMMAND = "masterd state ";
 
 /** A candidate in the queue of the election. */
 export interface Candidate {
@@ -23,6 +27,12 @@ export interface Candidate {
  */
 export function isForeign(participant: string): boolean {
   return !/:\d+$/.test(participant);
+}
+
+/** Whether this is the published leader. In failsafe mode it keeps its epoch with a younger node. */
+export function isLeader({ czxid, participant }: Candidate, details: LeaderDetails): boolean {
+  return czxid === details.epoch ||
+    czxid > details.epoch && leaderAddress(details).endsWith(`//${participant}`);
 }
 
 /** All candidates in the order in which they will lead; the watch is set on the queue. */
@@ -64,7 +74,8 @@ async function readMasterSessions(
   return new Set(stats.flatMap((stat) => stat ? [stat.ephemeralOwner] : []));
 }
 
-async function readChildren(
+/** The children of a node that may be missing. */
+export async function readChildren(
   zk: ZooKeeper,
   path: string,
   options: { watch?: Watcher; signal: AbortSignal },
@@ -72,7 +83,8 @@ async function readChildren(
   return (await orGone(zk.getChildren(path, options)))?.children ?? [];
 }
 
-async function orGone<T>(read: Promise<T>): Promise<T | undefined> {
+/** Undefined if the node does not exist. */
+export async function orGone<T>(read: Promise<T>): Promise<T | undefined> {
   try {
     return await read;
   } catch (error) {

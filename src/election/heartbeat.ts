@@ -19,6 +19,7 @@ import {
   type AcknowledgedWrite,
   type Lease,
   leaseBudget,
+  type LeaseTerms,
   newLease,
   reconnected,
 } from "./lease.ts";
@@ -32,6 +33,7 @@ export interface HeartbeatOptions {
   version: string;
   /** The process in the registration. */
   process?: { pid: number; startedAt: string };
+  memberId?: string;
   /** The ACL of the registration node; everyone has access by default. */
   acl?: readonly Acl[];
   /** The `tickTime` of the ZooKeeper servers. */
@@ -96,6 +98,11 @@ export class Heartbeat implements AsyncDisposable {
    */
   deadline(): number {
     return this.#lease.deadline;
+  }
+
+  /** The session timeout that the servers have granted, and their tick time. */
+  get terms(): LeaseTerms {
+    return this.#lease;
   }
 
   /** Why the last heartbeat was rejected, if it was. */

@@ -51,6 +51,8 @@ export interface LatchLeadershipOptions {
   logger: Logger;
   /** Aborts when the master shuts down. */
   stopping: AbortSignal;
+  /** The leadership that continues with this node. */
+  continued?: Pick<Leadership, "leaderSessionId" | "epoch">;
   /** The monotonic clock. */
   now?: () => number;
 }
@@ -63,13 +65,14 @@ export interface LatchLeadershipOptions {
  * be the acknowledgement that would have extended the lease, although another master leads by now.
  */
 export class LatchLeadership implements Leadership {
-  readonly leaderSessionId: string = crypto.randomUUID();
+  readonly leaderSessionId: string;
   readonly #options: LatchLeadershipOptions;
   readonly #now: () => number;
   readonly #lost = new AbortController();
   readonly #renewals = new Set<() => void>();
   readonly #subscriptions: (() => void)[] = [];
   #deadline = Infinity;
+  #promisedUntil = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #publication: Publication | undefined;
   #correction: Promise<void> | undefined;
@@ -77,11 +80,12 @@ export class LatchLeadership implements Leadership {
 
   constructor(options: LatchLeadershipOptions) {
     this.#options = options;
+    this.leaderSessionId = options.continued?.leaderSessionId ?? crypto.randomUUID();
     this.#now = options.now ?? (() => monotonicNow());
   }
 
   get epoch(): bigint {
-    return this.#options.node.czxid;
+    return this.#options.continued?.epoch ?? this.#options.node.czxid;
   }
 
   get fence(): LeadershipFence {
@@ -101,6 +105,17 @@ export class LatchLeadership implements Leadership {
   deadline(): number {
     this.#hasExpired();
     return this.#deadline;
+  }
+
+  /** The part of the deadline that ZooKeeper guarantees. */
+  sessionDeadline(): number {
+    return this.#hasExpired() ? -Infinity : this.#options.heartbeat.deadline();
+  }
+
+  /** Sets the time until which no other master leads even if the session expires. */
+  extend(promisedUntil: number): void {
+    this.#promisedUntil = promisedUntil;
+    this.#renew();
   }
 
   onRenewal(listener: () => void): () => void {
@@ -226,7 +241,7 @@ export class LatchLeadership implements Leadership {
 
   #renew(): void {
     if (this.#hasExpired()) return;
-    this.#deadline = this.#options.heartbeat.deadline();
+    this.#deadline = Math.max(this.#options.heartbeat.deadline(), this.#promisedUntil);
     this.#awaitDeadline();
     for (const listener of [...this.#renewals]) listener();
   }

@@ -14,6 +14,8 @@ export interface ElectionLayout {
   switchover: { request: string; ready: string };
   /** While this persistent node exists, no standby takes over. */
   pause: string;
+  /** The masters on whose promises the leader may rely; persistent. */
+  failsafe: string;
   /** The last leaderships as JSON; persistent. */
   history: string;
   /** The parent of the records of what operators have requested; persistent. */
@@ -36,6 +38,7 @@ export function electionLayout(namespace: string): ElectionLayout {
     masters: joinPath(own, "masters"),
     switchover: { request: joinPath(switchover, "request"), ready: joinPath(switchover, "ready") },
     pause: joinPath(own, "pause"),
+    failsafe: joinPath(own, "failsafe"),
     history: joinPath(own, "history"),
     audit: joinPath(own, "audit"),
   };

@@ -49,9 +49,17 @@ export interface LeadershipFence {
   /** The session of the leader. */
   zk: ZooKeeper;
   /**
-   * The latch node of the leader: it exists as long as the leadership, and is never created again.
+   * The latch node of the leader: it is deleted before another master leads, and is never created again.
    */
   path: string;
+}
+
+/** Whether a leader could continue without ZooKeeper (`ready`), does so (`active`), or could not (`off`). */
+export interface FailsafeStatus {
+  kind: "ready" | "active" | "off";
+  /** The leader and the masters whose promises it needs. */
+  members: string[];
+  problem?: string;
 }
 
 /**
@@ -63,8 +71,12 @@ export interface Leadership extends AsyncDisposable {
   readonly leaderSessionId: string;
   /** The fencing token for storage and commands: it grows with each leader. */
   readonly epoch: bigint;
-  /** Absent if ZooKeeper is not used. */
+  /** Absent if ZooKeeper is not used. It is replaced if the leadership outlasts its session. */
   readonly fence?: LeadershipFence;
+  /** Absent unless failsafe mode is configured. */
+  readonly failsafe?: FailsafeStatus;
+  /** Aborts when only promises of other masters keep this leadership; replaced when ZooKeeper is back. */
+  readonly unconfirmed?: AbortSignal;
   /** Aborts with the reason as soon as leadership is no longer guaranteed. */
   readonly lost: AbortSignal;
   /**

@@ -1,12 +1,4 @@
-import {
-  ChangeListener,
-  getDataIfExists,
-  type NodeData,
-  retryOnConnectionLoss,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
-import type { Logger } from "../log/logger.ts";
+import { getDataIfExists, isZkError, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
 import { parseObject } from "./json_document.ts";
 
 /** Failovers are paused: the current leader continues, but if it fails, no standby takes over. */
@@ -24,7 +16,7 @@ const FORMAT = 1;
 const MAX_TEXT = 300;
 
 /** Encodes a pause as JSON; the writer recognizes its own node by `id`. */
-export function encodePause(pause: Pause & { id: string }): Uint8Array {
+export function encodePause(pause: Pause & { id: string; leader?: string }): Uint8Array {
   return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...pause }));
 }
 
@@ -54,36 +46,23 @@ export async function readPause(
 }
 
 /**
- * Waits until failovers are not paused. Only a reply that the node does not exist counts: without a
- * connection, failovers may be paused.
- * @throws {ZkError} if the session has ended, or the node cannot be read
+ * Undefined if failovers are not paused. Otherwise `leader` is the master that led at the start of
+ * the pause and may lead again; nobody may if the node names none or is unreadable.
  */
-export async function waitUntilResumed(
-  zk: ZooKeeper,
-  { path, logger, signal }: { path: string; logger: Logger; signal: AbortSignal },
-): Promise<void> {
-  using changes = new ChangeListener(zk);
-  let isReported = false;
-  while (true) {
-    changes.reset();
-    if (!await retryOnConnectionLoss(() => isPaused(zk, path, { signal }), { signal })) return;
-    if (!isReported) logger.warn("not taking over because failovers are paused", { path });
-    isReported = true;
-    const watch = () => isPaused(zk, path, { watch: changes.notify, signal });
-    if (await retryOnConnectionLoss(watch, { signal })) await changes.next(signal);
-  }
-}
-
-/**
- * Checks only whether the node exists: its data may be unreadable. A watch is only set on an
- * existing node, because otherwise it would remain at the server.
- */
-export async function isPaused(
+export async function readPausedLeader(
   zk: ZooKeeper,
   path: string,
   options: { watch?: Watcher; signal: AbortSignal },
-): Promise<boolean> {
-  return await zk.exists(path, options) !== undefined;
+): Promise<{ leader?: string } | undefined> {
+  if (await zk.exists(path, options) === undefined) return undefined;
+  try {
+    const { format, leader } = parseObject((await zk.getData(path, options)).data);
+    return format === FORMAT ? { leader: textOf(leader) } : {};
+  } catch (error) {
+    if (isZkError(error, "NoNode")) return undefined;
+    if (isZkError(error, "NoAuth")) return {};
+    throw error;
+  }
 }
 
 function textOf(value: unknown): string | undefined {

@@ -15,7 +15,7 @@ import type { ElectionLayout } from "./layout.ts";
 import type { LeaderInformation } from "./leadership.ts";
 import { encodePause, type Pause, readPause } from "./pause.ts";
 import { readLeader } from "./leader_retrieval.ts";
-import { type Candidate, readCandidates } from "./candidates.ts";
+import { type Candidate, isLeader, readCandidates } from "./candidates.ts";
 
 export interface PauseOptions {
   layout: ElectionLayout;
@@ -82,7 +82,7 @@ async function untilPaused(
     const state = await readElection(zk, layout, { watch: changes.notify, signal });
     const { pause, leader } = state;
     if (pause !== undefined) return { kind: "paused", pause, isNew: pause.id === own.id, leader };
-    const first = isForced ? "any" : publishedCandidate(state);
+    const first = publishedCandidate(state) ?? (isForced ? "any" : undefined);
     if (first === undefined) {
       obstacle.last = "no-leader";
     } else {
@@ -147,10 +147,8 @@ function publishedCandidate(
 ): Candidate | undefined {
   if (leader === undefined || first === undefined) return undefined;
   const { details } = leader;
-  const isLeader = details === undefined
-    ? publisher === first.owner
-    : details.epoch === first.czxid;
-  return isLeader ? first : undefined;
+  const isPublished = details === undefined ? publisher === first.owner : isLeader(first, details);
+  return isPublished ? first : undefined;
 }
 
 /**
@@ -164,7 +162,7 @@ async function attempt(
   { first, layout, acl, signal }: PauseOptions & { first: Candidate | "any" },
 ): Promise<Obstacle> {
   const { request } = layout.switchover;
-  const data = encodePause(own);
+  const data = encodePause({ ...own, leader: first === "any" ? undefined : first.participant });
   const check: TransactionStep[] = first === "any"
     ? []
     : [joinPath(layout.latch, first.name), layout.connectionInfo]

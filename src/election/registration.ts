@@ -1,4 +1,6 @@
-import { type Acl, isZkError, parentPath, type ZooKeeper } from "zookeeper";
+import { type Acl, isZkError, joinPath, parentPath, type Watcher, type ZooKeeper } from "zookeeper";
+import { orGone, readChildren } from "./candidates.ts";
+import { parseObject } from "./json_document.ts";
 
 /** The registration of a master. */
 export interface Registration {
@@ -7,11 +9,38 @@ export interface Registration {
   version: string;
   /** The process of the master. */
   process?: { pid: number; startedAt: string };
+  /** Identifies the process in failsafe mode; absent in versions without that mode. */
+  memberId?: string;
+}
+
+/** A master with a session. */
+export interface RegisteredMaster extends Pick<Registration, "participant" | "memberId"> {
+  owner: bigint;
+}
+
+/** Reads all registrations. Only their list is watched, because each heartbeat writes one. */
+export async function readRegistrations(
+  zk: ZooKeeper,
+  parent: string,
+  { watch, signal }: { watch: Watcher; signal: AbortSignal },
+): Promise<RegisteredMaster[]> {
+  const names = await readChildren(zk, parent, { watch, signal });
+  const nodes = await Promise.all(
+    names.map((name) => orGone(zk.getData(joinPath(parent, name), { signal }))),
+  );
+  return nodes.filter((node) => node !== undefined).flatMap(({ data, stat }) => {
+    const { participant, memberId } = parseObject(data);
+    if (typeof participant !== "string") return [];
+    const member = typeof memberId === "string" ? { memberId } : {};
+    return [{ participant, ...member, owner: stat.ephemeralOwner }];
+  });
 }
 
 /** Encodes a registration as JSON. */
-export function encodeRegistration({ participant, version, process }: Registration): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ participant, version, ...process }));
+export function encodeRegistration(
+  { participant, version, process, memberId }: Registration,
+): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify({ participant, version, ...process, memberId }));
 }
 
 /**

@@ -139,6 +139,38 @@ paths:
         "409": { $ref: "#/components/responses/Switchover" }
         "413": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Switchover" }
+  /api/v1/failsafe:
+    post:
+      tags: [status]
+      operationId: failsafe
+      summary: Asks a master for a promise not to take over
+      description: Only for the leader in failsafe mode. Request and answer are signed with HMAC-SHA256.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [payload, signatures]
+              properties:
+                payload: { type: string }
+                signatures: { type: array, items: { type: string } }
+      responses:
+        "200":
+          description: The master has promised
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [signature]
+                additionalProperties: false
+                properties:
+                  signature: { type: string }
+        "400": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
+        "409": { $ref: "#/components/responses/Error" }
+        "413": { $ref: "#/components/responses/Error" }
+        "503": { $ref: "#/components/responses/Error" }
   /leader:
     get:
       tags: [role]
@@ -517,6 +549,17 @@ components:
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
         program: { $ref: "#/components/schemas/Program" }
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
+        failsafe:
+          type: object
+          description: Absent unless this master leads with `masterd.failsafe`
+          required: [kind, members]
+          additionalProperties: false
+          properties:
+            kind:
+              enum: [ready, active, "off"]
+              description: Whether it could continue without ZooKeeper, does so now, or could not
+            members: { type: array, items: { type: string } }
+            problem: { type: string }
         virtualIpProblem:
           type: string
           description: Why this master cannot add or announce the virtual IP address; absent if it can

@@ -1,3 +1,4 @@
+import type { FailsafeStatus } from "../election/leadership.ts";
 import { jsonResponse } from "./responses.ts";
 import type { Route } from "./router.ts";
 
@@ -39,6 +40,8 @@ export interface NodeStatus {
   virtualIpProblem?: string;
   /** Why this standby could not take over, apart from its connection; absent if it could. */
   cannotLead?: string;
+  /** Absent unless this node leads with masterd.failsafe. */
+  failsafe?: FailsafeStatus;
 }
 
 /** Whether a standby could use the stored state if it became the leader. */

@@ -47,6 +47,7 @@ export interface NodeFacts {
 export function describeNode(facts: NodeFacts): NodeStatus {
   const { host, webuiPort, rpcPort, start, clusterId, connection, workers, command } = facts;
   const { commandMemory: memory, stateAccess, rejectedWorkers, virtualIpProblem } = facts;
+  const failsafe = facts.role.kind === "leading" && facts.role.leadership.failsafe;
   return {
     node: {
       host,
@@ -67,6 +68,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.program && { program: basename(facts.program) }),
     ...(facts.virtualIps && { virtualIps: facts.virtualIps }),
     state: facts.state,
+    ...(failsafe ? { failsafe } : {}),
     ...(stateAccess ? { stateAccess } : {}),
     ...(virtualIpProblem ? { virtualIpProblem } : {}),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),

@@ -1,6 +1,7 @@
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort, type HostPort } from "../config/host_port.ts";
 import { StartError } from "../daemon/start_error.ts";
+import type { FailsafeMember } from "../election/failsafe/member.ts";
 import { type ClusterCalls, clusterRoutes } from "../http/cluster_routes.ts";
 import { dashboardRoutes } from "../http/dashboard/routes.ts";
 import { flinkRoutes } from "../http/flink_routes.ts";
@@ -22,6 +23,7 @@ import { TlsError } from "../security/tls/errors.ts";
 import { FILES_PER_TLS_CONNECTION } from "../security/tls/listen.ts";
 import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
+import { failsafeRoute } from "./failsafe_calls.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import type { StateService } from "./state/state_service.ts";
 import type { SwitchoverService } from "./switchover_service.ts";
@@ -184,6 +186,8 @@ export interface WebCalls {
   metrics: () => Promise<MetricsText>;
   /** Undefined if switchovers cannot be requested over HTTP. */
   switchovers: Pick<SwitchoverService, "switchOver"> | undefined;
+  /** Undefined while the master is starting, or if ZooKeeper is not used. */
+  member?: () => FailsafeMember | undefined;
   access: AccessControl;
 }
 
@@ -194,7 +198,7 @@ export function webAnswer(calls: WebCalls): Answer {
 
 /** All routes of the web UI port. */
 export function webRoutes(
-  { status, link, cluster, metrics, switchovers, access }: WebCalls,
+  { status, link, cluster, metrics, switchovers, member, access }: WebCalls,
 ): Route[] {
   return [
     ...statusRoutes(status),
@@ -207,6 +211,7 @@ export function webRoutes(
         switchOver: (to, request) => switchovers.switchOver(to, access.actorOf(request)),
       },
     ),
+    failsafeRoute(member),
     ...flinkRoutes(),
   ];
 }

@@ -47,6 +47,11 @@ export class Tokens {
     return this.#tokens.values().find(({ roles }) => roles.every((own) => own === role))?.secret;
   }
 
+  /** All tokens that have this role. */
+  allFor(role: TokenRole): string[] {
+    return [...this.#tokens.values()].filter((one) => hasRole(one, role)).map((one) => one.secret);
+  }
+
   /** The token to send for a role. It grants no more than that, if there is a choice. */
   for(role: TokenRole): string | undefined {
     return this.withOnly(role) ??

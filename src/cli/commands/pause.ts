@@ -4,6 +4,7 @@ import { recordAction } from "../../daemon/audit_records.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import { currentUser } from "../../daemon/local_host.ts";
 import { named } from "../../cluster/switchover_text.ts";
+import { resetRecord } from "../../election/failsafe/record.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { Pause } from "../../election/pause.ts";
 import {
@@ -15,7 +16,7 @@ import { asStateError } from "../../state/failure.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor, requireZooKeeper } from "../configuration_files.ts";
 import { errorMessage } from "../errors.ts";
-import { EXIT_OK, EXIT_TRY_AGAIN } from "../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
 import { printable } from "../state/text.ts";
@@ -67,6 +68,32 @@ export async function resume(options: Options, context: CommandContext): Promise
       : `failovers are enabled again; they were paused ${describePause(ended)}`;
     const outcome = ended === undefined ? "not-paused" : "resumed";
     context.print(options.flag("json") ? JSON.stringify({ outcome, message }) : message);
+    return EXIT_OK;
+  });
+}
+
+/** Ends the restrictions that failsafe mode puts on failovers. */
+export async function resetFailsafe(options: Options, context: CommandContext): Promise<number> {
+  const configuration = requireZooKeeper(
+    await loadFor(options, context),
+    "there is no failsafe mode",
+  );
+  return await inSession(configuration, context, async (zk, { layout, signal }) => {
+    await recordAction(zk, "reset-failsafe", { zookeeper: configuration.zookeeper, signal });
+    const outcome = await asStateError(
+      "reset failsafe mode",
+      () => resetRecord(zk, { layout, isForced: options.flag("force"), signal }),
+    );
+    if (outcome.kind === "refused") {
+      context.printError(
+        `masterd: ${
+          printable(outcome.leader)
+        } may still lead, and then removes dead members itself; ` +
+          "if you are sure that it is stopped, add --force",
+      );
+      return EXIT_FAILED;
+    }
+    context.print("failsafe mode has forgotten all masters and candidates that do not run");
     return EXIT_OK;
   });
 }

@@ -3,6 +3,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import { recordAction } from "../../daemon/audit_records.ts";
 import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
 import { StartError } from "../../daemon/start_error.ts";
+import { STATE_COMMAND } from "../../election/candidates.ts";
 import { candidatePrefix, latchQueue } from "../../election/latch_order.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { asStateError } from "../../state/failure.ts";
@@ -52,7 +53,7 @@ async function blockElections(
   await zk.createPath(latch, { mode: "container", acl, signal });
   const { path, stat } = await zk.create(
     joinPath(latch, candidatePrefix(crypto.randomUUID())),
-    new TextEncoder().encode(`masterd state ${command}`),
+    new TextEncoder().encode(STATE_COMMAND + command),
     { mode: "ephemeralSequential", acl, signal },
   );
   const [first] = latchQueue((await zk.getChildren(latch, { signal })).children).candidates;

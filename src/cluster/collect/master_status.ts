@@ -29,6 +29,7 @@ export interface MasterStatus
   virtualIps?: readonly string[];
   virtualIpProblem?: string;
   cannotLead?: string;
+  failsafe?: NodeStatus["failsafe"];
   /** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
   connection:
     & { kind: string }
@@ -132,7 +133,17 @@ export function parseMasterStatus(
       : {}),
     ...(isText(cannotLead) ? { cannotLead: shortText(cannotLead, MAX_PROBLEM) } : {}),
     ...(isNumber(rejectedWorkers) ? { rejectedWorkers } : {}),
+    ...parseFailsafe(fields(fields(document).failsafe)),
   };
+}
+
+function parseFailsafe(
+  { kind, members, problem }: Record<string, unknown>,
+): Pick<MasterStatus, "failsafe"> {
+  if (kind !== "ready" && kind !== "active" && kind !== "off") return {};
+  const names = Array.isArray(members) ? members.filter(isText).slice(0, MAX_DETAILS) : [];
+  const why = isText(problem) ? { problem: shortText(problem, MAX_PROBLEM) } : {};
+  return { failsafe: { kind, members: names.map((name) => shortText(name)), ...why } };
 }
 
 function parseLeader(leader: Record<string, unknown>): LeaderStatus | null {

@@ -2,6 +2,7 @@ import type { ClusterSnapshot } from "../snapshot.ts";
 import { CLOCK_RULES } from "./clock_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
+import { FAILSAFE_ACTIVE, FAILSAFE_OFF } from "./failsafe_rules.ts";
 import type { Finding, Rule, Severity } from "./finding.ts";
 import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
@@ -15,12 +16,14 @@ const ORDER: readonly Severity[] = ["critical", "warning", "ok"];
 
 /** All rules. Findings of equal severity keep this order, with causes first. */
 export const RULES: readonly Rule[] = [
+  FAILSAFE_ACTIVE,
   ...ZOOKEEPER_RULES,
   ...ELECTION_RULES,
   ...LEADER_RULES,
   ...HOST_RULES,
   ...FILES_RULES,
   ...MASTER_RULES,
+  FAILSAFE_OFF,
   ...WORKER_RULES,
   ...CLOCK_RULES,
   ...LAST_RULES,

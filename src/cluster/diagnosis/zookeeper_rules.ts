@@ -9,6 +9,7 @@ import {
   type ServerSnapshot,
 } from "../snapshot.ts";
 import { counted, listed } from "../text.ts";
+import { failsafeLeader } from "./failsafe_rules.ts";
 import { type Rule, rule, some } from "./finding.ts";
 
 const WITHOUT_ZOOKEEPER = [
@@ -75,6 +76,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     name: "no-quorum",
     severity: "critical",
     when: withoutQuorum,
+    onlyWarns: (_, snapshot) => failsafeLeader(snapshot, "active") !== undefined,
     sentence: ({ running, silent, all }) =>
       all === silent.length
         ? `ZooKeeper has no quorum: ${
@@ -89,7 +91,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     advice: ({ silent }, snapshot) =>
       `Start ${silent.length === 0 ? "more servers" : "them"} ` +
       "(bin/start-zookeeper-quorum.sh, bin/zookeeper.sh on their hosts): " +
-      (reportedLeaders(snapshot).length > 0
+      (reportedLeaders(snapshot).some(({ status }) => (status.failsafe?.kind ?? "off") === "off")
         ? "the leader keeps running until its lease ends, and then no master can be elected"
         : "no master can be elected without a majority of the servers"),
     explains: WITHOUT_ZOOKEEPER,
@@ -133,6 +135,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
   rule({
     name: "zookeeper-unreachable",
     severity: "critical",
+    onlyWarns: (_, snapshot) => failsafeLeader(snapshot, "active") !== undefined,
     kind: "election-unreachable",
     when: ({ election }) => election.kind === "unreachable" ? election.cause : undefined,
     sentence: (cause, { servers = [] }) => {

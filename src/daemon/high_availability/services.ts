@@ -1,6 +1,8 @@
-import type { SessionCredentials, ZooKeeper } from "zookeeper";
+import type { ClientOptions, SessionCredentials, ZooKeeper } from "zookeeper";
 import type { LatestValue } from "../../async/latest_value.ts";
 import type { CampaignOptions } from "../../election/campaign.ts";
+import type { FailsafeMember } from "../../election/failsafe/member.ts";
+import type { Peers } from "../../election/failsafe/messages.ts";
 import type { HeartbeatObserver } from "../../election/heartbeat.ts";
 import type { LeaderInformation, Leadership } from "../../election/leadership.ts";
 import type { Logger } from "../../log/logger.ts";
@@ -34,6 +36,8 @@ export interface HighAvailabilityServices extends AsyncDisposable {
   readonly zookeeper?: SessionSource;
   /** Why ZooKeeper rejects the heartbeats, without which there is no lease. */
   readonly leaseProblem?: string;
+  /** Gives promises to a leader in failsafe mode; only masters with ZooKeeper have it. */
+  readonly member?: FailsafeMember;
   /** Waits until this candidate is elected. `participant` is its public name, `host:port`. */
   campaign(options: Candidacy): Promise<Leadership>;
   /** The current leader and each change; undefined while there is none. */
@@ -47,6 +51,10 @@ export interface OpenOptions {
   /** Called with each new session, before it can take part in an election; must not throw. */
   onSession?: (credentials: SessionCredentials) => void;
   observer?: SessionObserver;
+  /** What a master needs for failsafe mode. */
+  master?: { participant: string; peers: Peers; masterCount: number };
+  /** Replaces the configured TCP or TLS connections to ZooKeeper. */
+  openSocket?: ClientOptions["openSocket"];
   /** The start time that this process reports; now by default. */
   startedAt?: Date;
 }

@@ -10,7 +10,10 @@ import { delay } from "../../async/delay.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { campaign } from "../../election/campaign.ts";
+import { FailsafeLeadership } from "../../election/failsafe/failsafe_leadership.ts";
+import { FailsafeMember } from "../../election/failsafe/member.ts";
 import { Heartbeat } from "../../election/heartbeat.ts";
+import type { LatchLeadership } from "../../election/latch_leadership.ts";
 import { electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation, Leadership } from "../../election/leadership.ts";
 import { followLeader } from "../../election/leader_retrieval.ts";
@@ -45,6 +48,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     kind: "connecting",
   });
   readonly zookeeper: SessionSource = { connected: (signal) => this.#connected(signal) };
+  readonly member: FailsafeMember | undefined;
   readonly #configuration: Configuration["zookeeper"];
   readonly #logger: Logger;
   readonly #outage: OutageLog;
@@ -52,8 +56,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   readonly #session: LatestValue<ZooKeeper>;
   readonly #renewal: Promise<void>;
   readonly #prefetching: Promise<void>;
-  readonly #onSession: OpenOptions["onSession"];
-  readonly #observer: OpenOptions["observer"];
+  readonly #options: Omit<OpenOptions, "signal">;
   readonly #process: { pid: number; startedAt: string };
   #heartbeat: { zk: ZooKeeper; heartbeat: Heartbeat } | undefined;
   #pauses = backoff(REFUSED_PAUSE);
@@ -65,8 +68,9 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#configuration = configuration.zookeeper;
     this.#logger = options.logger.named("zookeeper");
     this.#outage = new OutageLog(this.#logger, this.#configuration.quorum);
-    this.#onSession = options.onSession;
-    this.#observer = options.observer;
+    this.#options = options;
+    this.member = options.master &&
+      new FailsafeMember({ ...options.master, cluster: this.#configuration.namespace });
     const { startedAt = new Date() } = options;
     this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString() };
     this.#session = new LatestValue(this.#open());
@@ -79,11 +83,29 @@ class ZooKeeperServices implements HighAvailabilityServices {
   }
 
   async campaign(options: Candidacy): Promise<Leadership> {
+    const latch = await this.#winLatch(options);
+    if (this.member === undefined) return latch;
+    return new FailsafeLeadership(latch, {
+      layout: electionLayout(this.#configuration.namespace),
+      acl: nodeAcl(this.#configuration),
+      isEnabled: this.#configuration.isFailsafe ?? false,
+      masterCount: this.#options.master!.masterCount,
+      own: this.member,
+      terms: this.#heartbeat!.heartbeat.terms,
+      rejoin: (continued) => this.#winLatch(options, continued),
+      logger: this.#logger.named("election"),
+    });
+  }
+
+  async #winLatch(options: Candidacy, continued?: Leadership): Promise<LatchLeadership> {
     const { namespace, tickTimeMs, tolerateSuspendedConnections } = this.#configuration;
     const candidacy = {
       layout: electionLayout(namespace),
       participant: options.participant,
       onQueued: options.onQueued,
+      member: this.member,
+      memberId: this.member?.memberId,
+      continued,
       version: VERSION,
       acl: nodeAcl(this.#configuration),
       logger: this.#logger.named("election"),
@@ -91,7 +113,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     return await this.#withSession(options.signal, (zk) => {
       if (this.#heartbeat?.zk !== zk) {
         const process = this.#process;
-        const session = { ...candidacy, process, tickTimeMs, observer: this.#observer };
+        const session = { ...candidacy, process, tickTimeMs, observer: this.#options.observer };
         this.#heartbeat = { zk, heartbeat: new Heartbeat(zk, session) };
       }
       const { heartbeat } = this.#heartbeat;
@@ -177,12 +199,14 @@ class ZooKeeperServices implements HighAvailabilityServices {
   }
 
   #open(): ZooKeeper {
+    const { openSocket } = this.#options;
     let isKnown = false;
     const zk = new ZooKeeper(this.#configuration.quorum, {
       ...clientOptions(this.#configuration),
+      ...(openSocket && { openSocket }),
       onEvent: (event) => {
         const isConnected = event.kind === "state" && event.state.kind === "connected";
-        if (isConnected && !isKnown) this.#onSession?.(zk.credentials);
+        if (isConnected && !isKnown) this.#options.onSession?.(zk.credentials);
         isKnown ||= isConnected;
         this.#report(event);
       },
@@ -199,7 +223,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
         this.connection.set(toConnection(event.state));
         return this.#logState(event.state);
       case "connection-lost":
-        this.#observer?.connectionLost();
+        this.#options.observer?.connectionLost();
         return this.#logger.warn("connection lost", { server: event.server, error: event.error });
       case "attempt-failed":
         this.#outage.attemptFailed(event);

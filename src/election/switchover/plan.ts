@@ -1,5 +1,5 @@
 import type { LeaderInformation } from "../leadership.ts";
-import type { Candidate } from "../candidates.ts";
+import { type Candidate, isLeader } from "../candidates.ts";
 
 /** The current and the new leader of a switchover. */
 export interface SwitchoverPlan {
@@ -45,7 +45,7 @@ export function planSwitchover(
   if (leader.details === undefined) {
     return refused({ kind: "foreign-leader", address: leader.address });
   }
-  if (from.czxid !== leader.details.epoch) return refused({ kind: "changing" });
+  if (!isLeader(from, leader.details)) return refused({ kind: "changing" });
   if (to === from.participant) return { kind: "leads-already", leader };
   const standbys = others.filter(({ isMaster }) => isMaster);
   const target = to === undefined

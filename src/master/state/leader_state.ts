@@ -21,9 +21,11 @@ import {
 import { describeHealth, nextHealth, type StateEvent, type StateHealth } from "./state_health.ts";
 
 export interface LeaderStateOptions {
-  leadership: Pick<Leadership, "leaderSessionId" | "lost" | "deadline">;
+  leadership: Pick<Leadership, "leaderSessionId" | "lost" | "deadline" | "unconfirmed">;
   store: FencedStore;
   storage: Pick<Storage, "write" | "delete">;
+  /** Returns a new store and storage if the leadership has got another fence. */
+  reopen?: () => StateAccessors | undefined;
   configuration: StateConfiguration;
   logger: Logger;
   times?: MaintenanceTimes;
@@ -32,6 +34,8 @@ export interface LeaderStateOptions {
   /** Called when the state becomes healthy or degraded; must not throw. */
   onChange?: (status: StateStatus) => void;
 }
+
+export type StateAccessors = Pick<LeaderStateOptions, "store" | "storage">;
 
 export type FencedStore = Pick<
   StateStore,
@@ -56,10 +60,14 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   readonly #health = new LatestValue<StateHealth>({ kind: "recovering" });
   readonly #closing = new AbortController();
   readonly #ended: AnySignal;
+  #accessors: StateAccessors;
+  /** The stores of former sessions are being closed. */
+  #retired: Promise<unknown> = Promise.resolve();
   #maintenance: Promise<void> = Promise.resolve();
 
   constructor(options: LeaderStateOptions) {
     this.#options = options;
+    this.#accessors = options;
     this.#ended = new AnySignal([options.leadership.lost, this.#closing.signal]);
   }
 
@@ -68,7 +76,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   }
 
   get reader(): FencedStore["reader"] {
-    return this.#options.store.reader;
+    return this.#current().store.reader;
   }
 
   get status(): StateStatus {
@@ -78,6 +86,11 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   /** Aborts when this leadership may no longer write. */
   get ended(): AbortSignal {
     return this.#ended.signal;
+  }
+
+  /** Aborted while this master leads without ZooKeeper. */
+  get unconfirmed(): AbortSignal | undefined {
+    return this.#options.leadership.unconfirmed;
   }
 
   isHeld(): boolean {
@@ -121,23 +134,29 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   async put(
     name: string,
     content: Bytes,
-    options: { expect?: Expectation },
+    options: { expect?: Expectation; signal?: AbortSignal },
   ): Promise<{ entry: Entry; isNew: boolean }> {
     const { maxBytes } = this.#options.configuration;
     return await this.#reportingFailures(`write ${name}`, async () => {
-      const written = await this.#options.store.put(name, content, {
+      const written = await this.#current().store.put(name, content, {
         ...options,
         maxBytes,
-        signal: this.ended,
+        signal: options.signal ?? this.ended,
       });
       this.#handle({ kind: "written", name, isNew: written.isNew });
       return written;
     });
   }
 
-  async delete(name: string, options: { expect?: Expectation }): Promise<void> {
+  async delete(
+    name: string,
+    options: { expect?: Expectation; signal?: AbortSignal },
+  ): Promise<void> {
     await this.#reportingFailures(`delete ${name}`, async () => {
-      await this.#options.store.delete(name, { ...options, signal: this.ended });
+      await this.#current().store.delete(name, {
+        ...options,
+        signal: options.signal ?? this.ended,
+      });
       this.#handle({ kind: "deleted", name });
     });
   }
@@ -146,11 +165,11 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
     options: { graceMs?: number; isDryRun?: boolean } = {},
   ): Promise<Collection> {
     const { graceMs = this.#options.configuration.collectGraceMs, isDryRun = false } = options;
-    return await this.#options.store.collect({ graceMs, isDryRun, signal: this.ended });
+    return await this.#current().store.collect({ graceMs, isDryRun, signal: this.ended });
   }
 
   async mark(): Promise<void> {
-    await this.#options.store.mark({ signal: this.ended });
+    await this.#current().store.mark({ signal: this.ended });
   }
 
   /** Checks the state again, including broken entries, which may have been repaired. */
@@ -195,17 +214,28 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    const { store, logger } = this.#options;
+    const { logger } = this.#options;
     this.#closing.abort(new Error("This leadership has ended"));
     await this.#maintenance;
     try {
-      await withLimit(() => store[Symbol.asyncDispose](), {
+      await withLimit(() => this.#closeStores(), {
         act: "Waiting for writes of the state",
         timeoutMs: CLOSE_LIMIT_MS,
       });
     } catch (error) {
       logger.warn("closing the state with pending writes", { error: error as Error });
     }
+  }
+
+  #current(): StateAccessors {
+    const next = this.#options.reopen?.();
+    if (next === undefined) return this.#accessors;
+    this.#retired = this.#closeStores();
+    return this.#accessors = next;
+  }
+
+  #closeStores(): Promise<unknown> {
+    return Promise.allSettled([this.#retired, this.#accessors.store[Symbol.asyncDispose]()]);
   }
 
   async #check(
@@ -217,7 +247,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
     },
   ): Promise<Recovery> {
     const recovery = await withLimit(async (signal) => {
-      const found = await this.#options.store.recover({ required, signal });
+      const found = await this.#current().store.recover({ required, signal });
       if (testsWriting) await this.#testWriting(signal);
       return found;
     }, { act: "Checking the state", timeoutMs: limitMs, signal });
@@ -234,8 +264,8 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   /** Writes a file, because reading also works on a full disk. */
   async #testWriting(signal: AbortSignal): Promise<void> {
     const name = `trial-${crypto.randomUUID()}`;
-    await this.#options.storage.write(name, oneByte(), { signal });
-    await this.#options.storage.delete(name, { signal });
+    await this.#current().storage.write(name, oneByte(), { signal });
+    await this.#current().storage.delete(name, { signal });
   }
 
   async #reportingFailures<T>(act: string, step: () => Promise<T>): Promise<T> {

@@ -1,4 +1,4 @@
-import { withLimit } from "../../async/abortable.ts";
+import { abortable, withLimit } from "../../async/abortable.ts";
 import { AnySignal } from "../../async/any_signal.ts";
 import {
   type LeaderPlace,
@@ -29,6 +29,7 @@ export interface StateApiOptions {
 
 /** How long a read may wait for ZooKeeper and for the first bytes of a blob. */
 const READ_LIMIT_MS = 30_000;
+const FAILSAFE = "The leader is in failsafe mode, because ZooKeeper is unavailable";
 
 /** Implements the state API: every master can read the state, only the leader can write it. */
 export class StateApi implements StateCalls {
@@ -102,7 +103,7 @@ export class StateApi implements StateCalls {
     const { expect } = call;
     return await this.#write(
       call,
-      (state) => state.put(name, source.pieces(), { expect }),
+      (state, signal) => state.put(name, source.pieces(), { expect, signal }),
     ).catch((error) => {
       throw source.failure?.error ?? error;
     });
@@ -111,7 +112,7 @@ export class StateApi implements StateCalls {
   async delete(name: string, call: StateCall & { expect?: Expectation }): Promise<void> {
     this.#refuseManaged(name);
     const { expect } = call;
-    await this.#write(call, (state) => state.delete(name, { expect }));
+    await this.#write(call, (state, signal) => state.delete(name, { expect, signal }));
   }
 
   collect(
@@ -146,12 +147,24 @@ export class StateApi implements StateCalls {
     }
   }
 
-  async #write<T>(call: StateCall, write: (state: LeaderState) => Promise<T>): Promise<T> {
+  async #write<T>(
+    call: StateCall,
+    write: (state: LeaderState, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     const state = this.#stateOf(call);
     if (state === undefined || !state.isHeld()) throw notLeading(this.#leaderAfter(state));
+    const { ended, unconfirmed = new AbortController().signal } = state;
+    if (unconfirmed.aborted) {
+      throw new StateError("unavailable", `${FAILSAFE}: nothing was written`);
+    }
+    using either = new AnySignal([ended, unconfirmed]);
     try {
-      return await write(state);
+      // A transaction that was sent is repeated until ZooKeeper is back; the client does not wait.
+      return await abortable(write(state, either.signal), unconfirmed);
     } catch (error) {
+      if (unconfirmed.aborted) {
+        throw new StateError("unknown-outcome", `${FAILSAFE}: the write may still take effect`);
+      }
       throw toCallError(error, { leader: this.#leaderAfter(state), ended: state.ended });
     }
   }

@@ -21,7 +21,7 @@ import { LeaderFiles } from "../files/leader_files.ts";
 import { type LocalPath, localPaths } from "../files/local_path.ts";
 import { watchStandbyFiles } from "../files/standby_files.ts";
 import type { LeadershipEnd } from "../role.ts";
-import { type FencedStore, LeaderState } from "./leader_state.ts";
+import { type FencedStore, LeaderState, type StateAccessors } from "./leader_state.ts";
 import { LeadershipToken } from "./leadership_token.ts";
 import { MAINTENANCE_TIMES, type MaintenanceTimes } from "./maintenance.ts";
 import { watchAsStandby } from "./standby_watch.ts";
@@ -197,18 +197,27 @@ export class StateService implements AsyncDisposable {
     return Promise.resolve();
   }
 
-  #openLeaderState(leadership: FencedLeadership): LeaderState {
-    const { configuration, openStore, ...options } = this.#options;
-    const { logger, times, onStorageFailure, onChange } = options;
+  #openAccessors(leadership: FencedLeadership): StateAccessors {
+    const { openStore, ...options } = this.#options;
     const { fence: { zk, path }, epoch, lost } = leadership;
     // This session has read itself that its latch node is the first.
     const fence = { path, epoch, lost, isCaughtUp: true };
     const storage = fencedStorage(options.storage, { zk, fence });
     const store = openStore?.(leadership) ?? this.#openStore({ zk, fence, storage });
+    return { store, storage };
+  }
+
+  #openLeaderState(leadership: FencedLeadership): LeaderState {
+    const { configuration, logger, times, onStorageFailure, onChange } = this.#options;
+    let { path } = leadership.fence;
     return new LeaderState({
       leadership,
-      store,
-      storage,
+      ...this.#openAccessors(leadership),
+      reopen: () => {
+        if (path === leadership.fence.path) return undefined;
+        path = leadership.fence.path;
+        return this.#openAccessors(leadership);
+      },
       configuration: configuration.state,
       logger,
       times,

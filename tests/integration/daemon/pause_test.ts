@@ -65,8 +65,6 @@ Deno.test("masterd pause prevents failovers, and masterd resume allows them agai
   await standby.waitForLine(WAITS);
   const stopped = await outputCount(cluster);
   await untilNoLeader(cluster);
-  const third = cluster.master(cluster.ports[0]);
-  await third.waitForLine((line) => line.includes("master bound"));
   await cluster.server.restart();
   const { code, out } = await cluster.status("--json");
   const status = JSON.parse(out[0]!);
@@ -105,6 +103,16 @@ Deno.test("a leader killed while failovers are paused has no successor until the
   assert.equal(published(standby, since), false);
   assert.equal((await cluster.home.run("resume")).code, 0);
   await standby.waitForLine(PUBLISHED, { from: since });
+});
+
+Deno.test("the master that led at the pause leads again, although a standby is before it", async () => {
+  const { cluster, leader, standby } = await start();
+  await using _ = cluster;
+  assert.equal((await pause(cluster)).code, 0);
+  await leader.kill();
+  await standby.waitForLine(WAITS);
+  await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
+  assert.equal(published(standby, 0), false);
 });
 
 function published({ lines }: TestProcess, from: number): boolean {

@@ -67,15 +67,12 @@ Deno.test("a candidate that joins without a leader while failovers are paused wa
   await waiting;
 });
 
-Deno.test("a former leader does not lead again while failovers are paused, or while it cannot read the pause", async () => {
+Deno.test("a candidate does not lead while it cannot read the pause", async () => {
   await using election = await TestElection.start();
   await using proxy = TcpProxy.start({ target: election.server.address });
   const options = { address: proxy.address, sessionTimeoutMs: 2000 };
   await using candidate = await election.candidate("one", options);
-  const leadership = await candidate.lead();
-  await pause(election);
-  await election.deleteNode("one");
-  assert.match((await loss(leadership)).message, /the latch node was deleted/);
+  await pause(election, { isForced: true });
   let leads = false;
   const again = errorOf(candidate.campaign().then(() => leads = true));
   await held(candidate);

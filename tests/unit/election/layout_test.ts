@@ -12,6 +12,7 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
       ready: "/flink/cluster_one/masterd/switchover/ready",
     },
     pause: "/flink/cluster_one/masterd/pause",
+    failsafe: "/flink/cluster_one/masterd/failsafe",
     history: "/flink/cluster_one/masterd/history",
     audit: "/flink/cluster_one/masterd/audit",
   });

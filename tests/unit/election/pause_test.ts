@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
 import { CREATOR_ACL, type NodeData, type Stat, ZkError } from "zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
-import { decodePause, encodePause, waitUntilResumed } from "../../../src/election/pause.ts";
+import { decodePause, encodePause, readPausedLeader } from "../../../src/election/pause.ts";
 import { pauseFailovers, resumeFailovers } from "../../../src/election/pause_failovers.ts";
-import { createLogger } from "../../../src/log/logger.ts";
 import { FakeEnsemble } from "../state/fake_ensemble.ts";
 import { FakeZooKeeper } from "../state/fake_zookeeper.ts";
 
@@ -21,11 +20,7 @@ class Session extends FakeZooKeeper {
 function start() {
   const ensemble = new FakeEnsemble();
   const session = new Session(ensemble, 1n);
-  const lines: string[] = [];
-  const logger = createLogger("test", { write: (line) => lines.push(line) });
-  const zk = session.asZooKeeper;
-  const waiting = () => waitUntilResumed(zk, { path: layout.pause, logger, signal });
-  return { ensemble, session, zk, lines, waiting };
+  return { ensemble, session, zk: session.asZooKeeper };
 }
 
 function nodeOf(text: string): NodeData {
@@ -51,41 +46,18 @@ Deno.test("decodePause() treats any content as a pause, with the time from ZooKe
   assert.equal(long.by.length, 300);
 });
 
-Deno.test("waitUntilResumed() returns immediately without a pause, or else when it ends", async () => {
-  const { ensemble, lines, waiting } = start();
-  await waiting();
-  assert.deepEqual(lines, []);
-  ensemble.make(layout.pause);
-  let isOver = false;
-  const end = waiting().then(() => isOver = true);
-  ensemble.commit([{ kind: "setData", path: layout.pause, data: new Uint8Array(1) }]);
-  await Promise.resolve();
-  assert.equal(isOver, false);
-  ensemble.remove(layout.pause);
-  await end;
-});
-
-Deno.test("waitUntilResumed() repeats its request after a lost answer", async () => {
-  const { ensemble, session, waiting } = start();
-  session.faults.push({ operation: "exists", kind: "lost-before" });
-  session.faults.push({ operation: "exists", kind: "lost-after" });
-  await waiting();
-  assert.deepEqual(session.calls, ["exists", "exists", "exists"]);
-  ensemble.make(layout.pause);
-  session.faults.push({ operation: "exists", kind: "NoAuth" });
-  await assert.rejects(waiting(), (error: ZkError) => error.code === "NoAuth");
-});
-
-Deno.test("waitUntilResumed() works without permission to read the node", async () => {
-  const { ensemble, lines, waiting } = start();
-  ensemble.make(layout.pause);
+Deno.test("readPausedLeader() names no leader for a pause of an older version, or an unreadable one", async () => {
+  const { ensemble, zk } = start();
+  const read = () => readPausedLeader(zk, layout.pause, { signal });
+  assert.equal(await read(), undefined);
+  const old = '{"format":1,"since":"2025-01-02T03:04:05.678Z","by":"a@b","reason":null,"id":"x"}';
+  ensemble.make(layout.pause, nodeOf(old));
+  assert.deepEqual(await read(), { leader: undefined });
+  const { data } = nodeOf(old.replace("}", ',"leader":"a:8081"}'));
+  ensemble.commit([{ kind: "setData", path: layout.pause, data }]);
+  assert.deepEqual(await read(), { leader: "a:8081" });
   ensemble.forbidden.add(layout.pause);
-  const end = waiting();
-  while (lines.length === 0) await Promise.resolve();
-  ensemble.forbidden.clear();
-  ensemble.remove(layout.pause);
-  await end;
-  assert.equal(lines.length, 1);
+  assert.deepEqual(await read(), {});
 });
 
 Deno.test("pauseFailovers() reads the node after an unknown outcome", async () => {

@@ -1,5 +1,6 @@
 import type { ClusterSnapshot } from "../../../../src/cluster/snapshot.ts";
 import { countWorkers } from "../../../../src/cluster/collect/worker_count.ts";
+import type { FailsafeStatus } from "../../../../src/election/leadership.ts";
 import {
   candidate,
   election,
@@ -18,6 +19,11 @@ export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reaso
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
 export const BLIND = { kind: "unreadable", isNeeded: true, problem: "permission denied" } as const;
+
+function inFailsafe(failsafe: FailsafeStatus): typeof LEADER {
+  const answer = LEADER.answer as ReturnType<typeof reports>;
+  return { ...LEADER, answer: { ...answer, status: { ...answer.status, failsafe } } };
+}
 
 /** Snapshots with exactly one finding, and its sentence. */
 export const SITUATIONS: readonly [
@@ -416,6 +422,26 @@ export const SITUATIONS: readonly [
     "masters-disconnected",
     { masters: [LEADER, master("b:8081", reports({ connection: "suspended" }))] },
     /^b:8081 has no connection to ZooKeeper \(suspended\) and cannot lead$/,
+  ],
+  [
+    "failsafe-active",
+    {
+      masters: [
+        inFailsafe({ kind: "active", members: [] }),
+        master("b:8081", reports({ connection: "suspended" })),
+      ],
+    },
+    /^a:8081 leads in failsafe mode, because ZooKeeper does not acknowledge/,
+  ],
+  [
+    "failsafe-off",
+    {
+      masters: [
+        inFailsafe({ kind: "off", members: [], problem: "why" }),
+        master("b:8081", reports({})),
+      ],
+    },
+    /^Failsafe mode is off, so a:8081 stops leading if ZooKeeper fails: why$/,
   ],
   [
     "virtual-ip-unusable",

@@ -1,0 +1,69 @@
+import { Buffer } from "node:buffer";
+import { createHmac, timingSafeEqual } from "node:crypto";
+import { fields, parseObject } from "../json_document.ts";
+import { type Member, parseTerms, type PromiseTerms } from "./record.ts";
+
+/** A request for a promise. No secret is sent, because any program may listen on the port of a dead master. */
+export interface SignedRequest {
+  /** The terms and a nonce as JSON. */
+  payload: string;
+  /** One for each key, so that keys can be replaced host by host. */
+  signatures: string[];
+}
+
+/** The connection of a master to the others. */
+export interface Peers {
+  /** The secrets that masters share. Without any, the key is the ID that a member has registered in ZooKeeper. */
+  secrets(): readonly string[];
+  /** Returns the body of the answer; rejects unless the request was accepted. */
+  send(participant: string, request: SignedRequest, signal: AbortSignal): Promise<unknown>;
+}
+
+const MAX_SIGNATURES = 32;
+
+/** Signs and verifies the messages to and from one member of one cluster. */
+export class Signer {
+  readonly #keys: readonly string[];
+  readonly #scope: readonly string[];
+
+  constructor(member: Member, { cluster, peers }: { cluster: string; peers: Peers }) {
+    const secrets = peers.secrets();
+    this.#keys = secrets.length > 0 ? secrets : [member.memberId];
+    this.#scope = [cluster, member.participant];
+  }
+
+  request(terms: PromiseTerms): SignedRequest {
+    const nonce = crypto.randomUUID();
+    const payload = JSON.stringify({ ...terms, epoch: String(terms.epoch), nonce });
+    const keys = this.#keys.slice(0, MAX_SIGNATURES);
+    return { payload, signatures: keys.map((key) => this.#sign(key, "request", payload)) };
+  }
+
+  /** The terms of an authentic request, and the signature that accepts them. */
+  open(request: unknown): { terms: PromiseTerms; signature: string } | undefined {
+    const { payload, signatures } = fields(request);
+    if (typeof payload !== "string" || !Array.isArray(signatures)) return undefined;
+    const key = this.#keyOf(signatures.slice(0, MAX_SIGNATURES), "request", payload);
+    if (key === undefined) return undefined;
+    const terms = parseTerms(parseObject(Buffer.from(payload)));
+    return terms && { terms, signature: this.#sign(key, "promise", payload) };
+  }
+
+  /** Whether the member has accepted this very request. */
+  isPromise(answer: unknown, { payload }: SignedRequest): boolean {
+    return this.#keyOf([fields(answer).signature], "promise", payload) !== undefined;
+  }
+
+  #keyOf(signatures: readonly unknown[], kind: string, payload: string): string | undefined {
+    const given = signatures.flatMap((one) => typeof one === "string" ? [Buffer.from(one)] : []);
+    return this.#keys.find((key) => {
+      const expected = Buffer.from(this.#sign(key, kind, payload));
+      return given.some((one) => one.length === expected.length && timingSafeEqual(one, expected));
+    });
+  }
+
+  #sign(key: string, kind: string, payload: string): string {
+    const text = JSON.stringify([kind, ...this.#scope, payload]);
+    return createHmac("sha256", key).update(text).digest("hex");
+  }
+}

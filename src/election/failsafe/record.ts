@@ -1,0 +1,157 @@
+import { isZkError, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
+import { type Candidate, isForeign, STATE_COMMAND } from "../candidates.ts";
+import { fields, parseObject } from "../json_document.ts";
+import type { ElectionLayout } from "../layout.ts";
+import type { RegisteredMaster } from "../registration.ts";
+
+/** A master that can give promises. */
+export interface Member {
+  /** `host:port` of its web port. */
+  participant: string;
+  /** Random for each process. */
+  memberId: string;
+}
+
+/** Orders all records of a cluster: the epoch of a leader, and the number of its write. */
+export interface Revision {
+  epoch: bigint;
+  serial: number;
+}
+
+/** Who takes part in failsafe mode. */
+export interface Membership {
+  /** The leader and all masters that may succeed it. If it is empty, the mode is off. */
+  members: readonly Member[];
+  /** Candidates that ignore the record. They stay listed, because they may return at any time. */
+  incompatible: readonly string[];
+  /** The masters that were ever seen to support the mode. */
+  known: readonly string[];
+}
+
+/** The persistent node in which a leader announces on whose promises it may rely. */
+export interface FailsafeRecord extends Revision, Membership {
+  leader: string;
+  /** The duration of the promises that it requests. */
+  promiseMs: number;
+}
+
+const FORMAT = 1;
+/** Limits the delay that a record or a request can cause. */
+export const MAX_PROMISE_MS = 600_000;
+const MAX_KNOWN = 100;
+const FOREIGN = "a candidate other than masterd";
+
+export function isLater(left: Revision, right: Revision): boolean {
+  return left.epoch === right.epoch ? left.serial > right.serial : left.epoch > right.epoch;
+}
+
+export function encodeRecord(record: FailsafeRecord): Uint8Array {
+  const document = { format: FORMAT, ...record, epoch: String(record.epoch) };
+  return new TextEncoder().encode(JSON.stringify(document));
+}
+
+/** Undefined for anything but a record, such as the empty node after a reset. */
+export function decodeRecord(bytes: Uint8Array): FailsafeRecord | undefined {
+  const document = parseObject(bytes);
+  const { format, members, incompatible, known } = document;
+  const terms = parseTerms(document);
+  if (format !== FORMAT || terms === undefined) return undefined;
+  if (!Array.isArray(members) || !members.every(isMember)) return undefined;
+  if (!Array.isArray(incompatible) || !incompatible.every(isName)) return undefined;
+  if (!Array.isArray(known) || !known.every(isName)) return undefined;
+  return { ...terms, members, incompatible, known };
+}
+
+/** What a leader repeats from its record in each request. */
+export type PromiseTerms = Omit<FailsafeRecord, keyof Membership>;
+
+export function parseTerms(
+  { leader, epoch, serial, promiseMs }: Record<string, unknown>,
+): PromiseTerms | undefined {
+  if (!isName(leader) || typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
+  if (typeof serial !== "number" || typeof promiseMs !== "number") return undefined;
+  if (promiseMs < 0 || promiseMs > MAX_PROMISE_MS) return undefined;
+  return { leader, epoch: BigInt(epoch), serial, promiseMs };
+}
+
+/** The record and the version of its node, in one request. Only an existing node is watched. */
+export async function readRecord(
+  zk: ZooKeeper,
+  path: string,
+  options: { watch?: Watcher; signal: AbortSignal },
+): Promise<{ record?: FailsafeRecord; version?: number }> {
+  try {
+    const { data, stat: { version } } = await zk.getData(path, options);
+    return { record: decodeRecord(data), version };
+  } catch (error) {
+    if (isZkError(error, "NoNode")) return {};
+    throw error;
+  }
+}
+
+/**
+ * Forgets absent candidates. Members are only removed by force, because the leader may rely on them;
+ * it removes dead ones itself.
+ */
+export function resetRecord(
+  zk: ZooKeeper,
+  { layout, isForced, signal }: { layout: ElectionLayout; isForced: boolean; signal: AbortSignal },
+): Promise<{ kind: "reset" } | { kind: "refused"; leader: string }> {
+  return retryOnConnectionLoss(async () => {
+    await zk.sync(layout.failsafe, { signal });
+    const { record, version } = await readRecord(zk, layout.failsafe, { signal });
+    if (record?.members.length && !isForced) return { kind: "refused", leader: record.leader };
+    if (record) await zk.setData(layout.failsafe, new Uint8Array(), { version, signal });
+    return { kind: "reset" };
+  }, { signal });
+}
+
+/** Decides on the next membership; `problem` says why the mode is off. */
+export function planMembership(
+  previous: Membership,
+  { masters, queue, masterCount }: {
+    masters: readonly RegisteredMaster[];
+    queue: readonly Candidate[];
+    masterCount: number;
+  },
+): Membership & { problem?: string } {
+  const running = masters.flatMap(({ participant, memberId }) =>
+    memberId === undefined ? [] : [{ participant, memberId }]
+  );
+  const names = new Set(running.map(({ participant }) => participant));
+  const members = [...running, ...previous.members.filter((old) => !names.has(old.participant))]
+    .sort((left, right) => left.participant < right.participant ? -1 : 1);
+  const strangers = queue.map(({ participant }) => participant)
+    .filter((name) =>
+      !name.startsWith(STATE_COMMAND) && !members.some((one) => one.participant === name)
+    );
+  const incompatible = [
+    ...new Set([
+      ...previous.incompatible.filter((name) => !names.has(name)),
+      ...masters.filter((one) => one.memberId === undefined).map((one) => one.participant),
+      ...strangers.some(isForeign) ? [FOREIGN] : [],
+    ]),
+  ].sort();
+  const known = [...new Set([...previous.known, ...names])].slice(-MAX_KNOWN);
+  const off = (problem: string) => ({ members: [], incompatible, known, problem });
+  if (incompatible.length > 0) return off(`it is not supported by ${incompatible.join(", ")}`);
+  if (strangers.length > 0) return off(`${strangers[0]} has not registered as a master`);
+  if (names.size < running.length) return off("two masters have registered the same address");
+  // The others may run an older version behind a partition.
+  if (known.length < masterCount) {
+    return off(
+      `only ${known.length} of the ${masterCount} masters in conf/masters have joined yet`,
+    );
+  }
+  // A record with the leader alone would keep all others from taking over after its crash.
+  if (members.length < 2 && masterCount !== 1) return off("no other master is running");
+  return { members, incompatible, known };
+}
+
+function isMember(value: unknown): value is Member {
+  return isName(fields(value).participant) && isName(fields(value).memberId);
+}
+
+function isName(value: unknown): value is string {
+  return typeof value === "string";
+}

@@ -1,0 +1,144 @@
+import { type Acl, ChangeListener, isFinal, isZkError, type TransactionStep } from "zookeeper";
+import { asError } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import { readCandidates } from "../candidates.ts";
+import type { ElectionLayout } from "../layout.ts";
+import type { LeadershipFence } from "../leadership.ts";
+import { readRegistrations } from "../registration.ts";
+import { notifyAt } from "../switchover/candidate.ts";
+import type { Promises } from "./promises.ts";
+import { encodeRecord, type Membership, planMembership, readRecord } from "./record.ts";
+
+export interface RecordKeeperOptions {
+  layout: ElectionLayout;
+  acl: readonly Acl[];
+  /** If false, only the members that a former leader has left are removed. */
+  isEnabled: boolean;
+  /** The number of configured masters; 0 if it is unknown. */
+  masterCount: number;
+  promises: Promises;
+  /** Stops relying on promises if the lease of the session allows it; returns whether it does. */
+  dropPromises: () => boolean;
+  /** Called when the record is up to date, or cannot be written. */
+  onSettled: () => void;
+}
+
+/** A member without a session is removed after this time. Until then it can return and take over. */
+export const REMOVAL_DELAY_MS = 30_000;
+const RETRY_MS = 1000;
+const NOBODY: Membership = { members: [], incompatible: [], known: [] };
+
+/** Keeps the record equal to the running masters: rules 1 and 2 of the proof in promises.ts. */
+export class RecordKeeper {
+  readonly #options: RecordKeeperOptions;
+  /** When each absent member will be removed. */
+  #removals = new Map<string, number>();
+  #changes: ChangeListener | undefined;
+  #written = NOBODY;
+  #problem: string | undefined;
+
+  constructor(options: RecordKeeperOptions) {
+    this.#options = options;
+  }
+
+  /** Why the mode is off, or the record is outdated. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** Writes a new revision if promises were requested, so that they cannot delay a failover. */
+  releaseMembers(): void {
+    if (this.#options.promises.wereRequested) this.#changes?.notify();
+  }
+
+  /** Runs until the signal aborts or the session ends. Never rejects. */
+  async run(fence: LeadershipFence, signal: AbortSignal): Promise<void> {
+    using changes = this.#changes = new ChangeListener(fence.zk);
+    while (!signal.aborted && !isFinal(fence.zk.state)) {
+      changes.reset();
+      const nextAt = await this.#update(fence, { watch: changes.notify, signal }).catch((error) => {
+        const isPassing = isZkError(error, "ConnectionLoss", "SessionExpired", "BadVersion");
+        if (!isPassing && !signal.aborted) this.#report(asError(error).message);
+        return monotonicNow() + RETRY_MS;
+      });
+      using _ = notifyAt(changes, nextAt);
+      await changes.next(signal).catch(() => {});
+    }
+  }
+
+  /** Lets any master take over immediately. The command must have stopped. If this fails, members still can. */
+  async clear(fence: LeadershipFence, signal: AbortSignal): Promise<void> {
+    if (this.#written.members.length === 0) return;
+    await this.#write(fence, { ...this.#written, members: [] }, { version: -1, signal })
+      .catch(() => {});
+  }
+
+  /** Returns when to update again at the latest. */
+  async #update(
+    fence: LeadershipFence,
+    options: { watch: () => void; signal: AbortSignal },
+  ): Promise<number | undefined> {
+    const { layout, promises, isEnabled, dropPromises } = this.#options;
+    const { record, version } = await readRecord(fence.zk, layout.failsafe, options);
+    const stored = record ?? NOBODY;
+    if (!isEnabled && stored.members.length === 0) return undefined;
+    const { epoch, serial } = promises.terms;
+    if (record?.epoch !== epoch) promises.settle([]);
+    const { problem, ...wanted } = await this.#plan(fence, stored, options);
+    const isLatest = record?.epoch === epoch && record.serial === serial;
+    if (problem !== undefined) promises.settle([]);
+    else if (isLatest) promises.settle(stored.members);
+    if (isLatest && isSame(stored, wanted) && !promises.wereRequested) {
+      this.#report(problem);
+      return this.#removals.size > 0 ? Math.min(...this.#removals.values()) : undefined;
+    }
+    if (!dropPromises()) return monotonicNow() + RETRY_MS;
+    await this.#write(fence, wanted, { version, signal: options.signal });
+    return monotonicNow();
+  }
+
+  async #plan(
+    { zk }: LeadershipFence,
+    { members, incompatible, known }: Membership,
+    options: { watch: () => void; signal: AbortSignal },
+  ): Promise<Membership & { problem?: string }> {
+    const { layout, isEnabled, masterCount } = this.#options;
+    if (!isEnabled) return { members: [], incompatible, known };
+    const [queue, masters] = await Promise.all([
+      readCandidates(zk, layout, options),
+      readRegistrations(zk, layout.masters, options),
+    ]);
+    const now = monotonicNow();
+    const absent = members.map(({ participant }) => participant)
+      .filter((name) => !masters.some(({ participant }) => participant === name));
+    this.#removals = new Map(
+      absent.map((name) => [name, this.#removals.get(name) ?? now + REMOVAL_DELAY_MS]),
+    );
+    const kept = members.filter((one) => now < (this.#removals.get(one.participant) ?? Infinity));
+    return planMembership({ members: kept, incompatible, known }, { masters, queue, masterCount });
+  }
+
+  async #write(
+    fence: LeadershipFence,
+    membership: Membership,
+    { version, signal }: { version: number | undefined; signal: AbortSignal },
+  ): Promise<void> {
+    const { layout: { failsafe: path }, acl, promises } = this.#options;
+    const data = encodeRecord({ ...promises.revise(membership.members), ...membership });
+    const step: TransactionStep = version === undefined
+      ? { kind: "create", path, data, acl }
+      : { kind: "setData", path, data, version };
+    this.#written = membership;
+    await fence.zk.multi([{ kind: "check", path: fence.path }, step], { signal });
+  }
+
+  #report(problem: string | undefined): void {
+    this.#problem = problem;
+    this.#options.onSettled();
+  }
+}
+
+function isSame(left: Membership, right: Membership): boolean {
+  const text = (one: Membership) => JSON.stringify([one.members, one.incompatible, one.known]);
+  return text(left) === text(right);
+}
