@@ -1,5 +1,5 @@
 import type { Acl } from "zookeeper";
-import { withLimit } from "../../async/abortable.ts";
+import { aborted, withLimit } from "../../async/abortable.ts";
 import { AnySignal } from "../../async/any_signal.ts";
 import { LatestValue } from "../../async/latest_value.ts";
 import { runTogether } from "../../async/run_together.ts";
@@ -20,6 +20,7 @@ import {
 import type { Leadership } from "../../election/leadership.ts";
 import type { NodeStatus } from "../../http/status.ts";
 import type { Logger } from "../../log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import type { LeadershipEnd } from "../role.ts";
 import type { FencedLeadership } from "../state/state_service.ts";
@@ -56,6 +57,8 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   readonly #failoverTimer = new FailoverTimer();
   readonly #leaderChange = new LatestValue<LeaderChange | undefined>(undefined);
   #written: WrittenHistory & { epoch: string } | undefined;
+  /** Since when the command is not ready: its stop signal, or its failure. */
+  #downSince: number | undefined;
   #lastEnding: Promise<void> = Promise.resolve();
 
   constructor(options: HistoryWriterOptions) {
@@ -80,6 +83,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     const ending = endingOf(leadership, end);
     this.#written = undefined;
     const endedAt = new Date().toISOString();
+    const stopMs = this.#downSince && Math.round(monotonicNow() - this.#downSince);
     const leaderships = withEnded(written.leaderships, {
       epoch,
       endedAt,
@@ -104,7 +108,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   }
 
   async follow(
-    { leader, connection, heartbeat }: FollowedValues,
+    { leader, connection, heartbeat, command }: FollowedValues,
     signal: AbortSignal,
   ): Promise<void> {
     await runTogether([
@@ -119,8 +123,19 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
           this.#leaderChange.set(this.#failoverTimer.leaderChange);
         }
       },
+      (signal) => command ? this.#followCommand(command, signal) : aborted(signal),
       (signal) => this.#recordAll(signal),
     ], signal);
+  }
+
+  async #followCommand(
+    command: NonNullable<FollowedValues["command"]>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    for await (const state of command.changes({ signal })) {
+      if (state.kind === "running" && state.isReady) this.#downSince = undefined;
+      else this.#downSince ??= monotonicNow();
+    }
   }
 
   async #recordAll(signal: AbortSignal): Promise<void> {
@@ -156,7 +171,10 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       cause ??= causeOf({ newest, predecessor }, { ask: this.#options.ask, signal });
       const isNewest = String(predecessor?.details?.epoch) === newest?.epoch;
       const endedAt = isNewest ? leaderChange.endedAt : null;
-      return withBegun(leaderships, this.#begun(published, leaderChange, await cause), { endedAt });
+      // Each host measures its part with its own clock.
+      const stopMs = isNewest ? newest?.stopMs ?? 0 : 0;
+      const gapMs = leaderChange.gapMs === null ? null : leaderChange.gapMs + stopMs;
+      return withBegun(leaderships, this.#begun(published, gapMs, await cause), { endedAt });
     };
     const written = await changeHistory(this.#keeper(fence), add, signal);
     this.#written = { ...written, epoch: String(published.leadership.epoch) };
@@ -164,7 +182,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
 
   #begun(
     { leadership: { epoch, fence }, publishedAt }: PublishedLeadership,
-    { gapMs }: LeaderChange,
+    gapMs: number | null,
     cause: LeadershipCause,
   ): PastLeadership {
     const { host, webuiPort: port, pid, startedAt } = this.#options.node();
