@@ -133,8 +133,22 @@ function resolveZooKeeper(
     server: resolver.get(KEYS.zookeeperServer),
     connectionTimeoutMs: resolver.get(KEYS.connectionTimeout),
     ...resolveAccess(resolver, context),
-    tolerateSuspendedConnections: resolver.get(KEYS.tolerateSuspendedConnections),
+    ...resolveOutages(resolver),
   };
+}
+
+function resolveOutages(
+  resolver: SettingResolver,
+): Pick<ZooKeeperConfiguration, "tolerateSuspendedConnections" | "isFailsafe"> {
+  const tolerateSuspendedConnections = resolver.get(KEYS.tolerateSuspendedConnections);
+  if (!resolver.get(KEYS.failsafe)) return { tolerateSuspendedConnections };
+  if (!tolerateSuspendedConnections) {
+    resolver.warn(
+      KEYS.failsafe,
+      `has no effect, because ${KEYS.tolerateSuspendedConnections.name} is false; remove one of them`,
+    );
+  }
+  return { tolerateSuspendedConnections, isFailsafe: tolerateSuspendedConnections };
 }
 
 function resolveHeartbeat(resolver: SettingResolver): Configuration["heartbeat"] {

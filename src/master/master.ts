@@ -2,7 +2,9 @@ import { aborted } from "../async/abortable.ts";
 import { LatestValue } from "../async/latest_value.ts";
 import { runTogether } from "../async/run_together.ts";
 import { MAX_WORKERS } from "../cluster/cluster_document.ts";
+import { reloadConfiguredCluster } from "../cluster/collect/configured_cluster.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { formatHostPort } from "../config/host_port.ts";
 import { serviceAddressOn } from "../config/service_keys.ts";
 import { leaderConfinement } from "../daemon/command_confinement.ts";
 import { loadHighAvailability } from "../daemon/high_availability/open.ts";
@@ -16,6 +18,7 @@ import { reportToServiceManager, type ServiceManager } from "../daemon/service_m
 import { statusLine } from "../daemon/status_line.ts";
 import { statusToken, TokenFile } from "../daemon/token_file.ts";
 import { WebClient } from "../daemon/web_client.ts";
+import type { Peers } from "../election/failsafe/messages.ts";
 import {
   type LeaderAddress,
   leaderAddress,
@@ -27,6 +30,7 @@ import { RESUME_CHECK_MS } from "../os/clock.ts";
 import type { Confinement } from "../process/confinement.ts";
 import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
+import { failsafePeers } from "./failsafe_calls.ts";
 import type { LeaderHeartbeat } from "./history/leader_heartbeat.ts";
 import { type LeaderCommand, openLeaderCommand } from "./leader_command.ts";
 import { type Candidate, takePartInElections } from "./leader_lifecycle.ts";
@@ -122,6 +126,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       cluster: watch.calls,
       metrics: async () => metrics.read(await watch.findings()),
       switchovers,
+      member: () => master.components?.services.member,
       access,
     }),
   });
@@ -151,6 +156,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
 
   const components = await openComponents(options, {
     openServices,
+    peers: failsafePeers(webClient, tokenFile),
     confinement,
     commandPort,
     master,
@@ -182,8 +188,9 @@ interface Components {
 
 async function openComponents(
   options: MasterOptions,
-  { openServices, confinement, commandPort, master, metrics, watch, stack, signal }: {
+  { openServices, peers, confinement, commandPort, master, metrics, watch, stack, signal }: {
     openServices: Awaited<ReturnType<typeof loadHighAvailability>>;
+    peers: Peers;
     commandPort: number | undefined;
     confinement: Confinement;
     master: Master;
@@ -194,7 +201,10 @@ async function openComponents(
   },
 ): Promise<Components> {
   const { configuration, logger } = options;
-  const { address: { webuiPort }, startedAt } = master;
+  const { address: { host, webuiPort }, startedAt } = master;
+  const masterCount = configuration.zookeeper.isFailsafe
+    ? (await reloadConfiguredCluster(configuration)).masters.length
+    : 0;
   // Only ZooKeeper has sessions that outlive the process that opened them.
   const recorder = configuration.highAvailability.mode.kind === "zookeeper"
     ? stack.use(await openSessionRecorder(options, { webuiPort, signal }))
@@ -205,6 +215,7 @@ async function openComponents(
       signal,
       onSession: recorder?.sessionOpened,
       observer: metrics,
+      master: { participant: formatHostPort({ host, port: webuiPort }), peers, masterCount },
       startedAt,
     }),
   );
@@ -367,6 +378,7 @@ class Master {
     const { kind, problem } = state?.access?.files ?? {};
     const filesProblem = kind === "unrestorable" ? problem : undefined;
     return this.#programProblem ?? this.#electionProblem ?? services?.leaseProblem ??
+      services?.member?.problem ??
       virtualIps?.fatalProblem ?? filesProblem ?? (needsState ? state?.access?.problem : undefined);
   }
 

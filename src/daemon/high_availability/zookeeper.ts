@@ -36,7 +36,7 @@ const REFUSED_PAUSE = { initialMs: 1000, maxMs: 30_000 };
 
 /** Elects and finds leaders with ZooKeeper. Returns immediately and connects in the background. */
 export function openZooKeeperServices(
-  configuration: Configuration,
+  configuration: Pick<Configuration, "zookeeper">,
   options: Omit<OpenOptions, "signal">,
 ): HighAvailabilityServices {
   return new ZooKeeperServices(configuration, options);
@@ -62,7 +62,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   #pauses = backoff(REFUSED_PAUSE);
 
   constructor(
-    configuration: Configuration,
+    configuration: Pick<Configuration, "zookeeper">,
     options: Omit<OpenOptions, "signal">,
   ) {
     this.#configuration = configuration.zookeeper;
