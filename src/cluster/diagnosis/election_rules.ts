@@ -67,6 +67,7 @@ export const ELECTION_RULES: readonly Rule[] = [
   }),
   rule({
     name: "paused-without-leader",
+    kind: "no-leader",
     severity: "critical",
     when: (snapshot) =>
       publishedLeader(snapshot) === undefined ? seenElection(snapshot)?.pause : undefined,

@@ -74,6 +74,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
   }),
   rule({
     name: "no-quorum",
+    kind: "election-unreachable",
     severity: "critical",
     when: withoutQuorum,
     onlyWarns: (_, snapshot) => failsafeLeader(snapshot, "active") !== undefined,
