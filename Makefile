@@ -28,8 +28,9 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; 
 	@tools/interop_extra_secure.sh
 	@tools/interop_extra_programs.sh
 
-faults: build ## Fault tests: kills, partitions, freezes, restarts; takes more than an hour
+faults: build ## Fault tests: kills, partitions, freezes, restarts; takes several hours
 	@tools/faults.sh
+	@tools/faults.sh hosts
 
 bench: build ## Compares with other ZooKeeper clients and Apache's server
 	@tools/bench.sh

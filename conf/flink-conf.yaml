@@ -168,7 +168,8 @@ rest.bind-address: localhost
 
 # Health check of the leader's command: a port, a URL, or another command that exits with 0. The leader is published
 # after the first successful check, and the check is repeated while it leads. Default: no health check.
-# masterd.jobmanager.ready: http://localhost:9000/ready
+# masterd.jobmanager.ready: https://localhost:9000/ready
+# masterd.jobmanager.ready-ca-file: conf/app-ca.pem
 # masterd.jobmanager.ready-timeout: 60 s
 # masterd.jobmanager.health-interval: 5 s
 # masterd.jobmanager.health-timeout: 5 s

@@ -13,6 +13,7 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
     notes: [
       "Each host gets a master and a worker; without hosts, this one gets two masters and a worker. ZooKeeper runs",
       "on the first three hosts, or on the first one if there are fewer. -D and -z are written to flink-conf.yaml.",
+      "The default failover time is 4s; with --virtual-ip 6s, with --after-stop 8s, with --zookeeper 10s.",
       "",
       "Exits with 1 and writes nothing if a host has an error, or if your changes to a file would be lost.",
     ],
@@ -27,6 +28,26 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
         kind: "text",
         placeholder: "CHECK",
         summary: "Health check of that command: a port, a URL or a command",
+      },
+      "before-start": {
+        kind: "text",
+        placeholder: "COMMAND",
+        summary: "Runs before each start of that command",
+      },
+      "after-stop": {
+        kind: "text",
+        placeholder: "COMMAND",
+        summary: "Runs after that command has exited",
+      },
+      "virtual-ip": {
+        kind: "text",
+        placeholder: "ADDRESS",
+        summary: "Address of the leader, such as 10.0.0.9/24 on eth0",
+      },
+      "failover-time": {
+        kind: "text",
+        placeholder: "DURATION",
+        summary: "Time until a lost host is replaced; at least 2s",
       },
       "worker-command": {
         kind: "text",
@@ -88,7 +109,11 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
   "stop-cluster": {
     summary: "Stops the workers, then the standbys, then the leader",
     scriptUsage: "stop-cluster.sh",
-    notes: ["With masterd.cluster.managed, it then stops ZooKeeper.", "", ...HOST_NOTES],
+    notes: [
+      "With masterd.cluster.managed, it then stops ZooKeeper, unless others use it.",
+      "",
+      ...HOST_NOTES,
+    ],
     options: COMMON,
     examples: [["stop-cluster", "Stop the daemons on all hosts"]],
     load: async () => (await import("./commands/cluster_control.ts")).stopCluster,

@@ -23,11 +23,12 @@ export function longestStopGrace(terms: LeaseTerms): number {
 }
 
 /** Checks the durations that determine the lease; without ZooKeeper there is no lease. */
-export function checkLease(loaded: Loaded): Findings {
+export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
   const report = { problems: [] as Problem[], warnings: [] as Problem[] };
   if (!isZooKeeper(loaded)) return report;
-  checkTicks(loaded, report);
-  checkStopGrace(loaded, report);
+  const granted = grantedTerms(loaded.configuration.zookeeper, zooCfg);
+  checkTicks(loaded, granted, report);
+  checkStopGrace(loaded, granted, report);
   checkAfterStop(loaded, report);
   checkVirtualIp(loaded, report);
   return report;
@@ -92,7 +93,11 @@ interface Collected {
   readonly warnings: Problem[];
 }
 
-function checkTicks({ configuration, places }: Loaded, { problems, warnings }: Collected): void {
+function checkTicks(
+  { configuration, places }: Loaded,
+  granted: LeaseTerms,
+  { problems, warnings }: Collected,
+): void {
   const { sessionTimeoutMs, tickTimeMs } = configuration.zookeeper;
   const tickPlace = places.get(TICK_TIME);
   const facts = `servers with ticks of ${tickTimeMs} ms grant sessions of ${2 * tickTimeMs} ms ` +
@@ -106,14 +111,14 @@ function checkTicks({ configuration, places }: Loaded, { problems, warnings }: C
       `a smaller tickTime and set ${TICK_TIME} to the same`;
     const place = places.get(SESSION_TIMEOUT);
     warnings.push({ ...place, key: SESSION_TIMEOUT, message: `${facts}: ${advice}` });
-  } else if (sessionTimeoutMs > 20 * tickTimeMs && tickPlace !== undefined) {
-    const advice = `they will shorten it to ${20 * tickTimeMs} ms unless their ` +
+  } else if (sessionTimeoutMs > granted.sessionTimeoutMs && tickPlace !== undefined) {
+    const advice = `they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
       "maxSessionTimeout allows more";
     warnings.push({ ...tickPlace, key: TICK_TIME, message: `${facts}: ${advice}` });
   }
 }
 
-function checkStopGrace(loaded: Loaded, findings: Collected): void {
+function checkStopGrace(loaded: Loaded, granted: LeaseTerms, findings: Collected): void {
   const { zookeeper, jobmanager: { command } } = loaded.configuration;
   if (command === undefined) return;
   const { stopGraceMs } = command;
@@ -123,7 +128,6 @@ function checkStopGrace(loaded: Loaded, findings: Collected): void {
     findings.problems.push({ ...place, key: STOP_GRACE, message });
     return;
   }
-  const granted = grantedTerms(zookeeper);
   if (stopGraceMs <= longestStopGrace(granted)) return;
   const message = "if the servers shorten the session timeout to 20 ticks: " +
     `${graceFacts(stopGraceMs, granted)}, or set the servers' maxSessionTimeout`;

@@ -4,7 +4,13 @@ import { fields, isPort, parseObject } from "./json_document.ts";
 export type Ending = "switchover" | "stopped" | "command failed";
 
 /** Why a leadership started: the reason for the end of the previous one. */
-export type LeadershipCause = Ending | "first" | "crashed" | "expired" | "unknown";
+export type LeadershipCause =
+  | Ending
+  | "first"
+  | "crashed"
+  | "expired"
+  | "zookeeper unavailable"
+  | "unknown";
 
 /** A leadership in the history. All times are for display only. */
 export interface PastLeadership {
@@ -53,6 +59,7 @@ const CAUSES: readonly LeadershipCause[] = [
   "first",
   "crashed",
   "expired",
+  "zookeeper unavailable",
   "unknown",
 ];
 const ENDINGS: readonly Ending[] = ["switchover", "stopped", "command failed"];

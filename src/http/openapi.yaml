@@ -843,7 +843,16 @@ components:
           type: [number, "null"],
           description: The time without service before it; null if unknown,
         }
-        cause: { enum: [first, switchover, stopped, crashed, expired, command failed, unknown] }
+        cause:
+          enum:
+            - first
+            - switchover
+            - stopped
+            - crashed
+            - expired
+            - zookeeper unavailable
+            - command failed
+            - unknown
     Pause:
       type: object
       required: [since, by, reason]

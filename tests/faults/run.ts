@@ -11,7 +11,7 @@ import { TEST_GROUPS } from "./test_groups.ts";
 import type { ScenarioContext } from "./scenarios/scenario.ts";
 
 const USAGE = `Usage: tools/faults.sh [GROUP...] [OPTIONS]
-       tools/faults.sh service --help
+       tools/faults.sh hosts|service --help
 
 Groups of tests, by default all: ${Object.keys(TEST_GROUPS).join(", ")}
 

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { appendFile, readFile, rename } from "node:fs/promises";
+import { connect } from "zookeeper";
 import { freePort } from "../support/ports.ts";
 import { SilentServer } from "../support/silent_server.ts";
+import { testTimeout } from "../support/test_timeout.ts";
 import { fakeSsh, Installation, type Outcome, run } from "./installation.ts";
 
 async function unpacked(): Promise<Installation> {
@@ -73,4 +75,40 @@ Deno.test("init creates tokens once for a new cluster of several hosts, and none
   await initHosts("-D", "masterd.token-file=");
   await initHosts();
   assert.doesNotMatch(await readFile(conf, "utf8"), /token/);
+});
+
+Deno.test("stop-cluster leaves ZooKeeper running while others use it", async () => {
+  await using first = await unpacked();
+  await using second = await unpacked();
+  const port = freePort();
+  const succeed = async (installation: Installation, ...args: string[]) => {
+    const environment = { MASTERD_HOME: installation.home };
+    const { code, lines, errors } = await run(installation.path("masterd"), args, { environment });
+    assert.equal(code, 0, errors);
+    return lines.join("\n");
+  };
+  const start = async (installation: Installation, options: string) => {
+    await succeed(
+      installation,
+      "init",
+      "--skip-checks",
+      `localhost:${freePort()}`,
+      ...options.split(" "),
+    );
+    await succeed(installation, "start-cluster");
+  };
+  await start(first, `--zookeeper-port ${port} -D masterd.zookeeper.server=embedded`);
+  await start(second, `--zookeeper localhost:${port} -z /two localhost:${freePort()}`);
+  await succeed(second, "status", "--wait=60");
+  assert.match(
+    await succeed(first, "stop-cluster"),
+    /keeps running for 1 other cluster: \/flink\/two\./,
+  );
+  await succeed(second, "status", "--wait=60");
+  await succeed(second, "stop-cluster");
+  {
+    await using _ = await connect(`localhost:${port}`, { signal: testTimeout() });
+    assert.match(await succeed(first, "stop-cluster"), /keeps running for 1 other client\./);
+  }
+  assert.match(await succeed(first, "stop-cluster"), /Stopping zookeeper/);
 });

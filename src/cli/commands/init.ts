@@ -47,6 +47,9 @@ import type { Options } from "../options.ts";
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
   "ready": KEYS.jobmanagerReady,
+  "before-start": KEYS.jobmanagerBeforeStart,
+  "after-stop": KEYS.jobmanagerAfterStop,
+  "virtual-ip": KEYS.virtualIp,
   "worker-command": KEYS.taskmanagerCommand,
   "storage-dir": KEYS.storageDir,
   "zookeeper": KEYS.quorum,

@@ -54,7 +54,7 @@ export async function runPreflight(
   const isLocal = localHostTest();
   const findings = joinFindings([
     files,
-    checkLease(loaded),
+    checkLease(loaded, installation.zooCfg),
     { problems: [], warnings: checkFailoverTiming(installation) },
     checkZooKeeperAccess(loaded),
     { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },

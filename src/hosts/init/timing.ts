@@ -58,9 +58,10 @@ function readSettings(
     return text ? problems.attempt({ key: name }, () => parse(text, { homeDir: "/" })) : undefined;
   };
   const isSet = ({ name }: Key<unknown>) => Boolean(given.get(name)?.trim());
+  const { jobmanagerAfterStop: hook, jobmanagerAfterStopTimeout: hookTimeout } = KEYS;
   const needs = {
     stopGraceMs: read(KEYS.jobmanagerStopGrace),
-    afterStopMs: 0,
+    afterStopMs: isSet(hook) ? read(hookTimeout, hookTimeout.default)! : 0,
     hasVirtualIp: isSet(KEYS.virtualIp),
   };
   const settings = { needs, sessionMs: read(KEYS.sessionTimeout), tickMs: read(KEYS.tickTime) };

@@ -16,10 +16,12 @@ export type AskLeader = (
  * of the former leader to find out whether its process is still running.
  */
 export async function causeOf(
-  { newest, predecessor }: {
+  { newest, predecessor, followsOutage = false }: {
     newest: PastLeadership | undefined;
     /** The leader that was observed before. */
     predecessor: LeaderInformation | undefined;
+    /** This master had no connection to ZooKeeper shortly before. */
+    followsOutage?: boolean;
   },
   { ask = requestStatus, signal }: { ask?: AskLeader; signal: AbortSignal },
 ): Promise<LeadershipCause> {
@@ -30,7 +32,9 @@ export async function causeOf(
   if (newest.ending !== null) return newest.ending;
   if (newest.process === null) return "unknown";
   try {
-    return causeFromStatus(newest.process, (await ask(newest, { signal })).status);
+    return causeFromStatus(newest.process, (await ask(newest, { signal })).status, {
+      followsOutage,
+    });
   } catch (error) {
     signal.throwIfAborted();
     return causeFromError(error);
@@ -41,12 +45,14 @@ export async function causeOf(
 function causeFromStatus(
   process: NonNullable<PastLeadership["process"]>,
   status: MasterStatus | undefined,
+  { followsOutage }: { followsOutage: boolean },
 ): LeadershipCause {
   if (status === undefined) return "unknown";
   const { node: { pid, startedAt }, connection: { kind, sessionId } } = status;
   if (pid !== process.pid || startedAt !== process.startedAt) return "crashed";
-  // If the process still has the session of its leadership, the leadership ended for another reason.
-  return kind === "connected" && sessionId === process.sessionId ? "unknown" : "expired";
+  if (kind !== "connected" || sessionId !== process.sessionId) return "expired";
+  // Sessions survive an election among the servers, but leases do not if it takes too long.
+  return followsOutage ? "zookeeper unavailable" : "unknown";
 }
 
 function causeFromError(error: unknown): LeadershipCause {

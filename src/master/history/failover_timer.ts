@@ -10,10 +10,14 @@ export interface LeaderChange {
   endedAt: string | null;
   /** How long there was no leader; null if this host was not connected all the time. */
   gapMs: number | null;
+  /** The predecessor disappeared soon after this host could reach ZooKeeper again. */
+  followsOutage?: boolean;
 }
 
 /** A change observed within this time after a reconnect may have happened during the disconnection. */
 const RECONNECT_MS = 1000;
+/** A leader whose lease has ended needs this long to find a server and withdraw. */
+const WITHDRAWAL_MS = 15_000;
 
 /**
  * Measures failovers by the monotonic clock: from the last heartbeat of a leader that fell silent, or from the end
@@ -71,12 +75,15 @@ export class FailoverTimer {
   #appeared({ leaderSessionId }: LeaderInformation, now: number): void {
     const gone = this.#gone;
     this.#gone = undefined;
+    const followsOutage = gone !== undefined && this.#leaderSeenAt < this.#connectedSince &&
+      gone.at - this.#connectedSince < WITHDRAWAL_MS;
     this.#leaderSeenAt = now;
     const isMeasured = gone !== undefined && gone.isExact && this.#connectedSince < gone.at &&
       now > gone.since;
     this.#leaderChange = {
       leaderSessionId,
       predecessor: gone?.leader,
+      ...(followsOutage && { followsOutage }),
       endedAt: gone?.endedAt ?? null,
       gapMs: isMeasured ? Math.round((now - gone.since) * 10) / 10 : null,
     };

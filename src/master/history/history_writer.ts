@@ -167,8 +167,8 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     let cause: Promise<LeadershipCause> | undefined;
     const add = async (leaderships: readonly PastLeadership[]) => {
       const [newest] = leaderships;
-      const { predecessor } = leaderChange;
-      cause ??= causeOf({ newest, predecessor }, { ask: this.#options.ask, signal });
+      const { predecessor, followsOutage } = leaderChange;
+      cause ??= causeOf({ newest, predecessor, followsOutage }, { ask: this.#options.ask, signal });
       const isNewest = String(predecessor?.details?.epoch) === newest?.epoch;
       const endedAt = isNewest ? leaderChange.endedAt : null;
       // Each host measures its part with its own clock.

@@ -35,3 +35,16 @@ Deno.test("ServerList.next() refuses an empty list", () => {
   assert.equal(new ServerList([]).size, 0);
   assert.throws(() => new ServerList([]).next(), RangeError);
 });
+
+Deno.test("ServerList.avoidLast() skips one of at least three servers for a time", () => {
+  const list = new ServerList(SERVERS.slice(0, 3), () => 0.999);
+  list.next();
+  list.avoidLast(60_000);
+  assert.deepEqual(taken(list, 4), ["b", "c", "b", "c"]);
+  list.avoidLast(0);
+  assert.deepEqual(taken(list, 3), ["a", "b", "c"]);
+  const two = new ServerList(SERVERS.slice(0, 2), () => 0.999);
+  two.next();
+  two.avoidLast(60_000);
+  assert.deepEqual(taken(two, 2), ["b", "a"]);
+});

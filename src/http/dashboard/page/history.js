@@ -99,6 +99,7 @@ const REASONS = {
   stopped: "after a stop",
   crashed: "after a crash",
   expired: "after the session expired",
+  "zookeeper unavailable": "after ZooKeeper was unavailable",
   "command failed": "after the command failed",
   unknown: "for an unknown reason",
 };

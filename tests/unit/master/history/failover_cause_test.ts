@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { MasterStatus } from "../../../../src/cluster/collect/master_status.ts";
 import { causeOf } from "../../../../src/master/history/failover_cause.ts";
+import { FailoverTimer } from "../../../../src/master/history/failover_timer.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import { led } from "../../election/past_leaderships.ts";
 
@@ -80,4 +81,23 @@ Deno.test("causeOf() rejects when its signal aborts", async () => {
   };
   const facts = { newest: led("7"), predecessor: undefined };
   await assert.rejects(causeOf(facts, { ask, signal: stop.signal }), /over/);
+});
+
+Deno.test("causeOf() blames ZooKeeper if a leader withdrew with its session right after an outage", async () => {
+  const newest = led("7");
+  const connection = { kind: "connected", sessionId: newest.process!.sessionId };
+  const ask = () => Promise.resolve({ status: { node: PROCESS, connection } as MasterStatus });
+  for (
+    const [laterMs, expected] of [[100, "zookeeper unavailable"], [60_000, "unknown"]] as const
+  ) {
+    let now = 0;
+    const timer = new FailoverTimer(() => now);
+    timer.observe(predecessor(7n));
+    timer.connected(false);
+    now += 11_000;
+    timer.connected(true);
+    now += laterMs;
+    timer.observe({ ...predecessor(8n), leaderSessionId: "b" });
+    assert.equal(await causeOf({ newest, ...timer.leaderChange! }, { ask, signal }), expected);
+  }
 });

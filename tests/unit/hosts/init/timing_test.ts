@@ -1,0 +1,103 @@
+import assert from "node:assert/strict";
+import { KEYS } from "../../../../src/config/keys.ts";
+import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
+import { runPreflight } from "../../../../src/daemon/preflight/preflight.ts";
+import {
+  type ClusterRequest,
+  type ConfFiles,
+  planCluster,
+} from "../../../../src/hosts/init/plan.ts";
+
+const COMMAND = [KEYS.jobmanagerCommand.name, "sleep 1"] as const;
+const VIRTUAL_IP = [KEYS.virtualIp.name, "192.0.2.9/24 on eth0"] as const;
+const AFTER_STOP = [KEYS.jobmanagerAfterStop.name, "true"] as const;
+const OLD_FILE =
+  "# Written by masterd init (0123456789ab), which does not overwrite your changes.\n";
+
+function plan({ settings = [], ...more }: Partial<ClusterRequest>): ConfFiles {
+  const masters = ["a.invalid", "b.invalid", "c.invalid"].map((host) => ({ host }));
+  return planCluster({
+    masters,
+    workers: [],
+    clientPort: 2181,
+    settings: [COMMAND, ...settings],
+    ...more,
+  });
+}
+
+/** What check-config finds in these files. */
+async function check(files: ConfFiles, dynamicProperties: string[] = []) {
+  const confDir = await Deno.makeTempDir();
+  await using _ = { [Symbol.asyncDispose]: () => Deno.remove(confDir, { recursive: true }) };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${confDir}/${name}`, text);
+  }
+  const loaded = await loadConfiguration({
+    confDir,
+    homeDir: confDir,
+    environment: {},
+    dynamicProperties,
+  });
+  const { problems, warnings } = await runPreflight(loaded, {
+    homeDir: confDir,
+    zookeeperHome: undefined,
+  });
+  const messages = [...problems, ...warnings].map(({ message }) => message);
+  return { ...loaded.configuration.zookeeper, messages };
+}
+
+const CASES: [Partial<ClusterRequest>, sessionMs: number, tickMs: number][] = [
+  [{}, 4000, 250],
+  [{ settings: [VIRTUAL_IP] }, 6000, 250],
+  [{ settings: [VIRTUAL_IP, AFTER_STOP] }, 8000, 250],
+  [{ settings: [AFTER_STOP, [KEYS.jobmanagerAfterStopTimeout.name, "30 s"]] }, 70_000, 250],
+  [{ settings: [[KEYS.jobmanagerStopGrace.name, "5 s"]] }, 10_000, 250],
+  [{ settings: [[KEYS.tickTime.name, "1 s"]] }, 12_000, 1000],
+  [{ settings: [[KEYS.sessionTimeout.name, "10 s"]] }, 10_000, 500],
+  [{ settings: [[KEYS.quorum.name, "z.invalid:2181"]] }, 10_000, 2000],
+  [{ failoverMs: 2000 }, 2000, 125],
+  [{ failoverMs: 2500, previous: OLD_FILE }, 2500, 125],
+  [{ failoverMs: 60_000 }, 60_000, 2000],
+];
+
+Deno.test("init writes timing that check-config accepts without a warning", async () => {
+  for (const [request, ...expected] of CASES) {
+    const { sessionTimeoutMs, tickTimeMs, isFailsafe, messages } = await check(plan(request));
+    assert.deepEqual([sessionTimeoutMs, tickTimeMs, isFailsafe, messages], [...expected, true, []]);
+  }
+});
+
+Deno.test("init accepts every failover time from 2 s on, unless the settings need more", () => {
+  for (let failoverMs = 2000; failoverMs < 40_000; failoverMs += 100) {
+    assert.match(plan({ failoverMs })["zoo.cfg"], /^maxSessionTimeout=40000$/m);
+  }
+  assert.throws(
+    () => plan({ failoverMs: 2000, settings: [VIRTUAL_IP] }),
+    /too short for a virtual IP address; write at least 6s/,
+  );
+  assert.throws(
+    () => plan({ failoverMs: 5000, settings: [[KEYS.sessionTimeout.name, "9 s"]] }),
+    /only one of the two/,
+  );
+  assert.throws(() => plan({ settings: [[KEYS.tickTime.name, "soon"]] }), /tick-time.*"soon"/);
+});
+
+Deno.test("an existing cluster keeps its timing, and gets a warning with lines that remove it", async () => {
+  for (const settings of [[], [VIRTUAL_IP], [AFTER_STOP]]) {
+    const files = plan({ previous: OLD_FILE, settings });
+    const old = await check(files);
+    assert.deepEqual([old.sessionTimeoutMs, old.tickTimeMs, old.messages.length], [
+      10_000,
+      2000,
+      1,
+    ]);
+    const [, lines, ...keys] = /first write (.*) into zoo.cfg.*then write (.*) and (.*) on all/
+      .exec(old.messages[0]!)!;
+    const rest = files["zoo.cfg"].replace(/^(tickTime|initLimit|syncLimit)=.*\n/gm, "");
+    const fixed = { ...files, "zoo.cfg": rest + lines!.replaceAll(", ", "\n") };
+    assert.deepEqual(
+      (await check(fixed, keys.map((line) => line.replace(": ", "=")))).messages,
+      [],
+    );
+  }
+});
