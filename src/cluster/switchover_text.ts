@@ -24,7 +24,8 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
     }
     case "failed": {
       const what = failure(result.why, result.plan.target.participant, timeoutMs);
-      return [what, consequence(result), result.filesProblem].filter(Boolean).join("; ");
+      return [what, consequence(result), result.filesProblem].filter(Boolean).join("; ") +
+        killWarning(result);
     }
   }
 }

@@ -618,6 +618,9 @@ components:
       properties:
         kind: { enum: [idle, starting, running, standby, stopping, waiting, cooling-down] }
         memoryBytes: { type: integer, description: Resident memory of its processes }
+        protection: { enum: [cgroup, subreaper], description: How its processes are found }
+        untracked: { type: string, description: Why it could survive a crash }
+        unfinished: { type: string, description: Why the last command may still be active }
     State:
       type: object
       required: [kind, entries, broken, brokenCount]

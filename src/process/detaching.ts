@@ -27,7 +27,8 @@ const DAEMONIZING: readonly Rule[] = [
 ];
 
 const HANDING_OVER: readonly Rule[] = [
-  [/^(systemctl|service)$/, / (re)?start\b/, "systemctl stop UNIT"],
+  [/^service$/, /^ [^ -]\S* (re)?start$/, "service NAME stop"],
+  [/^systemctl$/, / (re)?start\b/, "systemctl stop UNIT"],
   [/^systemd-run$/, /^(?!.*--scope)/, "systemctl stop UNIT"],
   [/^(docker|podman|nerdctl)(-compose)?$/, / (run|start|up)\b/, "docker rm --force NAME"],
   [/^supervisorctl$/, / (re)?start\b/, "supervisorctl stop NAME"],
@@ -37,6 +38,8 @@ const HANDING_OVER: readonly Rule[] = [
 
 const CHANGES_USER = /^(sudo|doas|su|runuser)$/;
 const WRAPPER = /^(env|exec|nice|nohup|setsid|sudo|doas|su|runuser|then|do|\w+=.*|(ba|da)?sh)$/;
+/** Up to the next operator of the shell that is not quoted. */
+const STATEMENT = /(?:'[^']*'|"[^"]*"|[^;&|\n])+/g;
 
 export interface DetachingOptions {
   /** The key of the after-stop hook, and whether it is set. Absent where there are no hooks. */
@@ -82,10 +85,10 @@ export function detachingWarnings(
 function* callsIn(argv: readonly string[]): Generator<[name: string, args: string]> {
   const text = argv.join(" ");
   const isWrapped = WRAPPER.test(basename(argv[0] ?? ""));
-  for (const statement of isWrapped ? text.split(/[;&|\n]+/) : [text]) {
+  for (const statement of isWrapped ? text.match(STATEMENT) ?? [] : [text]) {
     const words = statement.trim().split(/\s+/);
     for (const [index, word] of words.entries()) {
-      if (word.startsWith("-") || /^-[ugnC]?$/.test(words[index - 1] ?? "")) continue;
+      if (word.startsWith("-") || /^-[ugC]?$/.test(words[index - 1] ?? "")) continue;
       yield [basename(word), ` ${words.slice(index + 1).join(" ")}`];
       if (!WRAPPER.test(basename(word)) && !WRAPPER.test(word)) break;
     }

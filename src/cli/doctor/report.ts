@@ -1,6 +1,7 @@
 import { commandOf, stateProblem } from "../../cluster/diagnosis/command.ts";
 import type { Finding, Severity } from "../../cluster/diagnosis/finding.ts";
 import { applyRules } from "../../cluster/diagnosis/diagnosis.ts";
+import { protectionLines } from "../../cluster/diagnosis/protection_rules.ts";
 import {
   type ClusterSnapshot,
   type MasterAnswer,
@@ -23,7 +24,10 @@ export function isWell({ findings, candidate }: DoctorReport): boolean {
   );
 }
 
-export function formatDiagnosis({ findings, candidate }: DoctorReport, style: Style): string {
+export function formatDiagnosis(
+  { snapshot, findings, candidate }: DoctorReport,
+  style: Style,
+): string {
   const paint: Record<Severity, (text: string) => string> = {
     ok: style.good,
     warning: style.doubtful,
@@ -33,7 +37,7 @@ export function formatDiagnosis({ findings, candidate }: DoctorReport, style: St
   return all.flatMap(({ severity, sentence, advice }) => [
     `${paint[severity](severity)}: ${sentence}`,
     ...(advice === null ? [] : [`  ${style.faint("what to do:")} ${advice}`]),
-  ]).join("\n");
+  ]).concat(protectionLines(snapshot)).join("\n");
 }
 
 export function diagnosisJson(diagnosis: DoctorReport): string {
@@ -91,6 +95,7 @@ function answerJson(answer: MasterAnswer) {
     connection: status.connection.kind,
     session: status.connection.sessionId,
     command: commandOf(status),
+    protection: status.command?.protection,
     stateProblem: stateProblem(status),
   };
 }

@@ -1,5 +1,6 @@
 import type { ClusterStatus } from "../../cluster/cluster_status.ts";
 import type { Failover } from "../../cluster/collect/failovers.ts";
+import { protectionLines } from "../../cluster/diagnosis/protection_rules.ts";
 import { sharingNote } from "../../cluster/diagnosis/standby_state.ts";
 import { stateName } from "../../cluster/ensemble/server_state.ts";
 import {
@@ -38,6 +39,7 @@ export function tables(
     ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
     ...serviceLine(snapshot),
+    ...protectionLines(snapshot),
     ...(files === undefined ? [] : [filesLine(files)]),
   ];
 }
@@ -273,6 +275,7 @@ function masterJson(master: MasterSnapshot) {
     rpcPort,
     connection: connection.kind,
     command: command?.kind ?? null,
+    protection: command?.protection,
     commandMemoryBytes: command?.memoryBytes,
     ...facts,
   };

@@ -7,6 +7,7 @@ import type { Finding, Rule, Severity } from "./finding.ts";
 import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
+import { PROTECTION_RULES } from "./protection_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
 
@@ -16,6 +17,7 @@ const ORDER: readonly Severity[] = ["critical", "warning", "ok"];
 
 /** All rules. Findings of equal severity keep this order, with causes first. */
 export const RULES: readonly Rule[] = [
+  ...PROTECTION_RULES,
   FAILSAFE_ACTIVE,
   ...ZOOKEEPER_RULES,
   ...ELECTION_RULES,

@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import type { Argv } from "../../process/command_options.ts";
+import type { Argv, Hook } from "../../process/command_options.ts";
 import type { Problem } from "../../config/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
@@ -53,8 +53,16 @@ function masterNeeds(installation: Installation, options: { signal?: AbortSignal
   const addProgram = (key: Key<unknown>, argv: Argv) => {
     needs.push(programNeed(key, argv, { installation, userName: command?.user, ...options }));
   };
-  if (command !== undefined) addProgram(KEYS.jobmanagerCommand, command.argv);
-  if (command?.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
+  const addHook = (key: Key<unknown>, hook: Hook | undefined) => {
+    if (hook !== undefined) needs.push(programNeed(key, hook.argv, { installation, ...options }));
+  };
+  addHook(KEYS.jobmanagerBeforeStart, command?.beforeStart);
+  addHook(KEYS.jobmanagerAfterStop, command?.afterStop);
+  // A before-start hook may mount these programs.
+  if (command !== undefined && command.beforeStart === undefined) {
+    addProgram(KEYS.jobmanagerCommand, command.argv);
+    if (command.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
+  }
   if (command?.ready?.kind === "http" && command.ready.caFile !== undefined) {
     const { caFile } = command.ready;
     const problem = Promise.try(() => void readCredentials({ caFile }))

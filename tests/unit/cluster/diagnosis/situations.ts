@@ -444,6 +444,26 @@ export const SITUATIONS: readonly [
     /^Failsafe mode is off, so a:8081 stops leading if ZooKeeper fails: why$/,
   ],
   [
+    "command-not-stopped",
+    {
+      masters: [
+        LEADER,
+        master("b:8081", reports({ command: { kind: "idle", unfinished: "busy" } })),
+      ],
+    },
+    /may still be active on b:8081 \(busy\)$/,
+  ],
+  [
+    "command-untracked",
+    {
+      masters: [
+        LEADER,
+        master("b:8081", reports({ command: { kind: "standby", untracked: "sudo" } })),
+      ],
+    },
+    /could survive a crash on b:8081 \(sudo\)$/,
+  ],
+  [
     "virtual-ip-unusable",
     { masters: [LEADER, master("b:8081", reports({ virtualIpProblem: "no link" }))] },
     /^b:8081 cannot use the virtual IP address: no link$/,

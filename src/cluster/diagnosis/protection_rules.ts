@@ -1,0 +1,43 @@
+import { answering, type ClusterSnapshot } from "../snapshot.ts";
+import { listed } from "../text.ts";
+import { type Rule, rule, some } from "./finding.ts";
+
+/** Whether the command could be active on two hosts. */
+export const PROTECTION_RULES: readonly Rule[] = [
+  rule({
+    name: "command-not-stopped",
+    severity: "critical",
+    when: (snapshot) => some(reasons(snapshot, "unfinished")),
+    sentence: (masters) => `The last command may still be active on ${listed(masters)}`,
+    advice: () =>
+      "Stop it on that host now; the master's log has the output of the hook. " +
+      "That master keeps trying, and returns to the election when it succeeds",
+    explains: ["command-failing", "cooling-down"],
+  }),
+  rule({
+    name: "command-untracked",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => some(reasons(snapshot, "untracked")),
+    sentence: (masters) => `The command could survive a crash on ${listed(masters)}`,
+    advice: () =>
+      "Run masters with the systemd units, which give them a cgroup, " +
+      "and use masterd.jobmanager.user instead of sudo or su",
+  }),
+];
+
+/** How the masters find the processes of the command, in one line or none. */
+export function protectionLines(snapshot: ClusterSnapshot): string[] {
+  const byKind = Map.groupBy(answering(snapshot), ({ status }) => status.command?.protection);
+  byKind.delete(undefined);
+  const parts = [...byKind].map(([kind, all]) =>
+    `${kind} on ${listed(all.map(({ name }) => name))}`
+  );
+  return parts.length === 0 ? [] : [`process protection: ${parts.join("; ")}`];
+}
+
+function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "untracked"): string[] {
+  return answering(snapshot).flatMap(({ name, status: { command } }) =>
+    typeof command?.[field] === "string" ? [`${name} (${command[field]})`] : []
+  );
+}
