@@ -30,6 +30,8 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; 
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes several hours
 	@tools/faults.sh
+	@tools/apt.sh redis-server=redis-server
+	@ROUNDS=20 tools/deno.sh test --no-check --allow-all tests/integration/examples/redis_test.ts tests/faults/zookeeper_recovery.ts
 	@tools/faults.sh hosts
 
 bench: build ## Compares with other ZooKeeper clients and Apache's server

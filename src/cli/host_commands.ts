@@ -148,7 +148,8 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
       "zookeeper": { kind: "flag", summary: "Restarts the ZooKeeper servers first" },
       "force": {
         kind: "flag",
-        summary: "Restarts an unhealthy cluster, without its unreachable daemons",
+        summary:
+          "Restarts an unhealthy cluster, without its unreachable daemons; may lose unsaved files",
       },
       ...COMMON,
     },

@@ -67,6 +67,7 @@ Deno.test("newer files are not replaced without the operator's decision", async 
   await t.step("a switchover is refused while saves fail, unless it is forced", async () => {
     await b.until(({ cannotLead }) => cannotLead === undefined);
     assert.match(await a.cli("switchover", 1), /Cannot save the files: they have 18 MiB/);
+    assert.match(await a.cli("rolling-restart", 1), /Cannot save the files/);
     await a.cli("switchover --force");
     assert.equal(await b.sh("cat data/jobs"), "old");
   });
