@@ -29,6 +29,14 @@ groups:
           summary: "{{ $value }} masters of {{ $labels.cluster }} say that they lead"
           description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id."
 
+      # The label `severity` comes from the finding.
+      - alert: MasterdFinding
+        expr: max by (job, cluster, name, severity) (masterd_finding{severity!="ok"})
+        for: 5m
+        annotations:
+          summary: "{{ $labels.cluster }} has the finding {{ $labels.name }}"
+          description: "`masterd doctor` says what to do."
+
       # In normal operation, the lease never falls below a third of the session timeout.
       - alert: MasterdLeaseNearlyOver
         expr: |

@@ -87,6 +87,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     const leaderships = withEnded(written.leaderships, {
       epoch,
       endedAt,
+      stopMs,
       ending,
       wasKilled: end.wasKilled,
     });

@@ -5,6 +5,22 @@ rule_files:
 evaluation_interval: 15s
 
 tests:
+  - name: a lasting finding
+    interval: 1m
+    input_series:
+      - series: 'masterd_finding{job="masterd",cluster="a",name="paused",severity="warning"}'
+        values: 1x10
+      - series: 'masterd_finding{job="masterd",cluster="b",name="well",severity="ok"}'
+        values: 1x10
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: MasterdFinding
+        exp_alerts:
+          - exp_labels: { job: masterd, cluster: a, name: paused, severity: warning }
+            exp_annotations:
+              summary: a has the finding paused
+              description: "`masterd doctor` says what to do."
+
   - name: an ordinary failover, after which the former leader is scraped a moment later, is no alert
     interval: 15s
     input_series:

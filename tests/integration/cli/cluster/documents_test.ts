@@ -84,7 +84,7 @@ const CLUSTERS: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
   },
 };
 
-Deno.test("status and doctor print the same documents as the first release", async () => {
+Deno.test("status and doctor print the recorded documents", async () => {
   const printed: string[] = [];
   for (const [name, write] of Object.entries(CLUSTERS)) {
     await using cluster = await SimulatedCluster.create();
