@@ -20,6 +20,7 @@ needed_tools() {
     /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus redis-server=redis-server \
     /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
     arping=iputils-arping ndptool=libndp-tools \
+    /usr/sbin/nginx=nginx /usr/share/doc/postgresql=postgresql \
     chromium=chromium || status=1
   "${tools}/zookeeper.sh" ensure || status=1
   return "${status}"

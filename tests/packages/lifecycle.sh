@@ -95,6 +95,57 @@ restrict_access() {
   fail_over "SIGKILL with credentials and another user" "session released" kill_unit
 }
 
+# A stop of the unit waits for a slow command, and sends it one SIGTERM.
+stop_slowly() {
+  cp "${conf}/flink-conf.yaml" /test/saved.yaml
+  # shellcheck disable=SC2016
+  printf '%s\n' '#!/bin/sh' "trap 'printf TERM >>state/signals; left=8' TERM; : >state/signals; left=-1" \
+    'until [ $((left -= 1)) = 0 ]; do sleep 1 & wait; done; printf ,saved >>state/signals' |
+    install /dev/stdin /usr/local/bin/slow
+  sed -i 's|^\(masterd.jobmanager.command:\).*|\1 /usr/local/bin/slow|' "${conf}/flink-conf.yaml"
+  systemctl stop masterd-jobmanager@{8081,8082}
+  systemctl start masterd-jobmanager@8081
+  wait_for 60 test -e "${home}/state/signals"
+  systemctl stop masterd-jobmanager@8081
+  [[ "$(<"${home}/state/signals")" == TERM,saved ]]
+  echo "ok: a slow command gets one SIGTERM and its time"
+}
+
+# Both masters share the units here. So each has a new invocation only if it was stopped before the next start.
+move_units() { # COMMAND...
+  local old before
+  old="$(leader)" before="$(invocations)"
+  "$@" "masterd-jobmanager@${old}"
+  wait_for 60 answering /leader $((8081 + 8082 - old)) &>/dev/null
+  is_healthy
+  systemctl --quiet is-active nginx
+  mountpoint --quiet /var/www
+  [[ "$(invocations | grep -cvFx "${before}")" == 2 ]]
+  echo "ok: the recipe moves unit and mount after $*"
+}
+invocations() { systemctl show --value --property InvocationID nginx var-www.mount | grep .; }
+
+run_unit_recipe() {
+  local recipe=/test/clone/examples/systemd-unit
+  apt_install nginx polkitd
+  systemctl --quiet disable --now nginx
+  echo 'tmpfs /var/www tmpfs noauto 0 0' >>/etc/fstab
+  systemctl daemon-reload
+  install "${recipe}/masterd-unit.sh" /usr/local/bin/masterd-unit
+  install -m 644 "${recipe}/masterd.rules" /etc/polkit-1/rules.d
+  sed '/^masterd.jobmanager.command:/d; s/\(session-timeout:\).*/\1 10 s/' /test/saved.yaml |
+    cat - "${recipe}/settings.yaml" >"${conf}/flink-conf.yaml"
+  systemctl start masterd-jobmanager@{8081,8082}
+  is_healthy
+  move_units systemctl restart
+  move_units kill_unit
+  move_units systemctl kill --kill-who main --signal KILL
+  move_units systemctl kill --kill-who main --signal STOP
+  systemctl stop masterd-jobmanager@{8081,8082}
+  [[ -z "$(pgrep --exact nginx || findmnt /var/www)" ]]
+  cat /test/saved.yaml >"${conf}/flink-conf.yaml"
+}
+
 main() {
   local pids build
   "install_${format}"
@@ -119,6 +170,10 @@ main() {
   masterd rolling-restart
   [[ "$(pid_of "${UNITS[@]}")" != "${pids}" && "$(masterd state get greeting)" == hello ]]
   echo "ok: the upgrade keeps daemons, configuration and state"
+  if [[ "${format}" == deb ]]; then
+    stop_slowly
+    run_unit_recipe
+  fi
   restrict_access
 
   "remove_${format}"

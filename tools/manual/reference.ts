@@ -33,7 +33,8 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   MASTERD_START_TIMEOUT: "Seconds until a started daemon must be ready (default: 30).",
   MASTERD_STOP_TIMEOUT:
     "Seconds between SIGTERM and SIGKILL when a daemon is stopped (default: 40, plus the command's stop timeout).",
-  MASTERD_LOCK_TIMEOUT: "Seconds to wait for another start or stop on the same host (default: 60, plus the command's stop timeout).",
+  MASTERD_LOCK_TIMEOUT:
+    "Seconds to wait for another start or stop on the same host (default: 60, plus the command's stop timeout).",
   MASTERD_RELEASE_TIMEOUT: "Seconds for closing the session of a dead master (default: 15).",
   FLINK_IDENT_STRING: "Part of the names of PID and log files (default: the user).",
   JAVA_HOME: "The Java of Apache ZooKeeper (default: java on PATH).",

@@ -15,7 +15,7 @@ function disableDebugger() {
   Deno.addSignalListener("SIGUSR1", () => {});
   const libc = Deno.dlopen("libc.so.6", {
     signal: { parameters: ["i32", "pointer"], result: "usize" },
-getpid: { type: "pointer" },
+    getpid: { type: "pointer" },
   });
   libc.symbols.signal(SIGUSR1, libc.symbols.getpid);
   libc.close();

@@ -1,0 +1,109 @@
+import assert from "node:assert/strict";
+import { until } from "../../support/until.ts";
+import { twoMasters } from "./two_masters.ts";
+
+/** Each master writes what it does to one file. A file NAME-fails in its directory lets that hook fail. */
+async function clusterWithHooks({ settings = "", wait = "", sessionTimeout = "10 s" } = {}) {
+  const cluster = await twoMasters({ sessionTimeout });
+  const notes = `${cluster.shared}/notes`;
+  for (const [index, master] of cluster.masters.entries()) {
+    const note = (word: string) => `test -n "$MASTERD_EPOCH" && echo ${word}${index} >>${notes}`;
+    const sh = (script: string) => JSON.stringify(["sh", "-c", script]);
+    const hook = (name: string) => sh(`test ! -e ${name}-fails && ${note(name)}`);
+    await master.configure(`
+masterd.jobmanager.before-start: ${hook("before")}
+masterd.jobmanager.command: ${sh(`${wait}${note("run")}; exec sleep 1000`)}
+masterd.jobmanager.after-stop: ${hook("after")}
+${settings}`);
+  }
+  /** Waits for the last word, and compares all words since the previous call. */
+  const expect = async (words: string) => {
+    const last = words.split(" ").at(-1)!;
+    const text = await until(() => Deno.readTextFile(notes), (text) => text.includes(last));
+    // A hook may be repeated.
+    assert.equal(text.replace(/(after.\n)\1+/g, "$1").trim().replaceAll("\n", " "), words);
+    await Deno.remove(notes);
+  };
+  return Object.assign(cluster, { expect });
+}
+
+Deno.test("after-stop runs before the next master starts, whoever ends the command", async () => {
+  await using cluster = await clusterWithHooks();
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  Deno.kill(await a.guardPid(), "SIGKILL");
+  await expect("after0 before0 run0");
+
+  await bothQueued();
+  a.process.signal("SIGKILL");
+  await expect("after0 before1 run1");
+  await a.says("session released");
+
+  a.start();
+  await bothQueued();
+  const pids = [b.process.pid, await b.guardPid()];
+  for (const name of ["SIGSTOP", "SIGKILL"] as const) for (const pid of pids) Deno.kill(pid, name);
+  await expect("after1 before0 run0");
+  await b.says("session released");
+
+  b.start();
+  await bothQueued();
+  a.process.signal("SIGSTOP");
+  await expect("after0 before1 run1");
+  await b.process.stop();
+  await expect("after1");
+});
+
+Deno.test("a failed after-stop hook prevents an early release, and is critical until it succeeds", async () => {
+  await using cluster = await clusterWithHooks();
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  await bothQueued();
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  await a.home.run("switchover");
+  await expect("before1 run1");
+  await a.says("keeping leadership because the command may be alive");
+  assert.ok(b.timeOf("leadership acquired") - a.timeOf("command ended") > 4000);
+  const critical = /critical: .*may still be active.*after-stop hook failed: its exit code is 1/;
+  assert.match((await a.home.run("status")).text, critical);
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+  await expect("after0");
+  await bothQueued();
+
+  await Deno.writeTextFile(`${b.home.homeDir}/after-fails`, "");
+  b.process.signal("SIGKILL");
+  await b.says("not releasing the session");
+  b.start();
+  await until(() => a.home.run("doctor"), ({ text }) => critical.test(text));
+});
+
+Deno.test("a command does not start if before-start fails, which after-stop undoes", async () => {
+  await using cluster = await clusterWithHooks({
+    settings: "masterd.jobmanager.restart-attempts: 1",
+  });
+  const [a] = cluster.masters;
+  await Deno.writeTextFile(`${a.home.homeDir}/before-fails`, "");
+  a.start();
+  await a.says("gave up leadership");
+  await cluster.expect("after0");
+  assert.match((await a.home.run("doctor")).text, /before-start hook failed: its exit code is 1/);
+});
+
+Deno.test("a hot standby gets its hooks with its activation", async () => {
+  await using cluster = await clusterWithHooks({
+    settings: "masterd.jobmanager.standby: hot",
+    wait: 'while read -r line && [ -n "$line" ]; do export "$line"; done; ',
+  });
+  const { masters: [a, b], expect } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  await until(() => b.status(), ({ command }) => command?.kind === "standby");
+  const pids = [a.process.pid, await a.guardPid()];
+  for (const name of ["SIGSTOP", "SIGKILL"] as const) for (const pid of pids) Deno.kill(pid, name);
+  await expect("after0 before1 run1");
+});
