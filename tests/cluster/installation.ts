@@ -30,7 +30,7 @@ export async function writeProgram(host: Host, home: string, version?: string): 
   const path = `${host.path(home)}/masterd`;
   // Replaces the file, so that hard links to the old one do not change.
   await rm(path, { force: true });
-  await Deno.writeTextFile(path, program(version), { mode: 0o755 });
+  await Deno.writeTextFile(path, sourceScript(version), { mode: 0o755 });
 }
 
 /** Quotes a word for a POSIX shell. */
@@ -38,7 +38,8 @@ export function quoted(word: string): string {
   return `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
-function program(version?: string): string {
+/** A script that runs masterd from its sources. */
+export function sourceScript(version?: string): string {
   const words = SOURCE_PROGRAM.map(quoted).join(" ");
   const cache = Deno.env.get("DENO_DIR");
   const lines = [

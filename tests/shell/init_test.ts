@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFile, readFile, rename } from "node:fs/promises";
 import { connect } from "zookeeper";
+import { sourceScript } from "../cluster/installation.ts";
 import { freePort } from "../support/ports.ts";
 import { SilentServer } from "../support/silent_server.ts";
 import { testTimeout } from "../support/test_timeout.ts";
@@ -88,6 +89,8 @@ Deno.test("stop-cluster leaves ZooKeeper running while others use it", async () 
     return lines.join("\n");
   };
   const start = async (installation: Installation, options: string) => {
+    // With real daemons.
+    await Deno.writeTextFile(installation.path("masterd"), sourceScript());
     await succeed(
       installation,
       "init",
