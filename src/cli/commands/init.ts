@@ -14,6 +14,7 @@ import { KEYS } from "../../config/keys.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../config/sources.ts";
 import { MIN_FAILOVER_MS } from "../../daemon/failover_timing.ts";
+import { summarizeLease } from "../../daemon/lease_check.ts";
 import { runPreflight } from "../../daemon/preflight/preflight.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import { createConfFromExample } from "../../hosts/example_conf.ts";
@@ -57,6 +58,8 @@ const KEY_OPTIONS = {
 };
 const CLIENT_PORT = 2181;
 const FAILOVER_RANGE = { minMs: MIN_FAILOVER_MS, maxMs: 600_000 };
+/** As in conf/systemd. */
+const UNIT_WATCHDOG_MS = 3000;
 const CHECK_TIMEOUT_MS = 90_000;
 
 /** Checks the hosts, writes the configuration for them, and prints the next command. */
@@ -187,6 +190,13 @@ async function validate(
     const problems = [...loaded.problems, ...preflight.problems];
     if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
     const usesUnits = options.package?.kind === "system" && options.confDir === SYSTEM.confDir;
+    const { heldMs = Infinity } = summarizeLease(loaded, preflight.zooCfg) ?? {};
+    if (usesUnits && heldMs <= UNIT_WATCHDOG_MS) {
+      printError(
+        "warning: systemd would kill a frozen master only after its lease; " +
+          `set WatchdogSec= to less than ${heldMs}ms with systemctl edit masterd-jobmanager@`,
+      );
+    }
     return { configuration, needs: await hostNeeds(configuration, { ...options, usesUnits }) };
   } finally {
     await Deno.remove(parent, { recursive: true });
