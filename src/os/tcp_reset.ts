@@ -1,3 +1,4 @@
+import { monotonicNow } from "./clock.ts";
 import { cString, libc, readKernelFile } from "./libc.ts";
 
 type Addresses = Pick<Deno.TcpConn, "localAddr" | "remoteAddr">;
@@ -9,6 +10,8 @@ const NO_ADDRESS = new Uint8Array(16);
 /** From the last search, so that resetting thousands of connections needs only one. */
 const descriptors = new Map<string, number>();
 let descriptorCount = 1024;
+let nextSearchAt = 0;
+const MANY_CONNECTIONS = 500;
 
 /**
  * Aborts a connection, so that its peer gets an error instead of a normal end. Blocked reads and writes fail. The caller
@@ -16,9 +19,9 @@ let descriptorCount = 1024;
  */
 export function resetConnection({ localAddr, remoteAddr }: Addresses): void {
   const key = `${encode(localAddr)} ${encode(remoteAddr)}`;
-  if (keyOf(descriptors.get(key) ?? -1) !== key) findDescriptors();
-  const fd = descriptors.get(key);
-  if (fd !== undefined) libc().connect(fd, NO_ADDRESS, NO_ADDRESS.length);
+  const isKnown = () => keyOf(descriptors.get(key) ?? -1) === key;
+  if (!isKnown() && monotonicNow() >= nextSearchAt) findDescriptors();
+  if (isKnown()) libc().connect(descriptors.get(key)!, NO_ADDRESS, NO_ADDRESS.length);
 }
 
 function findDescriptors(): void {
@@ -28,11 +31,15 @@ function findDescriptors(): void {
   } catch {
     // No descriptor is free to read the file with, so the last count is used.
   }
+  const startedAt = monotonicNow();
   descriptors.clear();
   for (let fd = 0; fd < descriptorCount; fd++) {
     const key = keyOf(fd);
     if (key !== undefined) descriptors.set(key, fd);
   }
+  // A connection that is already dead is never found. Thousands of them would block the process, so a long search is
+  // followed by an equally long pause. Only a connection that is opened and aborted within it misses its reset.
+  if (descriptors.size > MANY_CONNECTIONS) nextSearchAt = 2 * monotonicNow() - startedAt;
 }
 
 function keyOf(fd: number): string | undefined {

@@ -25,6 +25,15 @@ Deno.test("an open page follows a failover", async () => {
   await page.untilText("#masters", /Leads db-1\.example:8081/);
   assert.match(await title(page), /^db-1\.example:8081 leads/);
 
+  const servers = [{ name: "zk-1:2181", state: "leader" }, {
+    name: "zk-2:2181",
+    state: "unreachable",
+  }];
+  server.setCluster({ ...HEALTHY, servers, program: "postgres", virtualIps: ["10.0.0.9"] });
+  await page.untilText("#servers", /zk-1:2181\W+leader.*zk-2:2181\W+unreachable/);
+  assert.match(await page.text("#masters"), /Virtual IP 10\.0\.0\.9 Program postgres/);
+  assert.deepEqual(await violationsOf(page), []);
+
   server.setCluster(FAILOVER);
   await page.untilText("#masters", /Vacant No leader/);
   assert.match(await title(page), /^! No leader/);

@@ -157,7 +157,10 @@ Deno.test("Prometheus with the shipped files shows the leader, and alerts when t
 
 /** Checks that a leader serves every metric used by an alert. */
 async function assertKnownToRules(port: number): Promise<void> {
-  const { values } = await scrape(port);
+  const { values } = await until(
+    () => scrape(port),
+    ({ values }) => values.keys().some((key) => key.startsWith("masterd_finding")),
+  );
   const served = new Set([...values.keys()].map((key) => key.replace(/\{.*/, "")));
   const rules = await Deno.readTextFile(RULES);
   const expressions = rules.replace(/^ *(#|- alert|summary|description).*$/gm, "");
