@@ -1,6 +1,7 @@
 import { ConfigError, formatProblem } from "../config/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { countSuspendedTime } from "../os/clock.ts";
+import { trimMemoryAfterStart } from "../os/libc.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";
 import { JSON_OUTPUT } from "./common_options.ts";
@@ -94,7 +95,10 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
-    if (USES_LIBC.includes(name)) countSuspendedTime();
+    if (USES_LIBC.includes(name)) {
+      countSuspendedTime();
+      trimMemoryAfterStart();
+    }
     const limitTo = context.revoke && limitPermissions(name, context.revoke);
     const action = await command.load();
     return await action(options, { ...context, limitTo });

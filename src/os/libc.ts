@@ -16,6 +16,7 @@ const SYMBOLS = {
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   inet_pton: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   kill: { parameters: ["i32", "i32"], result: "i32" },
+  malloc_trim: { parameters: ["usize"], result: "i32" },
   mkdir: { parameters: ["buffer", "u32"], result: "i32" },
   open: { parameters: ["buffer", "i32"], result: "i32" },
   prctl: { parameters: ["i32", "usize"], result: "i32" },
@@ -36,6 +37,14 @@ export function libc(): Libc {
   const { symbols } = Deno.dlopen("libc.so.6", SYMBOLS);
   const errno = Deno.UnsafePointerView.getArrayBuffer(symbols.__errno_location()!, 4);
   return loaded = { ...symbols, errno: () => new Int32Array(errno)[0]! };
+}
+
+/** The last modules of a daemon are loaded at its first election. */
+const TRIM_AFTER_MS = [500, 5000];
+
+/** Returns the memory that compiling the program has used, which malloc would keep. */
+export function trimMemoryAfterStart(): void {
+  for (const ms of TRIM_AFTER_MS) Deno.unrefTimer(setTimeout(() => libc().malloc_trim(0n), ms));
 }
 
 const O_WRONLY = 1;
