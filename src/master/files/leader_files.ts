@@ -19,6 +19,8 @@ export interface LeaderFilesOptions extends Omit<TakeoverOptions, "reader" | "ba
   state: Entries & Pick<LeaderState, "ended"> & { status: Pick<LeaderState["status"], "broken"> };
   /** The size of the storage, if it has a limit. */
   maxTotalBytes?: number;
+  /** For how long saves may be late before a failover loses more than usual. */
+  backlogAfterMs?: number;
   logger: Logger;
   /** Called when saving starts to fail, and when it works again; must not throw. */
   onChange?: () => void;
@@ -54,6 +56,7 @@ export class LeaderFiles implements AsyncDisposable {
   #lastSave: Omit<FilesStatus, "saveAgeMs"> & { startedAt: number } | undefined;
   #error: string | undefined;
   #hasWarnedOfType = false;
+  #backlogTimer: ReturnType<typeof setTimeout> | undefined;
   #saving: Promise<void> | undefined;
 
   constructor(options: LeaderFilesOptions) {
@@ -87,6 +90,7 @@ export class LeaderFiles implements AsyncDisposable {
       const started = this.#started = { ...takeover, store, master, stopRequested: signal };
       const { count = 0, bytes = 0 } = takeover.last ?? {};
       this.#lastSave = { count, bytes, startedAt: monotonicNow() };
+      this.#watchBacklog();
       this.#report(takeover.problem);
       this.#saving = takeover.backup.finish(logger).then(() => this.#saveRegularly(started));
       return { kind: "recovered" };
@@ -102,6 +106,7 @@ export class LeaderFiles implements AsyncDisposable {
     const { state, logger } = this.#options;
     const started = this.#started;
     this.#stopping.abort();
+    clearTimeout(this.#backlogTimer);
     if (started === undefined) return;
     try {
       await withLimit(async (signal) => {
@@ -135,9 +140,23 @@ export class LeaderFiles implements AsyncDisposable {
       if (error instanceof LostPathError) return false;
     }
     if (state.ended.aborted || !stopRequested.aborted) return false;
-    if ((await handover.switchover({ signal }))?.isForced) return false;
-    await handover.markUnsaved({ master, problem, base, writer });
-    return true;
+    const { isForced } = await handover.switchover({ signal }) ?? {};
+    if (!isForced) await handover.markUnsaved({ master, problem, base, writer });
+    // Either way, only an operator's decision replaces these files.
+    for (const path of paths) path.setBacklog(undefined);
+    return !isForced;
+  }
+
+  /** A timer, because a save may also hang, for example while this master leads without ZooKeeper. */
+  #watchBacklog(): void {
+    const { configuration: { intervalMs }, paths, backlogAfterMs = intervalMs + 60_000 } =
+      this.#options;
+    clearTimeout(this.#backlogTimer);
+    if (this.#stopping.signal.aborted) return;
+    this.#backlogTimer = setTimeout(() => {
+      for (const path of paths) path.setBacklog("unsaved");
+      if (this.#error === undefined) this.#report("a save does not finish");
+    }, backlogAfterMs);
   }
 
   async #saveRegularly(started: Started): Promise<void> {
@@ -186,6 +205,8 @@ export class LeaderFiles implements AsyncDisposable {
     });
     this.#packer.stored(packed);
     started.damaged.clear();
+    for (const path of this.#options.paths) path.setBacklog(undefined);
+    this.#watchBacklog();
     if (isFirst && store.manifest !== undefined) {
       const { stateId } = await this.#options.state.reader.identity({ signal }) ?? {};
       for (const path of this.#options.paths) path.remember({ stateId });

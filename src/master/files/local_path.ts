@@ -34,6 +34,8 @@ interface PathRecord extends Lineage {
   mountPoint?: string;
   /** A hash of the fingerprint, if the command has stopped and the last save has failed. */
   atStop?: string;
+  /** Present after a long time without a save. If another host takes over then, an operator must know. */
+  backlog?: "unsaved";
 }
 
 type LocalPathOptions = Pick<FileOptions, "owner"> & { logger: Logger };
@@ -151,6 +153,10 @@ export class LocalPath {
     );
   }
 
+  setBacklog(backlog: PathRecord["backlog"]): void {
+    if (this.record.backlog !== backlog) this.remember({ backlog });
+  }
+
   /** Remembers what the command has left, so that the next leadership on this host can trust it. */
   async rememberUnsaved(options: { isSaved: boolean; signal: AbortSignal }): Promise<void> {
     this.remember({ atStop: shortHash(fingerprint(await this.scanForSave(options))) });
@@ -179,8 +185,10 @@ export class LocalPath {
     return isBehind;
   }
 
-  /** Whether the files are unrelated to the last save. Earlier releases have kept no record of that. */
+  /** Whether the files do not descend from the last save, or have long gone their own way. */
   isUnrelatedTo(last: Manifest | undefined): boolean {
+    if (this.record.backlog && !isLatest(this.record, last)) return true;
+    // Earlier releases have recorded no origin.
     const origin = last?.origins.get(this.name);
     return origin !== undefined && origin !== this.record.origin &&
       !last?.adopted?.includes(localPathId(this.path));

@@ -91,7 +91,7 @@ async function findProblem(
       originals.set(path, fingerprint(files));
       return { kind: "originals", problem: originalsText(path) };
     }
-    path.remember({ origin: last.origins.get(path.name) });
+    path.remember({ origin: last.origins.get(path.name), backlog: undefined });
   }
   const unlisted = last.paths.keys().find((saved) => !paths.some(({ name }) => name === saved));
   if (unlisted === undefined) return undefined;

@@ -228,8 +228,9 @@ export class StateService implements AsyncDisposable {
 
   #openFiles(
     state: LeaderState,
-    { epoch, lost, fence: { zk, path } }: FencedLeadership,
+    leadership: FencedLeadership,
   ): LeaderFiles | undefined {
+    const { epoch, lost } = leadership;
     const { zookeeper } = this.#options.configuration;
     const { configuration: { state: { files: configuration, maxTotalBytes } }, logger } =
       this.#options;
@@ -238,9 +239,14 @@ export class StateService implements AsyncDisposable {
       new LeaderFiles({
         paths: this.#paths,
         handover: new Handover({
-          zk,
+          // In failsafe mode, a leadership can continue on a new session.
+          get zk() {
+            return leadership.fence.zk;
+          },
+          get fence() {
+            return { path: leadership.fence.path, epoch, lost };
+          },
           namespace: zookeeper.namespace,
-          fence: { path, epoch, lost },
           acl: nodeAcl(zookeeper),
         }),
         owner: this.#options.commandUser,

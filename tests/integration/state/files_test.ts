@@ -61,7 +61,12 @@ async function createHosts(server: ZooKeeperServer, maxTotalBytes = 2 ** 25) {
       backupDir: `${root}/${host}/backup`,
     }
   );
-  const open = (host: string, intervalMs?: number, ended = state.ended) => {
+  const open = (
+    host: string,
+    intervalMs?: number,
+    ended = state.ended,
+    backlogAfterMs?: number,
+  ) => {
     const configuration = configurationOf(host, intervalMs);
     return new LeaderFiles({
       configuration,
@@ -70,6 +75,7 @@ async function createHosts(server: ZooKeeperServer, maxTotalBytes = 2 ** 25) {
       state: { ...state, put: (...args) => state.put(...args), ended },
       epoch: ++epoch,
       maxTotalBytes,
+      backlogAfterMs,
       logger,
     });
   };
@@ -261,6 +267,20 @@ Deno.test("LeaderFiles", async (t) => {
       await hosts.run("c", "find backup/*-originals -type f -exec cat {} +"),
       "original",
     );
+  });
+
+  await t.step("reports the files of a former leader that had not saved for long", async () => {
+    await using hosts = await createHosts(server);
+    await hosts.lead("a", "echo old >data");
+    {
+      await using files = hosts.open("a", NEVER_MS, AbortSignal.abort(), 1);
+      await files.restore(start());
+      await hosts.run("a", "echo new >data");
+      await until(() => files.error, (error) => error !== undefined);
+    }
+    assert.equal(await hosts.check("a"), undefined);
+    await hosts.lead("b", "true");
+    assert.equal((await hosts.check("a"))?.kind, "originals");
   });
 
   await t.step("writes little more than what was appended", async () => {
