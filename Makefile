@@ -29,6 +29,7 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; 
 	@tools/interop_extra_programs.sh
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes several hours
+	@tools/faults.sh simulation --hours 1000
 	@tools/faults.sh
 	@tools/apt.sh redis-server=redis-server
 	@ROUNDS=20 tools/deno.sh test --no-check --allow-all tests/integration/examples/redis_test.ts tests/faults/zookeeper_recovery.ts

@@ -3,6 +3,9 @@
 set -euo pipefail
 
 main() {
+  if [[ "${1:-}" == simulation ]]; then
+    exec "${tools}/deno.sh" run --no-check --allow-all "${tools}/../tests/simulation/run.ts" "${@:2}"
+  fi
   "${tools}/apt.sh" perl=perl-base setpriv=util-linux
   "${tools}/zookeeper.sh" ensure
   if [[ "${1:-}" == service || "${1:-}" == hosts ]]; then

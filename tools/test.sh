@@ -73,7 +73,7 @@ old_runtime_stage() {
 }
 
 slow_stages() {
-  local directories=(tests/faults tests/browser tests/integration tests/differential tests/shell)
+  local directories=(tests/faults tests/simulation tests/browser tests/integration tests/differential tests/shell)
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
   local failed_before="${failed}"
   stage "tools" "${tools}/test.sh" --needed-tools

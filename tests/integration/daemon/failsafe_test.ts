@@ -1,0 +1,72 @@
+import assert from "node:assert/strict";
+import { call } from "../../../src/http/call.ts";
+import type { NodeStatus } from "../../../src/http/status.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { until } from "../../support/until.ts";
+import { StateCluster } from "./state_cluster.ts";
+
+const CONF = `masterd.failsafe: true
+masterd.jobmanager.command: ["sh", "-c", "echo $MASTERD_EPOCH >>starts; exec sleep 600"]
+masterd.jobmanager.stop-grace: 100 ms
+`;
+const isIn = (kind: string) => ({ failsafe }: NodeStatus) => failsafe?.kind === kind;
+
+async function startMasters(cluster: StateCluster) {
+  const [first, second] = cluster.ports;
+  const leader = cluster.master(first);
+  await cluster.untilStatus(first, isIn("off"));
+  const standby = cluster.master(second);
+  return { leader, standby, status: await cluster.untilStatus(first, isIn("ready")) };
+}
+
+Deno.test("in failsafe mode, the same command outlasts ZooKeeper and the leader's session", async () => {
+  await using cluster = await StateCluster.create(CONF, { "conf/workers": "" });
+  const { server, home, ports: [first, second] } = cluster;
+  const { status: before } = await startMasters(cluster);
+  const state = await cluster.caller(first);
+  assert.equal((await state.put("entry", "before")).status, 201);
+
+  server.freeze();
+  const pending = await state.put("other", "meanwhile");
+  assert.equal(pending.status, 503, pending.text);
+  await cluster.untilStatus(first, isIn("active"));
+  const refused = await state.put("entry", "meanwhile");
+  assert.deepEqual([refused.status, refused.json.kind], [503, "unavailable"]);
+  const { code, text } = await home.run("status");
+  assert.equal(code, 1, text);
+  assert.match(text, /leads in failsafe mode, because ZooKeeper/);
+
+  // Apache ZooKeeper expires all sessions when it wakes up.
+  server.resume();
+  await cluster.untilStatus(first, isIn("ready"));
+  assert.equal((await state.get("entry")).text, "before");
+  assert.equal((await state.put("entry", "after")).status, 200);
+  await until(() => home.run("leader"), ({ code }) => code === 0);
+  assert.equal(await Deno.readTextFile(`${home.homeDir}/starts`), `${before.leader!.epoch}\n`);
+
+  const switched = await home.run("switchover");
+  assert.equal(switched.code, 0, switched.text);
+  assert.equal((await (await cluster.caller(second)).get("entry")).text, "after");
+});
+
+Deno.test("a master that the dead leader did not know leads only after reset-failsafe --force", async () => {
+  await using cluster = await StateCluster.create(CONF, { "conf/workers": "" });
+  const { home, ports: [first, second] } = cluster;
+  await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${first}\n`);
+  const leader = cluster.master(first);
+  await cluster.untilStatus(first, isIn("ready"));
+  for (const body of [{}, null, { payload: "{}", signatures: ["0".repeat(64), 7, "é"] }]) {
+    const options = { method: "POST", body, signal: testTimeout() } as const;
+    assert.equal((await call(`http://localhost:${first}/api/v1/failsafe`, options)).status, 403);
+  }
+  await leader.kill();
+
+  await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${second}\n`);
+  cluster.master(second);
+  await cluster.untilStatus(second, ({ cannotLead }) => cannotLead !== undefined);
+  assert.match((await home.run("doctor")).text, /masterd reset-failsafe/);
+  const refused = await home.run("reset-failsafe");
+  assert.equal(refused.code, 1, refused.text);
+  assert.equal((await home.run("reset-failsafe", "--force")).code, 0);
+  await cluster.untilStatus(second, ({ role }) => role === "leader");
+});

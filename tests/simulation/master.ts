@@ -1,0 +1,216 @@
+import { Buffer } from "node:buffer";
+import { delay } from "../../src/async/delay.ts";
+import type { Configuration } from "../../src/config/configuration.ts";
+import type { HighAvailabilityServices } from "../../src/daemon/high_availability/services.ts";
+import { openZooKeeperServices } from "../../src/daemon/high_availability/zookeeper.ts";
+import type { Leadership } from "../../src/election/leadership.ts";
+import { createLogger, type Logger } from "../../src/log/logger.ts";
+import type { StartedCommand } from "../../src/master/leader_command.ts";
+import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
+import { type LeadershipEnd, MasterRole } from "../../src/master/role.ts";
+import {
+  changesAt,
+  type GuardEvent,
+  type GuardState,
+  nextGuardState,
+} from "../../src/process/guard_state.ts";
+import { isStateError } from "../../src/state/errors.ts";
+import { StateStore } from "../../src/state/state_store.ts";
+import type { Cluster } from "./cluster.ts";
+import { SERVERS } from "./ensemble.ts";
+import { Actor, type Clock } from "./world.ts";
+
+export const NAMESPACE = "/flink/simulated";
+export const PORT = 8081;
+
+/** A command that ignores SIGTERM, under the real state machine of its guard. */
+export class Command {
+  state: GuardState = { kind: "idle" };
+  #wakesAt = Infinity;
+
+  constructor(readonly guard: Actor, readonly epoch: bigint, readonly onEnd: () => void) {}
+
+  get isActive(): boolean {
+    return this.state.kind === "running" || this.state.kind === "terminating";
+  }
+
+  handle(event: GuardEvent): void {
+    const { guard, state: before } = this;
+    this.state = nextGuardState(before, event, guard.now);
+    if (this.state.kind !== before.kind) {
+      guard.log(`command of epoch ${this.epoch}: ${this.state.kind}`);
+      if (!this.isActive) this.onEnd();
+    }
+    const at = changesAt(this.state);
+    if (at >= this.#wakesAt) return;
+    this.#wakesAt = at;
+    // The guard's timer and the kill take a moment.
+    guard.after((at - guard.now) / guard.clock.rate + guard.world.between(1, 20), () => {
+      if (this.#wakesAt === at) this.#wakesAt = Infinity;
+      this.handle({ kind: "time-passed" });
+    });
+  }
+}
+
+/** One process of a master: the real client, election and life cycle of a leader, without HTTP and child processes. */
+export class Master {
+  readonly actor: Actor;
+  services: HighAvailabilityServices | undefined;
+  /** The latest ones. */
+  leadership: Leadership | undefined;
+  command: Command | undefined;
+  readonly #role = new MasterRole(() => {});
+  readonly #stopping = new AbortController();
+  readonly #logger: Logger;
+  #sessionId = 0n;
+
+  /** An old master knows nothing of failsafe mode. */
+  constructor(
+    readonly cluster: Cluster,
+    readonly name: string,
+    clock: Clock,
+    readonly isOld: boolean,
+  ) {
+    this.actor = new Actor(cluster.world, name, clock);
+    const write = (line: string) => this.actor.log(line.slice(line.indexOf(" - ") + 3, -1));
+    this.#logger = createLogger(name, { write });
+    this.actor.after(0, () => this.#run().catch((error) => this.#failed(error)));
+  }
+
+  get isLeading(): boolean {
+    return this.command?.state.kind === "running" && this.#role.state.kind === "leading";
+  }
+
+  stop(): void {
+    this.actor.after(0, () => this.#stopping.abort());
+  }
+
+  powerOff(): void {
+    this.actor.isDead = true;
+    this.command?.handle({ kind: "daemon-gone" });
+  }
+
+  /** The guard kills the command, and then closes the session. */
+  kill(): void {
+    const { network, ensemble } = this.cluster;
+    this.powerOff();
+    network.stream(this.name, SERVERS[0]!, ensemble.actor)(() => ensemble.release(this.#sessionId));
+  }
+
+  async #run(): Promise<void> {
+    const { signal } = this.#stopping;
+    this.actor.log(this.isOld ? "started with an older version" : "started");
+    const services = this.services = this.#openServices();
+    await takePartInElections({
+      services,
+      address: { host: this.name, webuiPort: PORT, rpcPort: 1 },
+      role: this.#role,
+      workers: { open() {}, close() {} },
+      command: {
+        standBy: () => new AsyncDisposableStack(),
+        untilClean: () => Promise.resolve(),
+        prepare() {},
+        endCoolDown() {},
+        start: (leadership, { signal }) => this.#startCommand(leadership as Leadership, signal),
+      },
+      logger: this.#logger,
+    }, signal).catch((error) => error === signal.reason || this.#failed(error));
+    await services[Symbol.asyncDispose]();
+    this.actor.isDead = true;
+  }
+
+  #openServices(): HighAvailabilityServices {
+    const { settings, ensemble } = this.cluster;
+    const zookeeper: Configuration["zookeeper"] = {
+      ...settings,
+      quorum: SERVERS.join(),
+      servers: [],
+      root: "/flink",
+      namespace: NAMESPACE,
+      server: "auto",
+      connectionTimeoutMs: 15_000,
+      acl: "open",
+      authorization: [],
+      tolerateSuspendedConnections: true,
+    };
+    const participant = `${this.name}:${PORT}`;
+    const peers = this.cluster.peersOf(this.actor);
+    return openZooKeeperServices({ zookeeper }, {
+      logger: this.#logger,
+      startedAt: new Date(0),
+      openSocket: ensemble.socketsFor(this.actor),
+      onSession: ({ id }) => this.#sessionId = id,
+      master: this.isOld ? undefined : { participant, peers, masterCount: settings.masterCount },
+    });
+  }
+
+  #startCommand(leadership: Leadership, signal: AbortSignal): StartedCommand {
+    const { actor, cluster } = this;
+    const stopGraceMs = cluster.settings.sessionTimeoutMs / 4;
+    const { promise: end, resolve } = Promise.withResolvers<LeadershipEnd>();
+    const onEnd = () => actor.after(1, () => resolve({ kind: "ended" }));
+    const guard = new Actor(cluster.world, this.name, actor.clock);
+    const command = this.command = new Command(guard, leadership.epoch, onEnd);
+    const renew = () => command.handle({ kind: "deadline", deadline: leadership.deadline() });
+    const stop = () => command.handle({ kind: "stop", graceMs: stopGraceMs });
+    this.leadership = leadership;
+    command.handle({ kind: "run", limit: { deadline: leadership.deadline(), stopGraceMs } });
+    if (command.isActive) cluster.commandStarted(this);
+    leadership.onRenewal(renew);
+    signal.addEventListener("abort", stop);
+    if (signal.aborted) stop();
+    this.#useState(leadership).catch((error) => this.#failed(error));
+    return {
+      ready: Promise.resolve(command.isActive),
+      end,
+      async [Symbol.asyncDispose]() {
+        stop();
+        await end;
+      },
+    };
+  }
+
+  /** Increments a counter in the state, which must never fall below what was acknowledged. */
+  async #useState(leadership: Leadership): Promise<void> {
+    const { cluster } = this;
+    const { epoch, lost: signal } = leadership;
+    while (!signal.aborted) {
+      const { zk, path } = leadership.fence!;
+      await using store = new StateStore({
+        zk,
+        fence: { path, epoch, lost: signal, isCaughtUp: true },
+        namespace: NAMESPACE,
+        storage: cluster.storage,
+        historyLength: 1,
+        logger: this.#logger,
+      });
+      try {
+        const next = await readCounter(store, signal) + 1;
+        await store.put("counter", contentOf(next), { signal });
+        cluster.counterWritten(next);
+      } catch (error) {
+        const isOutage = isStateError(error, "unavailable", "unknown-outcome", "not-leading");
+        if (!isOutage && !signal.aborted) throw error;
+      }
+      await delay(3 * cluster.settings.sessionTimeoutMs, { signal }).catch(() => {});
+    }
+  }
+
+  #failed(error: unknown): void {
+    this.cluster.world.violate(`${this.name} failed: ${error}`);
+  }
+}
+
+async function readCounter({ reader }: StateStore, signal: AbortSignal): Promise<number> {
+  try {
+    const { content } = await reader.get("counter", { signal });
+    return Number(Buffer.concat(await Array.fromAsync(content)).toString());
+  } catch (error) {
+    if (isStateError(error, "not-found")) return 0;
+    throw error;
+  }
+}
+
+async function* contentOf(counter: number): AsyncGenerator<Uint8Array> {
+  yield Buffer.from(String(counter));
+}

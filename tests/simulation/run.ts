@@ -1,0 +1,53 @@
+/** Simulates seeds in a row until a time is reached, or replays one seed with its trace. */
+import { parseArgs } from "node:util";
+import { simulate } from "./random_faults.ts";
+
+const HOUR_MS = 3_600_000;
+const { values } = parseArgs({
+  args: Deno.args,
+  options: {
+    hours: { type: "string", default: "100" },
+    from: { type: "string", default: "1" },
+    seed: { type: "string" },
+  },
+});
+
+async function replay(seed: number): Promise<boolean> {
+  const { trace, violation } = await simulate(seed);
+  console.log(trace.join("\n"));
+  return violation === undefined;
+}
+
+async function search(from: number, hours: number): Promise<boolean> {
+  const totals = { seeds: 0, hours: 0, faults: 0, leaders: 0, failsafePeriods: 0, rejoins: 0 };
+  const hoursBySessionMs: Record<number, number> = {};
+  for (let seed = from; totals.hours < hours; seed++) {
+    const { settings: { sessionTimeoutMs }, trace, violation, ...run } = await simulate(seed);
+    if (violation !== undefined) {
+      console.log(`${violation}; replay it with: tools/faults.sh simulation --seed ${seed}`);
+      return false;
+    }
+    const count = (text: string) => trace.filter((line) => line.includes(text)).length;
+    totals.seeds++;
+    totals.hours += run.simulatedMs / HOUR_MS;
+    totals.faults += count("fault for");
+    totals.leaders += run.commandCount;
+    totals.failsafePeriods += count("failsafe mode is active");
+    totals.rejoins += count("again in failsafe mode");
+    hoursBySessionMs[sessionTimeoutMs] = (hoursBySessionMs[sessionTimeoutMs] ?? 0) +
+      run.simulatedMs / HOUR_MS;
+    // The runtime frees memory only between the turns of its event loop.
+    await new Promise((resolve) => setTimeout(resolve));
+  }
+  const rounded = (_: string, value: unknown) =>
+    typeof value === "number" ? Math.round(value) : value;
+  console.log(`no violation: ${JSON.stringify({ ...totals, hoursBySessionMs }, rounded)}`);
+  return true;
+}
+
+if (Object.values(values).some((value) => !/^\d+$/.test(value))) {
+  console.error("Usage: tools/faults.sh simulation [--hours N] [--from SEED] | --seed SEED");
+  Deno.exit(64);
+}
+const { seed, from, hours } = values;
+Deno.exit(await (seed ? replay(Number(seed)) : search(Number(from), Number(hours))) ? 0 : 1);

@@ -1,0 +1,99 @@
+/** Shows that the simulation finds bugs. As a program, it searches random faults for each weakened rule. */
+import assert from "node:assert/strict";
+import { pathToFileURL } from "node:url";
+
+interface Weakening {
+  /** In src/election. */
+  file: string;
+  replace: [code: string, weaker: string];
+  /** A part of the name of the scenario that must fail. */
+  scenario: string;
+}
+
+export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
+  "a majority of promises is enough": {
+    file: "failsafe/promises.ts",
+    replace: ["Math.min(...ends)", "ends.sort((a, b) => b - a)[ends.length >> 1]"],
+    scenario: "one missing promise",
+  },
+  "a restarted master forgets its promise": {
+    file: "failsafe/member.ts",
+    replace: [" ?? this.#forgottenPromise(record)", ""],
+    scenario: "a restarted master",
+  },
+  "an election ends a promise": {
+    file: "failsafe/member.ts",
+    replace: ["this.#givenPromise(record) ?? ", ""],
+    scenario: "alone has lost ZooKeeper",
+  },
+  "a master that is no member may lead": {
+    file: "failsafe/member.ts",
+    replace: ["!names.includes(this.participant)", "false"],
+    scenario: "joins during an outage",
+  },
+  "any answer is a promise": {
+    file: "failsafe/promises.ts",
+    replace: ["!signer.isPromise(answer, request)", "!answer"],
+    scenario: "a replayed answer",
+  },
+  "an absent older version does not matter": {
+    file: "failsafe/record.ts",
+    replace: ["previous.incompatible.filter", "[].filter"],
+    scenario: "an older version",
+  },
+  "any master may lead during a pause": {
+    file: "takeover.ts",
+    replace: ["pause.leader === participant", "true"],
+    scenario: "the leader of a pause",
+  },
+};
+
+export const VIOLATION = /(two commands are active|took over during a pause).*/;
+
+/** Runs Deno in this directory with an import map that replaces one module; returns its output. */
+export async function runWeakened(
+  { file, replace: [code, weaker] }: Weakening,
+  [command, ...rest]: readonly [string, ...string[]],
+): Promise<string> {
+  const original = new URL(`../../src/election/${file}`, import.meta.url);
+  const source = await Deno.readTextFile(original);
+  assert.equal(source.split(code).length, 2, `${file} must contain "${code}" once`);
+  const directory = await Deno.makeTempDir();
+  try {
+    const [copy, map] = [`${directory}/weakened.ts`, `${directory}/imports.json`];
+    const text = source.replace(code, weaker).replace(
+      /(?<=from ")\.[^"]+/g,
+      (path) => new URL(path, original).href,
+    );
+    const imports = {
+      zookeeper: import.meta.resolve("zookeeper"),
+      [original.href]: pathToFileURL(copy),
+    };
+    await Deno.writeTextFile(copy, text);
+    await Deno.writeTextFile(map, JSON.stringify({ imports }));
+    const args = [
+      command,
+      "--no-check",
+      "--no-config",
+      "--no-lock",
+      "--allow-all",
+      "--import-map",
+      map,
+      ...rest,
+    ];
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args,
+      cwd: import.meta.dirname,
+    }).output();
+    return new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  } finally {
+    await Deno.remove(directory, { recursive: true });
+  }
+}
+
+if (import.meta.main) {
+  for (const [name, weakening] of Object.entries(WEAKENED_RULES)) {
+    const output = await runWeakened(weakening, ["run", "run.ts", ...Deno.args]);
+    console.log(`${name}: ${output.trim().replace(/replay it.*--/, "")}`);
+  }
+}
