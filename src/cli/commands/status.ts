@@ -11,7 +11,14 @@ import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { formatJson, formatRoles, formatTables, notesOf, problemLines } from "../status/report.ts";
+import {
+  formatJson,
+  formatRoles,
+  formatTables,
+  isWell,
+  notesOf,
+  problemLines,
+} from "../status/report.ts";
 import { styleFor } from "../style.ts";
 import { ProgressLine } from "../screen.ts";
 import { showWaiting } from "../status/waiting.ts";
@@ -78,10 +85,11 @@ function printProblems(
 }
 
 function exitCode(
-  { snapshot, problems, obstacles }: ClusterStatus,
+  status: ClusterStatus,
   { waitMs, isForRoles }: { waitMs: number | undefined; isForRoles: boolean },
 ): number {
-  if (problems.length === 0) return EXIT_OK;
+  const { snapshot, obstacles } = status;
+  if (isWell(status)) return EXIT_OK;
   if (waitMs !== undefined) return obstacles.length === 0 ? EXIT_OK : EXIT_TRY_AGAIN;
   if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
   return isForRoles ? EXIT_OK : EXIT_FAILED;

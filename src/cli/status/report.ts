@@ -78,10 +78,10 @@ export function formatRoles({ snapshot: { masters } }: ClusterStatus): string {
 }
 
 export function formatJson(status: ClusterStatus): string {
-  const { snapshot, findings, problems } = status;
+  const { snapshot, findings } = status;
   const { clusterId, mode, election: { pause }, masters, workers, failovers } = snapshot;
   return JSON.stringify({
-    isWell: problems.length === 0,
+    isWell: isWell(status),
     paused: pause ?? null,
     clusterId,
     highAvailability: mode,
@@ -99,9 +99,14 @@ export function formatJson(status: ClusterStatus): string {
     servers: snapshot.servers?.map(({ name, state }) => ({ name, state: stateName(state) })),
     verdict: findings[0],
     findings,
-    problems: problemsJson(status),
+    problems: isWell(status) ? [] : problemsJson(status),
     notes: notesOf(snapshot),
   });
+}
+
+/** A pause is shown as a warning, but the operator has asked for it, and maintenance scripts rely on exit code 0. */
+export function isWell({ problems }: ClusterStatus): boolean {
+  return problems.every(({ name }) => name === "paused");
 }
 
 function problemsJson({ snapshot, problems }: ClusterStatus): { kind: string; message: string }[] {

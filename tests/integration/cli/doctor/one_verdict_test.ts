@@ -163,7 +163,7 @@ async function assertAllViews(
   const code = severity === "ok" ? 0 : 1;
   assert.deepEqual([diagnosed.code, shown.code, waited.code], [
     code,
-    code,
+    shown.verdict.name === "paused" ? 0 : code,
     operations === "refused" ? 75 : 0,
   ]);
   if (operations === "continue") return;
