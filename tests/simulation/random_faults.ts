@@ -40,7 +40,7 @@ const OUTAGES: Readonly<Record<string, Fault>> = {
     ensemble.isolate(SERVERS, ms / 10),
   "a server loses its leader silently": ({ ensemble, world }, _, ms) =>
     ensemble.isolate([world.pick(SERVERS)], ms),
-  "ZooKeeper freezes": ({ ensemble, world }, _, ms) => ensemble.actor.frozenUntil = world.now + ms,
+  "ZooKeeper freezes": ({ ensemble }, _, ms) => ensemble.actor.freeze(ms),
   "ZooKeeper writes slowly": ({ ensemble, world, settings }, _, ms) =>
     ensemble.slow = {
       until: world.now + ms,
@@ -53,7 +53,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   "HOST is killed": restarting("kill"),
   "HOST loses power": restarting("powerOff"),
   "HOST is stopped": restarting("stop"),
-  "HOST freezes": ({ world }, { actor }, ms) => actor.frozenUntil = world.now + ms,
+  "HOST freezes": (_, { actor }, ms) => actor.freeze(ms),
   "HOST cannot send to masters": ({ network }, { name }, ms) =>
     HOSTS.forEach((host) => network.cut(name, host, ms)),
   "HOST cannot send to a server": ({ network, world }, { name }, ms) =>

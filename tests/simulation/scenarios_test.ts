@@ -47,7 +47,7 @@ const OUTAGES: Record<string, [ms: number, cause: (cluster: Cluster, ms: number)
   ],
   "a freeze that expires all sessions": [
     LONG_MS,
-    ({ ensemble, world }, ms) => ensemble.actor.frozenUntil = world.now + ms,
+    ({ ensemble }, ms) => ensemble.actor.freeze(ms),
   ],
 };
 

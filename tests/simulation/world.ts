@@ -38,6 +38,11 @@ export class Actor {
     return this.world.schedule({ at, actor: this, act });
   }
 
+  /** Never shortens a freeze, because tasks already wait for its end. */
+  freeze(ms: number): void {
+    this.frozenUntil = Math.max(this.frozenUntil, this.world.now + ms);
+  }
+
   log(text: string): void {
     const seconds = (this.world.now / 1000).toFixed(3);
     this.world.trace.push(`${seconds.padStart(9)} ${this.name.padEnd(9)} ${text}`);

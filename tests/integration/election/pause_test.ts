@@ -16,7 +16,6 @@ import {
   errorOf,
   layout,
   LIMIT_MS,
-  loss,
   TestElection,
 } from "./test_election.ts";
 
