@@ -2,7 +2,7 @@ import { connect } from "zookeeper";
 import { campaign } from "../src/election/campaign.ts";
 import { Heartbeat } from "../src/election/heartbeat.ts";
 import { electionLayout } from "../src/election/layout.ts";
-import { createLogger } from "../src/log/logger.ts";
+import { createLogger } from "../src/base/log/logger.ts";
 import { until } from "../tests/support/until.ts";
 
 /**

@@ -2,7 +2,7 @@
  * The cost of TLS: plain and mutual TLS connections to one Apache ZooKeeper, in alternating rounds. `MASTERD_BIN`
  * selects the binary for the failovers, and `ROUNDS` their number.
  */
-import { delay } from "../src/async/delay.ts";
+import { delay } from "../src/base/async/delay.ts";
 import {
   leads,
   logged,

@@ -1,1 +1,1 @@
-../src/http/openapi.yaml
+../src/api/openapi.yaml

@@ -1,6 +1,6 @@
 import { LISTED_COMMANDS } from "../src/cli/commands.ts";
 import { KEYS } from "../src/config/keys.ts";
-import { VERSION } from "../src/daemon/version.ts";
+import { VERSION } from "../src/base/version.ts";
 import { keyReference } from "./manual/key_reference.ts";
 import { manPage } from "./manual/man_page.ts";
 

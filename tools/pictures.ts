@@ -1,5 +1,5 @@
 /** Generates the pictures of the web page for the documentation. Argument: the output directory. */
-import type { ClusterDocument } from "../src/http/cluster_document.ts";
+import type { ClusterDocument } from "../src/api/cluster_document.ts";
 import { Chromium } from "../tests/browser/chromium.ts";
 import { ClusterServer } from "../tests/browser/cluster_server.ts";
 import {

@@ -1,5 +1,5 @@
 /** Prints the CycloneDX SBOM of masterd with the version of Deno in the argument. */
-import { VERSION } from "../src/daemon/version.ts";
+import { VERSION } from "../src/base/version.ts";
 import { nameAndVersion, readComponents } from "./notices/components.ts";
 
 const [runtime = ""] = Deno.args;

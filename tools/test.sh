@@ -68,7 +68,7 @@ old_runtime_stage() {
   [[ "${HOSTTYPE}" == x86_64 ]] || return 0
   local old
   old="$("${tools}/runtime.sh" x86_64 2.6.8)"
-  MASTERD_DENO="${old}" deno_tests "sockets and TLS on Deno 2.6" tests/unit/http/server{,_limits}_test.ts \
+  MASTERD_DENO="${old}" deno_tests "sockets and TLS on Deno 2.6" tests/unit/net/http/server/server{,_limits}_test.ts \
     tests/integration/security/tls_test.ts tests/integration/zookeeper_server/limits_test.ts
 }
 

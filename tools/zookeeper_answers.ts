@@ -1,5 +1,5 @@
 import { loadConfiguration } from "../src/config/read_configuration.ts";
-import type { HostPort } from "../src/config/host_port.ts";
+import type { HostPort } from "../src/config/values/host_port.ts";
 
 const LIMIT_MS = 2000;
 

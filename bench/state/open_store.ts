@@ -1,7 +1,7 @@
 import { connect, type ZooKeeper } from "zookeeper";
-import { createLogger } from "../../src/log/logger.ts";
+import { createLogger } from "../../src/base/log/logger.ts";
 import { StateStore } from "../../src/state/state_store.ts";
-import { FileStorage } from "../../src/storage/file_storage.ts";
+import { FileStorage } from "../../src/state/storage/file_storage.ts";
 import type { RequestCounter } from "./request_counter.ts";
 
 const LIMIT_MS = 30_000;

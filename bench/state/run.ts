@@ -1,5 +1,5 @@
-import { inParallel } from "../../src/async/in_parallel.ts";
-import type { Bytes } from "../../src/storage/storage.ts";
+import { inParallel } from "../../src/base/async/in_parallel.ts";
+import type { Bytes } from "../../src/state/storage/storage.ts";
 import { median, percentile } from "../statistics.ts";
 import { formatTable } from "../table.ts";
 import { OpenStore } from "./open_store.ts";

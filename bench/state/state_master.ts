@@ -1,7 +1,7 @@
-import type { NodeStatus } from "../../src/http/status.ts";
-import { call } from "../../src/http/call.ts";
-import { exchange, type HttpAnswer } from "../../src/storage/http/client.ts";
-import type { Bytes } from "../../src/storage/storage.ts";
+import type { NodeStatus } from "../../src/api/status.ts";
+import { call } from "../../src/api/client/call.ts";
+import { exchange, type HttpAnswer } from "../../src/net/http/client/client.ts";
+import type { Bytes } from "../../src/state/storage/storage.ts";
 import { freePort } from "../../tests/support/ports.ts";
 import { TestProcess } from "../../tests/support/process.ts";
 import { until } from "../../tests/support/until.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { NodeStatus } from "../../src/http/status.ts";
+import type { NodeStatus } from "../../src/api/status.ts";
 import { MasterdHome } from "../../tests/integration/daemon/masterd_home.ts";
 import { StateApiClient, TOKEN } from "../../tests/integration/daemon/state_cluster.ts";
 import { freePort } from "../../tests/support/ports.ts";

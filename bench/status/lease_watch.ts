@@ -1,6 +1,6 @@
-import { delay } from "../../src/async/delay.ts";
-import { call } from "../../src/http/call.ts";
-import type { NodeStatus } from "../../src/http/status.ts";
+import { delay } from "../../src/base/async/delay.ts";
+import { call } from "../../src/api/client/call.ts";
+import type { NodeStatus } from "../../src/api/status.ts";
 
 const INTERVAL_MS = 100;
 

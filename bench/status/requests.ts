@@ -1,4 +1,4 @@
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 
 const CONNECTIONS = 20;
 const HEAD_END = "\r\n\r\n";

@@ -1,4 +1,4 @@
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { StateMaster } from "../state/state_master.ts";
 import { median, percentile } from "../statistics.ts";
 import { formatTable } from "../table.ts";

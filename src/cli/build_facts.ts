@@ -1,4 +1,4 @@
-import { VERSION } from "../daemon/version.ts";
+import { VERSION } from "../base/version.ts";
 
 /** tools/bundle.sh appends the build information to this marker. Without a build there is only the marker. */
 const FACTS = "@masterd-build-facts@";

@@ -1,5 +1,5 @@
-import { abortable } from "../async/abortable.ts";
-import type { Bytes } from "../storage/storage.ts";
+import { abortable } from "../base/async/abortable.ts";
+import type { Bytes } from "../state/storage/storage.ts";
 import { asLocalFileError, LocalFileError } from "./errors.ts";
 
 /** Standard input, as bytes. */

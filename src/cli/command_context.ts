@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { type Environment, ENVIRONMENT_VARIABLES } from "../config/environment.ts";
-import { builtProgram, type InstalledPackage, ownPackage } from "../daemon/own_program.ts";
+import { builtProgram, type InstalledPackage, ownPackage } from "../os/own_program.ts";
 import {
   type ByteInput,
   type ByteOutput,

@@ -11,7 +11,7 @@ import { commandHelp, generalHelp, groupHelp } from "./help.ts";
 import { parseOptions } from "./options.ts";
 import { limitPermissions, USES_LIBC } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
-import { styleFor } from "./style.ts";
+import { styleFor } from "../base/text/style.ts";
 import { suggestion } from "./suggestion.ts";
 
 /** Runs a command and returns the exit code. Reports all errors instead of throwing them. */

@@ -1,8 +1,8 @@
-import { TokenError } from "../http/token_header.ts";
-import { describeError } from "../log/logger.ts";
+import { TokenError } from "../api/access/token_header.ts";
+import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
-import { StorageError } from "../storage/errors.ts";
-import { StorageFailedError } from "../zookeeper_server/storage/errors.ts";
+import { StorageError } from "../state/storage/errors.ts";
+import { StorageFailedError } from "../zookeeper/server/storage/errors.ts";
 
 /** The command line is invalid. */
 export class UsageError extends Error {

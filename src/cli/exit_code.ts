@@ -1,14 +1,14 @@
 import { ConfigError } from "../config/config_error.ts";
-import { StartError } from "../daemon/start_error.ts";
+import { StartError } from "../base/start_error.ts";
 import { OperationError } from "../hosts/errors.ts";
-import { TokenError } from "../http/token_header.ts";
+import { TokenError } from "../api/access/token_header.ts";
 import {
   CorruptDataError,
   DataDirectoryError,
   StorageFailedError,
-} from "../zookeeper_server/storage/errors.ts";
+} from "../zookeeper/server/storage/errors.ts";
 import { StateError } from "../state/errors.ts";
-import { StorageError } from "../storage/errors.ts";
+import { StorageError } from "../state/storage/errors.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "./errors.ts";
 
 export const EXIT_OK = 0;

@@ -1,6 +1,6 @@
 import type { Command, CommandGroup, CommandTable, Example } from "./command.ts";
 import type { OptionSpec } from "./options.ts";
-import { PLAIN, type Style } from "./style.ts";
+import { PLAIN, type Style } from "../base/text/style.ts";
 
 /** The help text of one command. */
 export function commandHelp(name: string, command: Command, style: Style = PLAIN): string {

@@ -1,5 +1,5 @@
 import type { Configuration } from "../config/configuration.ts";
-import { VERSION } from "../daemon/version.ts";
+import { VERSION } from "../base/version.ts";
 import type { Output } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { sshSettings } from "../hosts/ssh.ts";

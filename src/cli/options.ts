@@ -1,6 +1,6 @@
 import { parseArgs } from "@std/cli/parse-args";
 import { ConfigError } from "../config/config_error.ts";
-import { parseHost } from "../config/host_port.ts";
+import { parseHost } from "../config/values/host_port.ts";
 import { suggestion } from "./suggestion.ts";
 import { UsageError } from "./errors.ts";
 

@@ -1,4 +1,4 @@
-import { nearest } from "../config/edit_distance.ts";
+import { nearest } from "../base/text/edit_distance.ts";
 
 /** Suggests a name: the only one that starts with the typed text, or else the most similar one. */
 export function suggestion(typed: string, names: readonly string[]): string | undefined {

@@ -1,8 +1,8 @@
 import { type SessionEvent, ZooKeeper } from "zookeeper";
-import { withLimit } from "../async/abortable.ts";
+import { withLimit } from "../base/async/abortable.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
-import { clientOptions } from "../daemon/high_availability/zookeeper_access.ts";
-import { describeError } from "../log/logger.ts";
+import { clientOptions } from "../election/services/zookeeper_access.ts";
+import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;

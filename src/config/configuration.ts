@@ -1,16 +1,16 @@
-import type { Authorization } from "./authorization.ts";
-import type { JobmanagerCommand, TaskmanagerCommand } from "./command_configuration.ts";
-import type { HighAvailabilityMode } from "./high_availability.ts";
-import type { Threshold } from "../log/logger.ts";
-import type { StorageLocation, StorageOptions } from "../storage/options.ts";
-import type { AccessSettings } from "../zookeeper_access/settings.ts";
-import type { HostPort } from "./host_port.ts";
-import type { HttpConfiguration } from "./http_keys.ts";
-import type { KerberosConfiguration } from "./kerberos_keys.ts";
-import type { PortRange } from "./port_range.ts";
-import type { StateConfiguration } from "./state_configuration.ts";
-import type { VirtualIp } from "./virtual_ip.ts";
-import type { ServerChoice } from "./zookeeper_server.ts";
+import type { Authorization } from "./values/authorization.ts";
+import type { JobmanagerCommand, TaskmanagerCommand } from "./sections/command_configuration.ts";
+import type { HighAvailabilityMode } from "./values/high_availability.ts";
+import type { Threshold } from "../base/log/logger.ts";
+import type { StorageLocation, StorageOptions } from "../state/storage/options.ts";
+import type { AccessSettings } from "../zookeeper/access/settings.ts";
+import type { HostPort } from "./values/host_port.ts";
+import type { HttpConfiguration } from "./sections/http_keys.ts";
+import type { KerberosConfiguration } from "./sections/kerberos_keys.ts";
+import type { PortRange } from "./values/port_range.ts";
+import type { StateConfiguration } from "./sections/state_configuration.ts";
+import type { VirtualIp } from "./values/virtual_ip.ts";
+import type { ServerChoice } from "./values/zookeeper_server.ts";
 
 /** The validated settings from conf/flink-conf.yaml, the environment and the command line. */
 export interface Configuration {

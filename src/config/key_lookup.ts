@@ -1,7 +1,7 @@
 import { hasNoEffect, NAMES_WITHOUT_EFFECT } from "./keys_without_effect.ts";
 import type { Key } from "./key.ts";
 import { KEYS } from "./keys.ts";
-import { nearest, Vocabulary } from "./edit_distance.ts";
+import { nearest, Vocabulary } from "../base/text/edit_distance.ts";
 
 /** The meaning of a name in a configuration file. */
 export type KeyMeaning =

@@ -1,7 +1,7 @@
-import { findConfFile } from "./conf_file.ts";
-import { parseHostLines } from "./host_lines.ts";
-import type { Login } from "./login.ts";
-import { normalHost } from "./locality.ts";
+import { findConfFile } from "./syntax/conf_file.ts";
+import { parseHostLines } from "./syntax/host_lines.ts";
+import type { Login } from "./values/login.ts";
+import { normalHost } from "./values/locality.ts";
 
 export type SshHost = Login & { readonly host: string };
 

@@ -1,18 +1,18 @@
-import { longestStopMs } from "./command_configuration.ts";
+import { longestStopMs } from "./sections/command_configuration.ts";
 import type {
   Configuration,
   EnvConfiguration,
   HighAvailabilityConfiguration,
   ZooKeeperConfiguration,
 } from "./configuration.ts";
-import { resolveKerberos } from "./kerberos_keys.ts";
+import { resolveKerberos } from "./sections/kerberos_keys.ts";
 import { KEYS } from "./keys.ts";
-import { resolveCommands } from "./resolve_commands.ts";
-import { resolveHttp } from "./resolve_http.ts";
-import { resolveFiles, resolveState } from "./resolve_state.ts";
-import { resolveAccess } from "./resolve_zookeeper_access.ts";
+import { resolveCommands } from "./sections/resolve_commands.ts";
+import { resolveHttp } from "./sections/resolve_http.ts";
+import { resolveFiles, resolveState } from "./sections/resolve_state.ts";
+import { resolveAccess } from "./sections/resolve_zookeeper_access.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
-import { joinZnodePath } from "./znode_path.ts";
+import { joinZnodePath } from "./values/znode_path.ts";
 
 /** Resolves all settings. The resolver collects the problems. */
 export function resolveConfiguration(resolver: SettingResolver, confDir: string): Configuration {

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { readSecretFile, type SecretFileError } from "../security/secret_file.ts";
+import { readSecretFile, type SecretFileError } from "../auth/secret_file.ts";
 import type { Problem, ProblemList } from "./config_error.ts";
 import type { Key } from "./key.ts";
 import { KEYS } from "./keys.ts";

@@ -1,4 +1,4 @@
-import { NOT_UTF8 } from "./conf_text.ts";
+import { NOT_UTF8 } from "./syntax/conf_text.ts";
 import { ConfigError, formatPlace, type Place, type Problem, ProblemList } from "./config_error.ts";
 import { SECRET_NAME } from "./secrets.ts";
 import type { GivenSettings } from "./precedence.ts";

@@ -1,12 +1,23 @@
 import { posix } from "node:path";
-import { yarnApplicationId } from "./cluster_id.ts";
-import { type ConfFile, displayName, findConfFile, hasConfFile, missingFile } from "./conf_file.ts";
+import { yarnApplicationId } from "./values/cluster_id.ts";
+import {
+  type ConfFile,
+  displayName,
+  findConfFile,
+  hasConfFile,
+  missingFile,
+} from "./syntax/conf_file.ts";
 import type { Place, Problem, ProblemList } from "./config_error.ts";
 import type { Environment } from "./environment.ts";
-import { type ConfContent, type ConfEntry, parseConfigYaml, parseFlinkConf } from "./flink_conf.ts";
+import {
+  type ConfContent,
+  type ConfEntry,
+  parseConfigYaml,
+  parseFlinkConf,
+} from "./syntax/flink_conf.ts";
 import type { Key } from "./key.ts";
 import { KEYS } from "./keys.ts";
-import { exists } from "./path_value.ts";
+import { exists } from "./values/path_value.ts";
 
 const FLINK_CONF = "flink-conf.yaml";
 const CONFIG_YAML = "config.yaml";

@@ -1,6 +1,6 @@
 import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "zookeeper";
-import { AnySignal } from "../async/any_signal.ts";
-import type { Logger } from "../log/logger.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import type { Logger } from "../base/log/logger.ts";
 import type { FailsafeMember } from "./failsafe/member.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import {

@@ -10,8 +10,8 @@ import {
   type TransactionStep,
   type ZooKeeper,
 } from "zookeeper";
-import { abortable } from "../async/abortable.ts";
-import type { Logger } from "../log/logger.ts";
+import { abortable } from "../base/async/abortable.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {

@@ -1,4 +1,4 @@
-import { fields, isPort, parseObject } from "./json_document.ts";
+import { fields, isPort, parseObject } from "../base/json_document.ts";
 
 /** Why a leader gave up leadership deliberately. */
 export type Ending = "switchover" | "stopped" | "command failed";

@@ -9,7 +9,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import type { Logger } from "../log/logger.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { decodeHistory, encodeHistory, type PastLeadership } from "./history.ts";
 
 /** Where the history is stored, and which leadership writes it. */

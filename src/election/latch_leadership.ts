@@ -7,10 +7,10 @@ import {
   TransactionError,
   type Watcher,
 } from "zookeeper";
-import { AnySignal } from "../async/any_signal.ts";
-import { backoff } from "../async/backoff.ts";
-import { delay } from "../async/delay.ts";
-import type { Logger } from "../log/logger.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import { backoff } from "../base/async/backoff.ts";
+import { delay } from "../base/async/delay.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import { type LatchNode, LatchNodeGoneError, leaveLatch } from "./latch.ts";

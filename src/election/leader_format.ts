@@ -5,7 +5,7 @@
  * `writeObject(java.util.UUID)`: see Java Object Serialization Specification, section 6.4.
  * @module
  */
-import { isPort, parseObject } from "./json_document.ts";
+import { isPort, parseObject } from "../base/json_document.ts";
 import type { LeaderDetails } from "./leadership.ts";
 
 /** The address of a leader and the session id of its leadership. */

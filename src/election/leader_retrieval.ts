@@ -6,7 +6,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import type { Logger } from "../log/logger.ts";
+import type { Logger } from "../base/log/logger.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
   CorruptLeaderInformationError,

@@ -1,5 +1,5 @@
 import { getDataIfExists, isZkError, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
-import { parseObject } from "./json_document.ts";
+import { parseObject } from "../base/json_document.ts";
 
 /** Failovers are paused: the current leader continues, but if it fails, no standby takes over. */
 export interface Pause {

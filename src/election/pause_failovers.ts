@@ -10,7 +10,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../async/abortable.ts";
+import { withLimit } from "../base/async/abortable.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { LeaderInformation } from "./leadership.ts";
 import { encodePause, type Pause, readPause } from "./pause.ts";

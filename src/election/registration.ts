@@ -1,6 +1,6 @@
 import { type Acl, isZkError, joinPath, parentPath, type Watcher, type ZooKeeper } from "zookeeper";
 import { orGone, readChildren } from "./candidates.ts";
-import { parseObject } from "./json_document.ts";
+import { parseObject } from "../base/json_document.ts";
 
 /** The registration of a master. */
 export interface Registration {

@@ -1,5 +1,5 @@
 import { ChangeListener, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
-import type { Logger } from "../log/logger.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { readCandidates } from "./candidates.ts";
 import type { FailsafeMember, Obstacle } from "./failsafe/member.ts";
 import { type FailsafeRecord, readRecord } from "./failsafe/record.ts";

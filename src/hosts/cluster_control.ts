@@ -1,4 +1,4 @@
-import type { MasterRole } from "../cluster/snapshot.ts";
+import type { MasterRole } from "../diagnosis/snapshot.ts";
 import type { ConfiguredDaemon, MasterDaemon, ServerDaemon, WorkerDaemon } from "./host.ts";
 import { HostCalls } from "./host_calls.ts";
 import { daemonCommand, type Operation } from "./installation.ts";

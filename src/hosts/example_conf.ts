@@ -1,5 +1,5 @@
 import { cp } from "node:fs/promises";
-import { hasOnlyExample } from "../config/conf_file.ts";
+import { hasOnlyExample } from "../config/syntax/conf_file.ts";
 import { ConfigError } from "../config/config_error.ts";
 
 /**

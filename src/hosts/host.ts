@@ -1,9 +1,9 @@
-import { loadMasters, loadWorkers, loadZooCfg } from "../config/conf_file.ts";
+import { loadMasters, loadWorkers, loadZooCfg } from "../config/syntax/conf_file.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { normalHost } from "../config/locality.ts";
-import type { Login } from "../config/login.ts";
+import { normalHost } from "../config/values/locality.ts";
+import type { Login } from "../config/values/login.ts";
 import { loadLogins, type SshHost } from "../config/logins.ts";
-import { currentUser, localHostTest, resolveLocalNames } from "../daemon/local_host.ts";
+import { currentUser, localHostTest, resolveLocalNames } from "../config/local_host.ts";
 
 /** A host of the cluster, and how to log in to it. */
 export interface Host extends Login {

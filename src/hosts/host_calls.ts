@@ -1,5 +1,5 @@
-import { inParallel } from "../async/in_parallel.ts";
-import { listed } from "../cluster/text.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import { listed } from "../diagnosis/text.ts";
 import { OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { type HostFailure, runShell, type SshSettings } from "./ssh.ts";

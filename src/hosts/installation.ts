@@ -1,5 +1,5 @@
 import type { Environment } from "../config/environment.ts";
-import { type InstalledPackage, programDirOf } from "../daemon/own_program.ts";
+import { type InstalledPackage, programDirOf } from "../os/own_program.ts";
 import type { ConfiguredDaemon, Host } from "./host.ts";
 import type { HostCommand, Output } from "./host_calls.ts";
 import { type HostFailure, quoted, runShell, type SshSettings } from "./ssh.ts";

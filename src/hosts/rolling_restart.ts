@@ -1,6 +1,6 @@
-import { delay } from "../async/delay.ts";
-import type { MasterRole } from "../cluster/snapshot.ts";
-import { formatHostPort } from "../config/host_port.ts";
+import { delay } from "../base/async/delay.ts";
+import type { MasterRole } from "../diagnosis/snapshot.ts";
+import { formatHostPort } from "../config/values/host_port.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { ClusterDaemons } from "./cluster_control.ts";
 import type { ClusterMonitor, EnsembleState } from "./cluster_monitor.ts";

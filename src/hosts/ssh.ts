@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../async/abortable.ts";
+import { abortable, withLimit } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";

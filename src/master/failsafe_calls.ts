@@ -1,12 +1,12 @@
-import { readHostPort } from "../config/host_port.ts";
-import type { WebClient } from "../daemon/web_client.ts";
+import { readHostPort } from "../config/values/host_port.ts";
+import type { WebClient } from "../api/client/web_client.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import type { Peers } from "../election/failsafe/messages.ts";
-import { fields } from "../election/json_document.ts";
-import { readJson } from "../http/request_body.ts";
-import { jsonResponse, RequestError } from "../http/responses.ts";
-import type { Route } from "../http/router.ts";
-import type { Tokens } from "../security/tokens.ts";
+import { fields } from "../base/json_document.ts";
+import { readJson } from "../net/http/server/request_body.ts";
+import { jsonResponse, RequestError } from "../net/http/server/responses.ts";
+import type { Route } from "../net/http/server/router.ts";
+import type { Tokens } from "../auth/tokens.ts";
 
 /** On the web port, which unlike the RPC port is the same after a restart. */
 const PATH = "/api/v1/failsafe";

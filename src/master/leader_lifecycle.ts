@@ -1,16 +1,16 @@
-import { aborted, withLimit } from "../async/abortable.ts";
-import { AnySignal } from "../async/any_signal.ts";
-import { backoff } from "../async/backoff.ts";
-import { delay } from "../async/delay.ts";
-import { formatHostPort } from "../config/host_port.ts";
-import type { HighAvailabilityServices } from "../daemon/high_availability/services.ts";
+import { aborted, withLimit } from "../base/async/abortable.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import { backoff } from "../base/async/backoff.ts";
+import { delay } from "../base/async/delay.ts";
+import { formatHostPort } from "../config/values/host_port.ts";
+import type { HighAvailabilityServices } from "../election/services/services.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
-import { asError, describeError, type Logger } from "../log/logger.ts";
+import { asError, describeError, type Logger } from "../base/log/logger.ts";
 import type { LeaderCommand } from "./leader_command.ts";
 import type { MasterObserver } from "./master_observer.ts";
 import type { LeadershipEnd, MasterRole } from "./role.ts";
-import type { FencedLeadership, StateService } from "./state/state_service.ts";
-import type { VirtualIps } from "./virtual_ips.ts";
+import type { FencedLeadership, StateService } from "../state/service/state_service.ts";
+import type { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import type { WorkerRegistry } from "./worker_registry.ts";
 
 /** What a master needs to take part in elections. */

@@ -1,33 +1,30 @@
-import { aborted } from "../async/abortable.ts";
-import { LatestValue } from "../async/latest_value.ts";
-import { runTogether } from "../async/run_together.ts";
-import { MAX_WORKERS } from "../cluster/cluster_document.ts";
-import { reloadConfiguredCluster } from "../cluster/collect/configured_cluster.ts";
+import { aborted } from "../base/async/abortable.ts";
+import { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import { MAX_WORKERS } from "../diagnosis/cluster_document.ts";
+import { reloadConfiguredCluster } from "../diagnosis/collect/configured_cluster.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { formatHostPort } from "../config/host_port.ts";
-import { serviceAddressOn } from "../config/service_keys.ts";
-import { leaderConfinement } from "../daemon/command_confinement.ts";
-import { loadHighAvailability } from "../daemon/high_availability/open.ts";
-import type {
-  HighAvailabilityServices,
-  SessionSource,
-} from "../daemon/high_availability/services.ts";
-import { followLeader } from "../daemon/leader_follower.ts";
-import { announce } from "../daemon/lifetime.ts";
-import { reportToServiceManager, type ServiceManager } from "../daemon/service_manager.ts";
-import { statusLine } from "../daemon/status_line.ts";
-import { statusToken, TokenFile } from "../daemon/token_file.ts";
-import { WebClient } from "../daemon/web_client.ts";
+import { formatHostPort } from "../config/values/host_port.ts";
+import { serviceAddressOn } from "../config/sections/service_keys.ts";
+import { leaderConfinement } from "../config/command_confinement.ts";
+import { loadHighAvailability } from "../election/services/open.ts";
+import type { HighAvailabilityServices, SessionSource } from "../election/services/services.ts";
+import { followLeader } from "../election/services/leader_follower.ts";
+import { announce } from "../os/lifetime.ts";
+import { reportToServiceManager, type ServiceManager } from "../os/systemd/service_manager.ts";
+import { statusLine } from "./status_line.ts";
+import { statusToken, TokenFile } from "../api/access/token_file.ts";
+import { WebClient } from "../api/client/web_client.ts";
 import type { Peers } from "../election/failsafe/messages.ts";
 import {
   type LeaderAddress,
   leaderAddress,
   type LeaderInformation,
 } from "../election/leadership.ts";
-import type { NodeStatus } from "../http/status.ts";
-import type { Logger } from "../log/logger.ts";
+import type { NodeStatus } from "../api/status.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { RESUME_CHECK_MS } from "../os/clock.ts";
-import type { Confinement } from "../process/confinement.ts";
+import type { Confinement } from "../supervisor/launch/confinement.ts";
 import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
 import { failsafePeers } from "./failsafe_calls.ts";
@@ -50,12 +47,12 @@ import {
   rpcAnswer,
   webAnswer,
 } from "./servers.ts";
-import { openSessionRecorder } from "./session_recorder.ts";
-import type { MaintenanceTimes } from "./state/maintenance.ts";
-import { openStateService } from "./state/open_state.ts";
-import type { StateService } from "./state/state_service.ts";
-import { openSwitchoverService } from "./switchover_service.ts";
-import { VirtualIps } from "./virtual_ips.ts";
+import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
+import type { MaintenanceTimes } from "../state/service/maintenance.ts";
+import { openStateService } from "../state/service/open_state.ts";
+import type { StateService } from "../state/service/state_service.ts";
+import { openSwitchoverService } from "../election/switchover/operation/switchover_service.ts";
+import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 
 export interface MasterOptions {

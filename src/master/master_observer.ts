@@ -1,10 +1,10 @@
-import { aborted } from "../async/abortable.ts";
-import type { LatestValue } from "../async/latest_value.ts";
-import { runTogether } from "../async/run_together.ts";
-import type { ConnectionState, SessionSource } from "../daemon/high_availability/services.ts";
+import { aborted } from "../base/async/abortable.ts";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import type { ConnectionState, SessionSource } from "../election/services/services.ts";
 import type { LeaderInformation, Leadership } from "../election/leadership.ts";
-import type { Logger } from "../log/logger.ts";
-import type { CommandState } from "../process/command_state.ts";
+import type { Logger } from "../base/log/logger.ts";
+import type { CommandState } from "../supervisor/command_state.ts";
 import type { LeadershipEnd } from "./role.ts";
 import type { WorkerChange } from "./worker_registry.ts";
 

@@ -1,6 +1,6 @@
 import { basename } from "node:path";
-import type { ConnectionState } from "../daemon/high_availability/services.ts";
-import { VERSION } from "../daemon/version.ts";
+import type { ConnectionState } from "../election/services/services.ts";
+import { VERSION } from "../base/version.ts";
 import { leaderAddress, type LeaderInformation, serviceOf } from "../election/leadership.ts";
 import type {
   LeaderStatus,
@@ -8,9 +8,9 @@ import type {
   StateAccess,
   StateStatus,
   WorkerStatus,
-} from "../http/status.ts";
+} from "../api/status.ts";
 import { monotonicNow } from "../os/clock.ts";
-import type { CommandState } from "../process/command_state.ts";
+import type { CommandState } from "../supervisor/command_state.ts";
 import { isHeld, roleName, type RoleState } from "./role.ts";
 
 /** The data for the status of a master. */

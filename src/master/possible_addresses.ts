@@ -1,5 +1,5 @@
 import type { Configuration } from "../config/configuration.ts";
-import type { MastersEntry } from "../config/masters.ts";
+import type { MastersEntry } from "../config/syntax/masters.ts";
 
 /** The address requested on the command line. */
 export interface AddressRequest {

@@ -1,11 +1,11 @@
 import { resolve } from "node:path";
-import { aborted } from "../async/abortable.ts";
-import { delay } from "../async/delay.ts";
-import { requiredPrograms } from "../config/command_configuration.ts";
+import { aborted } from "../base/async/abortable.ts";
+import { delay } from "../base/async/delay.ts";
+import { requiredPrograms } from "../config/sections/command_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { contains } from "../config/saved_files.ts";
-import type { CommandUser } from "../process/command_user.ts";
-import { findProgramProblem } from "../process/program_check.ts";
+import { contains } from "../config/values/saved_files.ts";
+import type { CommandUser } from "../supervisor/launch/command_user.ts";
+import { findProgramProblem } from "../supervisor/launch/program_check.ts";
 
 const INTERVAL_MS = 10_000;
 

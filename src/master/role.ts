@@ -1,5 +1,5 @@
 import type { Leadership } from "../election/leadership.ts";
-import type { Role } from "../http/status.ts";
+import type { Role } from "../api/status.ts";
 import { monotonicNow } from "../os/clock.ts";
 
 /** The role of a master. It is the leader from the publication of its address until leadership is lost. */

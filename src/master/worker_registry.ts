@@ -1,15 +1,15 @@
-import { delay } from "../async/delay.ts";
-import { isLoopback } from "../config/locality.ts";
+import { delay } from "../base/async/delay.ts";
+import { isLoopback } from "../config/values/locality.ts";
 import type { Leadership } from "../election/leadership.ts";
-import type { WorkerStatus } from "../http/status.ts";
+import type { WorkerStatus } from "../api/status.ts";
 import type {
   HeartbeatAnswer,
   Refusal,
   RegistrationAnswer,
   WorkerCalls,
   WorkerRegistration,
-} from "../http/worker_calls.ts";
-import type { Logger } from "../log/logger.ts";
+} from "../api/worker_calls.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
 import { isHeld } from "./role.ts";
 

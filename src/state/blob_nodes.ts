@@ -6,10 +6,10 @@ import {
   type TransactionStep,
   type ZooKeeper,
 } from "zookeeper";
-import { inParallel } from "../async/in_parallel.ts";
-import { Semaphore } from "../async/semaphore.ts";
-import { StorageError } from "../storage/errors.ts";
-import { type BlobInfo, parseBlobName } from "../storage/storage.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import { Semaphore } from "../base/async/semaphore.ts";
+import { StorageError } from "./storage/errors.ts";
+import { type BlobInfo, parseBlobName } from "./storage/storage.ts";
 
 /** Servers keep several copies of their last 500 transactions in memory, so each must be small. */
 const PIECE_BYTES = 64 * 1024;

@@ -1,6 +1,6 @@
-import { inParallel } from "../async/in_parallel.ts";
-import { isStorageError } from "../storage/errors.ts";
-import type { BlobInfo } from "../storage/storage.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import { isStorageError } from "./storage/errors.ts";
+import type { BlobInfo } from "./storage/storage.ts";
 import { findOrphans } from "./garbage_collector.ts";
 import { asStateError } from "./failure.ts";
 import { blobDirectory, type StateIdentity, verifyStorage } from "./identity.ts";

@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   type TransactionStep,
 } from "zookeeper";
-import { KeyedQueue } from "../async/keyed_queue.ts";
+import { KeyedQueue } from "../base/async/keyed_queue.ts";
 import type { Entry, Expectation } from "./entry.ts";
 import { isStateError, StateError } from "./errors.ts";
 import { checkExpectation, currentVersion, type FoundPointer } from "./pointers.ts";

@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import type { Bytes } from "../storage/storage.ts";
+import type { Bytes } from "./storage/storage.ts";
 import { type Entry, isEntryName } from "./entry.ts";
 import { StateError } from "./errors.ts";
 import { parseJsonObject } from "./json.ts";

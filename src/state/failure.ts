@@ -1,5 +1,5 @@
 import { ZkError } from "zookeeper";
-import { StorageError } from "../storage/errors.ts";
+import { StorageError } from "./storage/errors.ts";
 import { StateError } from "./errors.ts";
 
 /** Runs a step, and converts its errors like `toStateError`. */

@@ -1,5 +1,5 @@
-import { inParallel } from "../async/in_parallel.ts";
-import type { BlobInfo } from "../storage/storage.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import type { BlobInfo } from "./storage/storage.ts";
 import { parseBlobName, type PendingBlobs, type PendingBlobsSnapshot } from "./blobs.ts";
 import { type Fence, writeFenced } from "./fence.ts";
 import type { StateDirectory } from "./state_directory.ts";

@@ -1,6 +1,6 @@
 import { isZkError, type NodeData, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { isStorageError, StorageError } from "../storage/errors.ts";
-import type { Bytes, Storage } from "../storage/storage.ts";
+import { isStorageError, StorageError } from "./storage/errors.ts";
+import type { Bytes, Storage } from "./storage/storage.ts";
 import { StateError } from "./errors.ts";
 import { parseJsonObject } from "./json.ts";
 import type { StateLayout } from "./layout.ts";

@@ -1,6 +1,6 @@
 import { type Acl, joinPath, retryOnConnectionLoss, type TransactionStep } from "zookeeper";
-import { inParallel } from "../async/in_parallel.ts";
-import { MAX_ZOOKEEPER_BLOB_BYTES } from "../storage/options.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import { MAX_ZOOKEEPER_BLOB_BYTES } from "./storage/options.ts";
 import { newBlobName } from "./blobs.ts";
 import { StateError } from "./errors.ts";
 import type { ExportedVersion } from "./export_file.ts";

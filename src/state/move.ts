@@ -1,6 +1,6 @@
-import { withLimit } from "../async/abortable.ts";
-import { inParallel } from "../async/in_parallel.ts";
-import type { Bytes, Storage } from "../storage/storage.ts";
+import { withLimit } from "../base/async/abortable.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import type { Bytes, Storage } from "./storage/storage.ts";
 import { isStateError, StateError } from "./errors.ts";
 import { asStateError } from "./failure.ts";
 import { type Fence, writeFenced } from "./fence.ts";

@@ -6,7 +6,7 @@ import {
   ZkError,
   type ZooKeeper,
 } from "zookeeper";
-import { inParallel } from "../async/in_parallel.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
 import { type Expectation, isEntryName } from "./entry.ts";
 import { StateError } from "./errors.ts";
 import type { StateLayout } from "./layout.ts";

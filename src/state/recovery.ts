@@ -1,6 +1,6 @@
-import { inParallel } from "../async/in_parallel.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
 import type { BrokenEntry } from "./entry.ts";
-import { isStorageError } from "../storage/errors.ts";
+import { isStorageError } from "./storage/errors.ts";
 import { isStateError } from "./errors.ts";
 import { blobDirectory, type StateIdentity, verifyStorage } from "./identity.ts";
 import type { VersionRecord } from "./pointer.ts";

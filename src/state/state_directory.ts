@@ -1,7 +1,7 @@
 import { type Acl, parentPath, retryOnConnectionLoss, type TransactionStep } from "zookeeper";
-import { abortable } from "../async/abortable.ts";
-import { KeyedQueue } from "../async/keyed_queue.ts";
-import { isStorageError } from "../storage/errors.ts";
+import { abortable } from "../base/async/abortable.ts";
+import { KeyedQueue } from "../base/async/keyed_queue.ts";
+import { isStorageError } from "./storage/errors.ts";
 import { isStateError, StateError } from "./errors.ts";
 import { type Fence, writeFenced } from "./fence.ts";
 import {

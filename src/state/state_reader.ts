@@ -7,7 +7,7 @@ import {
   retryOnConnectionLoss,
   type ZooKeeper,
 } from "zookeeper";
-import type { Bytes, Storage } from "../storage/storage.ts";
+import type { Bytes, Storage } from "./storage/storage.ts";
 import {
   type BrokenEntry,
   type Entry,

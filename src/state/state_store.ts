@@ -1,8 +1,8 @@
 import { type Acl, isFinal, OPEN_ACL } from "zookeeper";
-import { AnySignal } from "../async/any_signal.ts";
-import type { Logger } from "../log/logger.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
-import type { Bytes } from "../storage/storage.ts";
+import type { Bytes } from "./storage/storage.ts";
 import { PendingBlobs } from "./blobs.ts";
 import { type Collection, type CollectOptions, Collector } from "./garbage_collector.ts";
 import type { Entry, Expectation } from "./entry.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
-import { isStorageError } from "../storage/errors.ts";
-import type { Bytes } from "../storage/storage.ts";
-import { untilAborted } from "../async/abortable.ts";
+import { isStorageError } from "./storage/errors.ts";
+import type { Bytes } from "./storage/storage.ts";
+import { untilAborted } from "../base/async/abortable.ts";
 import { StateError } from "./errors.ts";
 
 /** The length and checksum of a content. */

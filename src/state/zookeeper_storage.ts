@@ -7,12 +7,12 @@ import {
   ZkError,
   type ZooKeeper,
 } from "zookeeper";
-import { untilAborted, withLimit } from "../async/abortable.ts";
-import { Semaphore } from "../async/semaphore.ts";
-import { TokenBucket } from "../async/token_bucket.ts";
-import { StorageError, type StorageErrorKind } from "../storage/errors.ts";
-import { MAX_ZOOKEEPER_BLOB_BYTES, ZOOKEEPER_LOCATION } from "../storage/options.ts";
-import type { BlobInfo, Bytes, Storage } from "../storage/storage.ts";
+import { untilAborted, withLimit } from "../base/async/abortable.ts";
+import { Semaphore } from "../base/async/semaphore.ts";
+import { TokenBucket } from "../base/async/token_bucket.ts";
+import { StorageError, type StorageErrorKind } from "./storage/errors.ts";
+import { MAX_ZOOKEEPER_BLOB_BYTES, ZOOKEEPER_LOCATION } from "./storage/options.ts";
+import type { BlobInfo, Bytes, Storage } from "./storage/storage.ts";
 import { BlobNodes, PARALLEL_PIECES, type StoredBlob } from "./blob_nodes.ts";
 import { StateError } from "./errors.ts";
 import { type Fence, writeFenced } from "./fence.ts";

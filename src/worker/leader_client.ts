@@ -1,7 +1,7 @@
-import { withLimit } from "../async/abortable.ts";
+import { withLimit } from "../base/async/abortable.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
-import { type Answer, call, type CallOptions, rpcOrigin } from "../http/call.ts";
-import type { TlsClientSettings } from "../security/tls/connect.ts";
+import { type Answer, call, type CallOptions, rpcOrigin } from "../api/client/call.ts";
+import type { TlsClientSettings } from "../net/tls/connect.ts";
 
 /** How a worker identifies itself. */
 export interface WorkerIdentity {

@@ -1,14 +1,14 @@
-import { aborted } from "../async/abortable.ts";
-import { backoff } from "../async/backoff.ts";
-import { delay } from "../async/delay.ts";
-import type { LatestValue } from "../async/latest_value.ts";
-import { runTogether } from "../async/run_together.ts";
+import { aborted } from "../base/async/abortable.ts";
+import { backoff } from "../base/async/backoff.ts";
+import { delay } from "../base/async/delay.ts";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { StartError } from "../daemon/start_error.ts";
+import { StartError } from "../base/start_error.ts";
 import type { LeaderDetails, LeaderInformation } from "../election/leadership.ts";
-import type { Logger } from "../log/logger.ts";
+import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
-import type { TlsClientSettings } from "../security/tls/connect.ts";
+import type { TlsClientSettings } from "../net/tls/connect.ts";
 import { LeaderClient, type WorkerIdentity } from "./leader_client.ts";
 
 /** Whether this worker is registered with a leader. */

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import type { Logger } from "../log/logger.ts";
+import type { Logger } from "../base/log/logger.ts";
 
 /** The file from which a running command reads the service address of the latest leader. */
 export class ServiceAddressFile implements AsyncDisposable {

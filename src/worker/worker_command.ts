@@ -1,12 +1,12 @@
-import { LatestValue } from "../async/latest_value.ts";
-import { runTogether } from "../async/run_together.ts";
-import type { TaskmanagerCommand } from "../config/command_configuration.ts";
+import { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import type { TaskmanagerCommand } from "../config/sections/command_configuration.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
-import type { Logger } from "../log/logger.ts";
-import { CoolDown } from "../process/cool_down.ts";
-import type { GuardSystem } from "../process/guard_system.ts";
-import { runWithRestarts } from "../process/restart_loop.ts";
-import { Supervisor } from "../process/supervisor.ts";
+import type { Logger } from "../base/log/logger.ts";
+import { CoolDown } from "../supervisor/cool_down.ts";
+import type { GuardSystem } from "../supervisor/guard/guard_system.ts";
+import { runWithRestarts } from "../supervisor/restart_loop.ts";
+import { Supervisor } from "../supervisor/supervisor.ts";
 import type { RegistrationState } from "./registration.ts";
 import { ServiceAddressFile } from "./service_address_file.ts";
 

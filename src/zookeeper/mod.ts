@@ -12,7 +12,7 @@
  * It does not connect to read-only servers, because their data may be old.
  * @module
  */
-export { CREATOR_ACL, OPEN_ACL, READ_ACL } from "./acls.ts";
+export { CREATOR_ACL, OPEN_ACL, READ_ACL } from "./client/acls.ts";
 export {
   type Authentication,
   type AuthenticationChannel,
@@ -20,10 +20,10 @@ export {
   type Login,
   type PreparedLogin,
   schemeAuthentication,
-} from "./authentication.ts";
-export { ChangeListener, getDataIfExists } from "./change_listener.ts";
-export { connect, ZooKeeper } from "./client.ts";
-export { type CloseOptions, type CloseOutcome, closeSession } from "./close_session.ts";
+} from "./client/authentication.ts";
+export { ChangeListener, getDataIfExists } from "./client/change_listener.ts";
+export { connect, ZooKeeper } from "./client/client.ts";
+export { type CloseOptions, type CloseOutcome, closeSession } from "./client/close_session.ts";
 export type {
   CallOptions,
   ClientOptions,
@@ -31,15 +31,15 @@ export type {
   NodeData,
   ReadOptions,
   VersionOptions,
-} from "./client_options.ts";
+} from "./client/client_options.ts";
 export {
   type ConnectString,
   DEFAULT_PORT,
   formatServer,
   parseConnectString,
   type Server,
-} from "./connect_string.ts";
-export { readWatched, untilAnswered, WakeUp } from "./deprecated.ts";
+} from "./client/connect_string.ts";
+export { readWatched, untilAnswered, WakeUp } from "./client/deprecated.ts";
 export {
   InvalidArgumentError,
   isZkError,
@@ -47,17 +47,22 @@ export {
   RefusedError,
   ZkError,
   type ZkErrorCode,
-} from "./errors.ts";
-export { joinPath, parentPath, validatePath } from "./paths.ts";
-export { retryOnConnectionLoss } from "./retry.ts";
-export type { SessionCredentials, SessionEvent } from "./session_options.ts";
-export { type Connected, type FinalState, isFinal, type SessionState } from "./session_state.ts";
+} from "./client/errors.ts";
+export { joinPath, parentPath, validatePath } from "./client/paths.ts";
+export { retryOnConnectionLoss } from "./client/retry.ts";
+export type { SessionCredentials, SessionEvent } from "./client/session_options.ts";
+export {
+  type Connected,
+  type FinalState,
+  isFinal,
+  type SessionState,
+} from "./client/session_state.ts";
 export {
   type CreateMode,
   type StepResult,
   TransactionError,
   type TransactionStep,
-} from "./transaction.ts";
+} from "./client/transaction.ts";
 export {
   type ExplainClose,
   openServer,
@@ -67,8 +72,8 @@ export {
   resolveHost,
   type Socket,
   writeAll,
-} from "./transport.ts";
-export type { Watcher, WatchEvent } from "./watches.ts";
+} from "./client/transport.ts";
+export type { Watcher, WatchEvent } from "./client/watches.ts";
 export {
   AddWatchMode,
   CreateFlag,

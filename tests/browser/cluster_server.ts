@@ -1,13 +1,13 @@
 import { Journal } from "../../src/master/journal/journal.ts";
-import type { ClusterDocument, JournalEvent } from "../../src/http/cluster_document.ts";
-import { clusterRoutes } from "../../src/http/cluster_routes.ts";
-import { dashboardRoutes } from "../../src/http/dashboard/routes.ts";
-import { EventHub } from "../../src/http/events_hub.ts";
-import { readJson } from "../../src/http/request_body.ts";
-import { jsonResponse, RequestError } from "../../src/http/responses.ts";
-import { answerBy, type Route } from "../../src/http/router.ts";
-import { HttpServer } from "../../src/http/server.ts";
-import { createLogger } from "../../src/log/logger.ts";
+import type { ClusterDocument, JournalEvent } from "../../src/api/cluster_document.ts";
+import { clusterRoutes } from "../../src/api/cluster_routes.ts";
+import { dashboardRoutes } from "../../src/dashboard/routes.ts";
+import { EventHub } from "../../src/api/events_hub.ts";
+import { readJson } from "../../src/net/http/server/request_body.ts";
+import { jsonResponse, RequestError } from "../../src/net/http/server/responses.ts";
+import { answerBy, type Route } from "../../src/net/http/server/router.ts";
+import { HttpServer } from "../../src/net/http/server/server.ts";
+import { createLogger } from "../../src/base/log/logger.ts";
 import { NODE_STATUS, NOW } from "./example_clusters.ts";
 
 /** A switchover request: its token and target. */

@@ -3,8 +3,8 @@ import type {
   ClusterMaster,
   JournalEvent,
   PastLeadership,
-} from "../../src/http/cluster_document.ts";
-import type { NodeStatus, WorkerStatus } from "../../src/http/status.ts";
+} from "../../src/api/cluster_document.ts";
+import type { NodeStatus, WorkerStatus } from "../../src/api/status.ts";
 
 export const NOW = "2026-11-23T02:14:07.250Z";
 const VERSION = "0.1.0";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ClusterDocument } from "../../src/http/cluster_document.ts";
+import type { ClusterDocument } from "../../src/api/cluster_document.ts";
 import { violationsOf } from "./accessibility.ts";
 import type { BrowserPage } from "./browser_page.ts";
 import { Chromium } from "./chromium.ts";

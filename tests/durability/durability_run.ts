@@ -1,4 +1,4 @@
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { type RandomSource, randomSource } from "../unit/election/random_source.ts";
 import { RunReport } from "./run_report.ts";

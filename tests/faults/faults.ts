@@ -1,4 +1,4 @@
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import type { ProxyMode, TcpProxy } from "../support/tcp_proxy.ts";
 import type { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import type { Master } from "./master.ts";

@@ -1,5 +1,5 @@
-import { call } from "../../src/http/call.ts";
-import type { NodeStatus } from "../../src/http/status.ts";
+import { call } from "../../src/api/client/call.ts";
+import type { NodeStatus } from "../../src/api/status.ts";
 import { TestProcess } from "../support/process.ts";
 import type { ProxyMode, TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";

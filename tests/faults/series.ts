@@ -1,4 +1,4 @@
-import { describeError } from "../../src/log/logger.ts";
+import { describeError } from "../../src/base/log/logger.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import type { Outcome } from "./outcome.ts";
 

@@ -1,5 +1,5 @@
-import { delay } from "../../src/async/delay.ts";
-import { call } from "../../src/http/call.ts";
+import { delay } from "../../src/base/async/delay.ts";
+import { call } from "../../src/api/client/call.ts";
 import type { RecorderClock } from "./recorder_clock.ts";
 import type { LeaderAnswer } from "./status_answers.ts";
 

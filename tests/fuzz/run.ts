@@ -1,7 +1,7 @@
 import { parseArgs } from "node:util";
 import { OpCode, SpecialXid } from "../../src/zookeeper/wire/constants.ts";
 import { connect, type ZooKeeper } from "zookeeper";
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { RawZooKeeper, request } from "../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { randomSource } from "../unit/election/random_source.ts";

@@ -2,7 +2,7 @@ import type { ZooKeeper } from "zookeeper";
 import type { CampaignOptions } from "../../src/election/campaign.ts";
 import { Heartbeat } from "../../src/election/heartbeat.ts";
 import { electionLayout } from "../../src/election/layout.ts";
-import { createLogger } from "../../src/log/logger.ts";
+import { createLogger } from "../../src/base/log/logger.ts";
 
 /** The election that masterd shares with the other clients. */
 export const layout = electionLayout("/flink/cluster_one");

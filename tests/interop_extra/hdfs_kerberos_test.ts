@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { StateCluster } from "../integration/daemon/state_cluster.ts";
 import { createAuthority, createCertificate, openssl } from "../support/certificates.ts";
 import { Kdc } from "../support/kdc.ts";

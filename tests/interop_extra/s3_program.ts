@@ -1,7 +1,7 @@
 import { basename } from "node:path";
-import { exchange } from "../../src/storage/http/client.ts";
-import { addressingOf } from "../../src/storage/s3/addressing.ts";
-import { sign } from "../../src/storage/s3/signing.ts";
+import { exchange } from "../../src/net/http/client/client.ts";
+import { addressingOf } from "../../src/state/storage/s3/addressing.ts";
+import { sign } from "../../src/state/storage/s3/signing.ts";
 import { freePort } from "../support/ports.ts";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";

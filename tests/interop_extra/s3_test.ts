@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import { createLogger } from "../../src/log/logger.ts";
-import type { S3Options } from "../../src/storage/options.ts";
-import { openS3Storage, type S3Storage } from "../../src/storage/s3/s3_storage.ts";
-import type { Bytes } from "../../src/storage/storage.ts";
+import { createLogger } from "../../src/base/log/logger.ts";
+import type { S3Options } from "../../src/state/storage/options.ts";
+import { openS3Storage, type S3Storage } from "../../src/state/storage/s3/s3_storage.ts";
+import type { Bytes } from "../../src/state/storage/storage.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
-import { manyPieces, pieces, textOf } from "../unit/storage/contents.ts";
+import { manyPieces, pieces, textOf } from "../unit/state/storage/contents.ts";
 import { RealS3 } from "./s3_program.ts";
 
 const MIB = 1024 * 1024;

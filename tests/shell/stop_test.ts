@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFile, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { VERSION } from "../../src/daemon/version.ts";
+import { VERSION } from "../../src/base/version.ts";
 import { stopDaemons } from "../../src/hosts/cluster_control.ts";
 import { localHost } from "../../src/hosts/host.ts";
 import { sshSettings } from "../../src/hosts/ssh.ts";

@@ -1,5 +1,5 @@
 import { connect, OPEN_ACL, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../../src/async/abortable.ts";
+import { withLimit } from "../../src/base/async/abortable.ts";
 import type { Peers } from "../../src/election/failsafe/messages.ts";
 import { resetRecord } from "../../src/election/failsafe/record.ts";
 import { electionLayout } from "../../src/election/layout.ts";

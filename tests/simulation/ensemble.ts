@@ -1,16 +1,16 @@
-import type { OpenSocket, Socket } from "../../src/zookeeper/transport.ts";
+import type { OpenSocket, Socket } from "../../src/zookeeper/client/transport.ts";
 import { OpCode } from "../../src/zookeeper/wire/constants.ts";
 import { JuteReader } from "../../src/zookeeper/wire/jute_reader.ts";
 import {
   connectResponseFrame,
   readConnectRequest,
   SESSION_EXPIRED,
-} from "../../src/zookeeper_server/handshake.ts";
-import { FrameWriter } from "../../src/zookeeper_server/replies.ts";
-import { SERVED_OPERATIONS } from "../../src/zookeeper_server/request_handler.ts";
-import { Database } from "../../src/zookeeper_server/tree/database.ts";
-import type { Reply, Request } from "../../src/zookeeper_server/tree/requests.ts";
-import type { WatchEvent } from "../../src/zookeeper_server/tree/watches.ts";
+} from "../../src/zookeeper/server/handshake.ts";
+import { FrameWriter } from "../../src/zookeeper/server/replies.ts";
+import { SERVED_OPERATIONS } from "../../src/zookeeper/server/request_handler.ts";
+import { Database } from "../../src/zookeeper/server/tree/database.ts";
+import type { Reply, Request } from "../../src/zookeeper/server/tree/requests.ts";
+import type { WatchEvent } from "../../src/zookeeper/server/tree/watches.ts";
 import { Actor, type Network, type World } from "./world.ts";
 
 export const SERVERS: readonly string[] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];

@@ -1,10 +1,10 @@
 import { Buffer } from "node:buffer";
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import type { Configuration } from "../../src/config/configuration.ts";
-import type { HighAvailabilityServices } from "../../src/daemon/high_availability/services.ts";
-import { openZooKeeperServices } from "../../src/daemon/high_availability/zookeeper.ts";
+import type { HighAvailabilityServices } from "../../src/election/services/services.ts";
+import { openZooKeeperServices } from "../../src/election/services/zookeeper.ts";
 import type { Leadership } from "../../src/election/leadership.ts";
-import { createLogger, type Logger } from "../../src/log/logger.ts";
+import { createLogger, type Logger } from "../../src/base/log/logger.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
 import { type LeadershipEnd, MasterRole } from "../../src/master/role.ts";
@@ -13,7 +13,7 @@ import {
   type GuardEvent,
   type GuardState,
   nextGuardState,
-} from "../../src/process/guard_state.ts";
+} from "../../src/supervisor/guard/guard_state.ts";
 import { isStateError } from "../../src/state/errors.ts";
 import { StateStore } from "../../src/state/state_store.ts";
 import type { Cluster } from "./cluster.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { REMOVAL_DELAY_MS } from "../../src/election/failsafe/record_keeper.ts";
 import { Cluster, HOSTS, layout, type Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";

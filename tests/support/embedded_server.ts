@@ -1,12 +1,12 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { createLogger } from "../../src/log/logger.ts";
+import { createLogger } from "../../src/base/log/logger.ts";
 import {
   DEFAULT_SETTINGS,
   type ServerSettings,
   ZooKeeperServer,
-} from "../../src/zookeeper_server/mod.ts";
+} from "../../src/zookeeper/server/mod.ts";
 import { fourLetterWord } from "./four_letter_word.ts";
 import { untilFree } from "./ports.ts";
 

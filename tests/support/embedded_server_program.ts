@@ -3,11 +3,11 @@
  * serves the zoo.cfg of the directory, and expires the sessions whose IDs it reads from standard
  * input.
  */
-import { runTogether } from "../../src/async/run_together.ts";
-import { loadZooCfg } from "../../src/config/conf_file.ts";
+import { runTogether } from "../../src/base/async/run_together.ts";
+import { loadZooCfg } from "../../src/config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../src/config/zoo_cfg/embedded_server.ts";
-import { openZooKeeperServer } from "../../src/daemon/zookeeper_server/zookeeper_server.ts";
-import { createLogger } from "../../src/log/logger.ts";
+import { openZooKeeperServer } from "../../src/zookeeper/server/startup/zookeeper_server.ts";
+import { createLogger } from "../../src/base/log/logger.ts";
 import { TextLineStream } from "./text_line_stream.ts";
 
 const [directory] = Deno.args;

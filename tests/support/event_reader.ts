@@ -1,5 +1,5 @@
-import { type ReceivedEvent, receiveEvents } from "../../src/http/events_client.ts";
-import type { ClusterDocument, JournalEvent } from "../../src/http/cluster_document.ts";
+import { type ReceivedEvent, receiveEvents } from "../../src/api/client/events_client.ts";
+import type { ClusterDocument, JournalEvent } from "../../src/api/cluster_document.ts";
 import { until } from "./until.ts";
 
 /** An event and its arrival time (`performance.now()`). */

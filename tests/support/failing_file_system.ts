@@ -1,4 +1,4 @@
-import type { FileSystem } from "../../src/storage/file/file_system.ts";
+import type { FileSystem } from "../../src/state/storage/file/file_system.ts";
 
 /** The operations of a file system by name. */
 export type FileCall = Exclude<keyof FileSystem, typeof Symbol.dispose>;

@@ -1,4 +1,4 @@
-import type { KerberosLogin } from "../../src/security/kerberos/login.ts";
+import type { KerberosLogin } from "../../src/auth/kerberos/login.ts";
 import { freePort } from "./ports.ts";
 import { TestProcess } from "./process.ts";
 import { until } from "./until.ts";

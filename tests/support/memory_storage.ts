@@ -1,6 +1,6 @@
-import { abortable, aborted } from "../../src/async/abortable.ts";
-import { StorageError, type StorageErrorKind } from "../../src/storage/errors.ts";
-import type { BlobInfo, Bytes, Storage } from "../../src/storage/storage.ts";
+import { abortable, aborted } from "../../src/base/async/abortable.ts";
+import { StorageError, type StorageErrorKind } from "../../src/state/storage/errors.ts";
+import type { BlobInfo, Bytes, Storage } from "../../src/state/storage/storage.ts";
 
 /** A fault of a storage operation. */
 export interface StorageFault {

@@ -1,5 +1,5 @@
 /// <reference lib="deno.unstable" />
-import { LatestValue } from "../../src/async/latest_value.ts";
+import { LatestValue } from "../../src/base/async/latest_value.ts";
 import { testTimeout } from "./test_timeout.ts";
 
 /** The receiving end of a notify socket, like systemd's: collects all messages. */

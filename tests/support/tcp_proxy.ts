@@ -1,5 +1,5 @@
-import { delay } from "../../src/async/delay.ts";
-import { LatestValue } from "../../src/async/latest_value.ts";
+import { delay } from "../../src/base/async/delay.ts";
+import { LatestValue } from "../../src/base/async/latest_value.ts";
 import { freePort, listenAgain } from "./ports.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { TEST_TIMEOUT_MS } from "./test_timeout.ts";
 
 /** The time limit; the signal and the timeout both apply. */

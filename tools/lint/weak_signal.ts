@@ -10,7 +10,7 @@ export const weakSignal: Deno.lint.Rule = {
         context.report({
           node,
           message: "AbortSignal.any can be garbage collected while something waits for it",
-          hint: "Use AnySignal of src/async/any_signal.ts",
+          hint: "Use AnySignal of src/base/async/any_signal.ts",
         });
       },
     };

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { delay } from "../../src/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 
 /** Columns and rows. The text must fit the width of a page. */
 const SIZE = ["96", "30"] as const;

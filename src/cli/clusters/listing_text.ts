@@ -1,7 +1,7 @@
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
-import type { ClusterListing, ListedNode } from "../../cluster/listing/find_clusters.ts";
-import { styledTitles, table } from "../state/table.ts";
-import { PLAIN, type Style } from "../style.ts";
+import type { ClusterListing, ListedNode } from "../../diagnosis/listing/find_clusters.ts";
+import { styledTitles, table } from "../../base/text/table.ts";
+import { PLAIN, type Style } from "../../base/text/style.ts";
 
 /** Longer than any valid name or address. */
 const MAX_SHOWN = 300;

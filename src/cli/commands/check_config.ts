@@ -1,12 +1,12 @@
 import { byPlace, formatPlace, formatProblem, type Problem } from "../../config/config_error.ts";
 import { type LoadedConfiguration, readConfiguration } from "../../config/read_configuration.ts";
-import { type LeaseSummary, summarizeLease } from "../../daemon/lease_check.ts";
-import { checkAccess } from "../../daemon/preflight/access.ts";
-import { type Findings, joinFindings } from "../../daemon/preflight/installation.ts";
-import { runPreflight } from "../../daemon/preflight/preflight.ts";
-import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
-import { checkServerSecrets } from "../../daemon/preflight/zookeeper_secrets.ts";
-import { describeError } from "../../log/logger.ts";
+import { type LeaseSummary, summarizeLease } from "../../diagnosis/preflight/lease_check.ts";
+import { checkAccess } from "../../diagnosis/preflight/access.ts";
+import { type Findings, joinFindings } from "../../diagnosis/preflight/installation.ts";
+import { runPreflight } from "../../diagnosis/preflight/preflight.ts";
+import { checkProtection } from "../../diagnosis/preflight/security_warnings.ts";
+import { checkServerSecrets } from "../../diagnosis/preflight/zookeeper_secrets.ts";
+import { describeError } from "../../base/log/logger.ts";
 import type { CommandContext } from "../command_context.ts";
 import { sourceFor } from "../configuration_files.ts";
 import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../exit_code.ts";
@@ -68,7 +68,7 @@ async function checkOnline(
   loaded: LoadedConfiguration,
   signal: AbortSignal,
 ): Promise<{ findings?: Findings; failure?: string }> {
-  const { checkQuorum } = await import("../../daemon/preflight/quorum.ts");
+  const { checkQuorum } = await import("../../diagnosis/preflight/quorum.ts");
   try {
     return { findings: await checkQuorum(loaded, { signal }) };
   } catch (error) {

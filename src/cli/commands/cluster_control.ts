@@ -1,6 +1,6 @@
-import type { MasterRole } from "../../cluster/snapshot.ts";
+import type { MasterRole } from "../../diagnosis/snapshot.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { requireLease } from "../../daemon/lease_check.ts";
+import { requireLease } from "../../diagnosis/preflight/lease_check.ts";
 import { controlDaemons, stopDaemons } from "../../hosts/cluster_control.ts";
 import { monitorCluster } from "../../hosts/cluster_monitor.ts";
 import { clusterHosts } from "../../hosts/deploy/deploy.ts";

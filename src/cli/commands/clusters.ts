@@ -1,7 +1,7 @@
 import { retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { AnySignal } from "../../async/any_signal.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
-import { type ClusterListing, findClusters } from "../../cluster/listing/find_clusters.ts";
+import { type ClusterListing, findClusters } from "../../diagnosis/listing/find_clusters.ts";
 import { asStateError } from "../../state/failure.ts";
 import { clusterId, listingJson, listingTable } from "../clusters/listing_text.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -10,8 +10,8 @@ import { loadFor, requireZooKeeper } from "../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { printable } from "../state/text.ts";
-import { styleFor } from "../style.ts";
+import { printable } from "../../base/text/printable.ts";
+import { styleFor } from "../../base/text/style.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 
 const MAX_TIMEOUT_SECONDS = 86_400;

@@ -1,8 +1,8 @@
 import type { Configuration } from "../../config/configuration.ts";
 import { loadConfiguration } from "../../config/read_configuration.ts";
-import { currentUser } from "../../daemon/local_host.ts";
-import { programDirOf } from "../../daemon/own_program.ts";
-import { VERSION } from "../../daemon/version.ts";
+import { currentUser } from "../../config/local_host.ts";
+import { programDirOf } from "../../os/own_program.ts";
+import { VERSION } from "../../base/version.ts";
 import { DAEMON_COMMANDS } from "../../hosts/daemons/discovery.ts";
 import { parseScriptCall, type ScriptCall } from "../../hosts/daemons/script_call.ts";
 import {

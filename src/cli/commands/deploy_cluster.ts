@@ -1,4 +1,4 @@
-import { requireLease } from "../../daemon/lease_check.ts";
+import { requireLease } from "../../diagnosis/preflight/lease_check.ts";
 import { clusterHosts, deployTo } from "../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import type { CommandContext } from "../command_context.ts";

@@ -1,17 +1,17 @@
-import { formatHostPort, parseHostPort } from "../../config/host_port.ts";
-import { diagnoseCandidate } from "../../cluster/diagnosis/candidate.ts";
-import { diagnose } from "../../cluster/diagnosis/diagnosis.ts";
-import { isUnreachable } from "../../cluster/diagnosis/unreachable_masters.ts";
-import { collectEverything } from "../../cluster/collect/doctor_collector.ts";
-import { createLogger } from "../../log/logger.ts";
-import { openClusterStorage } from "../../master/state/open_state.ts";
+import { formatHostPort, parseHostPort } from "../../config/values/host_port.ts";
+import { diagnoseCandidate } from "../../diagnosis/rules/candidate.ts";
+import { diagnose } from "../../diagnosis/rules/diagnosis.ts";
+import { isUnreachable } from "../../diagnosis/rules/unreachable_masters.ts";
+import { collectEverything } from "../../diagnosis/collect/doctor_collector.ts";
+import { createLogger } from "../../base/log/logger.ts";
+import { openClusterStorage } from "../../state/service/open_state.ts";
 import type { CommandContext } from "../command_context.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import { diagnosisJson, formatDiagnosis, isWell } from "../doctor/report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { styleFor } from "../style.ts";
+import { styleFor } from "../../base/text/style.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
 export async function doctor(options: Options, context: CommandContext): Promise<number> {

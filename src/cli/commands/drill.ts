@@ -1,9 +1,9 @@
-import { switchoverTimeoutMs } from "../../config/command_configuration.ts";
+import { switchoverTimeoutMs } from "../../config/sections/command_configuration.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { recordAction } from "../../daemon/audit_records.ts";
-import { openHighAvailabilityServices } from "../../daemon/high_availability/open.ts";
-import { StartError } from "../../daemon/start_error.ts";
-import { createLogger } from "../../log/logger.ts";
+import { recordAction } from "../../api/access/audit_records.ts";
+import { openHighAvailabilityServices } from "../../election/services/open.ts";
+import { StartError } from "../../base/start_error.ts";
+import { createLogger } from "../../base/log/logger.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import type { CommandContext } from "../command_context.ts";
 import {
@@ -19,8 +19,8 @@ import { restartByScript } from "../drill/restart.ts";
 import { switchoverRound } from "../drill/switchover_round.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { ClusterCollector } from "../../cluster/collect/cluster_collector.ts";
-import { programDirOf } from "../../daemon/own_program.ts";
+import { ClusterCollector } from "../../diagnosis/collect/cluster_collector.ts";
+import { programDirOf } from "../../os/own_program.ts";
 import { UsageError } from "../errors.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 import { targetOf } from "./switchover.ts";

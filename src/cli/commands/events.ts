@@ -1,7 +1,7 @@
-import { withLimit } from "../../async/abortable.ts";
-import { formatHostPort, type HostPort, parseHostPort } from "../../config/host_port.ts";
-import { WebClient } from "../../daemon/web_client.ts";
-import { TokenError } from "../../http/token_header.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { formatHostPort, type HostPort, parseHostPort } from "../../config/values/host_port.ts";
+import { WebClient } from "../../api/client/web_client.ts";
+import { TokenError } from "../../api/access/token_header.ts";
 import { StateError } from "../../state/errors.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor } from "../configuration_files.ts";
@@ -12,8 +12,8 @@ import { JournalSource } from "../events/source.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { printable } from "../state/text.ts";
-import { failureText } from "../../cluster/text.ts";
+import { printable } from "../../base/text/printable.ts";
+import { failureText } from "../../diagnosis/text.ts";
 
 const REQUEST_TIMEOUT_MS = 5000;
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;

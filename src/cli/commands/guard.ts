@@ -1,9 +1,9 @@
-import { ownProgram } from "../../daemon/own_program.ts";
-import { prepareRelease, releaseSession } from "../../daemon/release_session.ts";
-import { createLogger } from "../../log/logger.ts";
-import { runGuard } from "../../process/guard.ts";
-import { type ByteSink, LineWriter } from "../../process/lines.ts";
-import { RotatingLog } from "../../process/rotating_log.ts";
+import { ownProgram } from "../../os/own_program.ts";
+import { prepareRelease, releaseSession } from "../../supervisor/release/release_session.ts";
+import { createLogger } from "../../base/log/logger.ts";
+import { runGuard } from "../../supervisor/guard/guard.ts";
+import { type ByteSink, LineWriter } from "../../base/text/lines.ts";
+import { RotatingLog } from "../../supervisor/rotating_log.ts";
 import type { CommandContext } from "../command_context.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";

@@ -1,6 +1,6 @@
 import type { Configuration } from "../../config/configuration.ts";
-import { formatHostPort } from "../../config/host_port.ts";
-import { withLimit } from "../../async/abortable.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import type { PastLeadership } from "../../election/history.ts";
 import { readNewestHistory } from "../../election/history_node.ts";
 import { electionLayout } from "../../election/layout.ts";
@@ -11,8 +11,8 @@ import { loadFor, requireZooKeeper } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { styledTitles, table } from "../state/table.ts";
-import { type Style, styleFor } from "../style.ts";
+import { styledTitles, table } from "../../base/text/table.ts";
+import { type Style, styleFor } from "../../base/text/style.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 
 const READ_TIMEOUT_MS = 10_000;

@@ -1,8 +1,8 @@
 import { formatProblem } from "../../config/config_error.ts";
-import { requireLease } from "../../daemon/lease_check.ts";
-import { missingCommand } from "../../daemon/missing_command.ts";
-import { runPreflight } from "../../daemon/preflight/preflight.ts";
-import { checkProtection } from "../../daemon/preflight/security_warnings.ts";
+import { requireLease } from "../../diagnosis/preflight/lease_check.ts";
+import { missingCommand } from "../../diagnosis/preflight/missing_command.ts";
+import { runPreflight } from "../../diagnosis/preflight/preflight.ts";
+import { checkProtection } from "../../diagnosis/preflight/security_warnings.ts";
 import {
   configuredServers,
   configuredWorkers,

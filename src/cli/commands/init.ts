@@ -1,5 +1,5 @@
 import { basename, join } from "node:path";
-import { counted, listed } from "../../cluster/text.ts";
+import { counted, listed } from "../../diagnosis/text.ts";
 import {
   ConfigError,
   formatProblem,
@@ -7,15 +7,19 @@ import {
   ProblemList,
 } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { parseDuration } from "../../config/duration.ts";
-import { type HostLine, type HostLineOptions, parseHostLines } from "../../config/host_lines.ts";
-import { parsePort } from "../../config/host_port.ts";
+import { parseDuration } from "../../config/values/duration.ts";
+import {
+  type HostLine,
+  type HostLineOptions,
+  parseHostLines,
+} from "../../config/syntax/host_lines.ts";
+import { parsePort } from "../../config/values/host_port.ts";
 import { KEYS } from "../../config/keys.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../config/sources.ts";
-import { MIN_FAILOVER_MS } from "../../daemon/failover_timing.ts";
-import { summarizeLease } from "../../daemon/lease_check.ts";
-import { runPreflight } from "../../daemon/preflight/preflight.ts";
+import { MIN_FAILOVER_MS } from "../../diagnosis/preflight/failover_timing.ts";
+import { summarizeLease } from "../../diagnosis/preflight/lease_check.ts";
+import { runPreflight } from "../../diagnosis/preflight/preflight.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import { createConfFromExample } from "../../hosts/example_conf.ts";
 import { HostCalls } from "../../hosts/host_calls.ts";

@@ -1,9 +1,9 @@
-import { displayName, loadMasters } from "../../config/conf_file.ts";
+import { displayName, loadMasters } from "../../config/syntax/conf_file.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import type { MastersEntry } from "../../config/masters.ts";
+import type { MastersEntry } from "../../config/syntax/masters.ts";
 import { runMaster } from "../../master/master.ts";
-import { localHostTest } from "../../daemon/local_host.ts";
+import { localHostTest } from "../../config/local_host.ts";
 import {
   type AddressRequest,
   type NodeAddress,

@@ -1,8 +1,8 @@
 import type { Configuration } from "../../config/configuration.ts";
-import { openHighAvailabilityServices } from "../../daemon/high_availability/open.ts";
-import { StartError } from "../../daemon/start_error.ts";
+import { openHighAvailabilityServices } from "../../election/services/open.ts";
+import { StartError } from "../../base/start_error.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { createLogger } from "../../log/logger.ts";
+import { createLogger } from "../../base/log/logger.ts";
 import { writeLine } from "../byte_streams.ts";
 import { loadFor } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";

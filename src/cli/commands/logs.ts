@@ -1,11 +1,11 @@
-import { delay } from "../../async/delay.ts";
-import { runTogether } from "../../async/run_together.ts";
+import { delay } from "../../base/async/delay.ts";
+import { runTogether } from "../../base/async/run_together.ts";
 import { loadSshHosts, type SshHost } from "../../config/logins.ts";
-import { parseHost } from "../../config/host_port.ts";
-import { normalHost } from "../../config/locality.ts";
+import { parseHost } from "../../config/values/host_port.ts";
+import { normalHost } from "../../config/values/locality.ts";
 import { distinctHosts, locateHosts } from "../../hosts/host.ts";
 import { sshSettings } from "../../hosts/ssh.ts";
-import { describeError } from "../../log/logger.ts";
+import { describeError } from "../../base/log/logger.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";

@@ -1,9 +1,9 @@
 import type { ZooKeeper } from "zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
-import { recordAction } from "../../daemon/audit_records.ts";
-import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
-import { currentUser } from "../../daemon/local_host.ts";
-import { named } from "../../cluster/switchover_text.ts";
+import { recordAction } from "../../api/access/audit_records.ts";
+import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+import { currentUser } from "../../config/local_host.ts";
+import { named } from "../../election/switchover/operation/switchover_text.ts";
 import { resetRecord } from "../../election/failsafe/record.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { Pause } from "../../election/pause.ts";
@@ -19,8 +19,8 @@ import { errorMessage } from "../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { printable } from "../state/text.ts";
-import { describePause } from "../../cluster/text.ts";
+import { printable } from "../../base/text/printable.ts";
+import { describePause } from "../../diagnosis/text.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 
 const MAX_TIMEOUT_SECONDS = 86_400;

@@ -1,24 +1,24 @@
-import { delay } from "../../async/delay.ts";
+import { delay } from "../../base/async/delay.ts";
 import { ConfigError } from "../../config/config_error.ts";
-import { loadZooCfg } from "../../config/conf_file.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
-import { localHostTest } from "../../daemon/local_host.ts";
-import { stateName } from "../../cluster/ensemble/server_state.ts";
+import { localHostTest } from "../../config/local_host.ts";
+import { stateName } from "../../diagnosis/ensemble/server_state.ts";
 import {
   type SurveyedServer,
   type SurveyOptions,
   surveyQuorum,
-} from "../../cluster/ensemble/survey.ts";
-import { evaluateQuorum, type QuorumVerdict } from "../../cluster/ensemble/verdict.ts";
+} from "../../diagnosis/ensemble/survey.ts";
+import { evaluateQuorum, type QuorumVerdict } from "../../diagnosis/ensemble/verdict.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { CommandContext } from "../command_context.ts";
 import { findDirectories, sourceFor } from "../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { styledTitles, table } from "../state/table.ts";
-import { styleFor } from "../style.ts";
+import { styledTitles, table } from "../../base/text/table.ts";
+import { styleFor } from "../../base/text/style.ts";
 
 const MAX_WAIT_SECONDS = 86_400;
 /** The timeout of a request to a server. */

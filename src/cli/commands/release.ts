@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
-import { type ReleaseOutcome, releaseSession } from "../../daemon/release_session.ts";
-import { createLogger, describeError } from "../../log/logger.ts";
-import { isWorkloadId, killWorkload } from "../../process/workload.ts";
+import { type ReleaseOutcome, releaseSession } from "../../supervisor/release/release_session.ts";
+import { createLogger, describeError } from "../../base/log/logger.ts";
+import { isWorkloadId, killWorkload } from "../../supervisor/workload/workload.ts";
 import type { CommandContext } from "../command_context.ts";
 import {
   EXIT_OK,

@@ -1,6 +1,6 @@
-import { longestStartMs, longestStopMs } from "../../config/command_configuration.ts";
+import { longestStartMs, longestStopMs } from "../../config/sections/command_configuration.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { requireLease } from "../../daemon/lease_check.ts";
+import { requireLease } from "../../diagnosis/preflight/lease_check.ts";
 import { monitorCluster } from "../../hosts/cluster_monitor.ts";
 import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import { configuredMasters, configuredServers, configuredWorkers } from "../../hosts/host.ts";

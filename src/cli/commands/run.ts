@@ -1,34 +1,34 @@
 import { resolve } from "node:path";
 import { parseConnectString } from "zookeeper";
-import { withLimit } from "../../async/abortable.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import { ConfigError, formatProblem } from "../../config/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
-import { parseQuorum } from "../../config/quorum.ts";
+import { parseQuorum } from "../../config/values/quorum.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
-import { TLS_OR_SASL_KEY } from "../../config/resolve_zookeeper_access.ts";
-import { NotifyRelay } from "../../daemon/notify_relay.ts";
-import { ownProgram } from "../../daemon/own_program.ts";
-import { prepareRelease, takeOverSessionFile } from "../../daemon/release_session.ts";
-import { checkZooKeeperAccess } from "../../daemon/preflight/zookeeper_access.ts";
-import { warnOfProcessOne } from "../../daemon/process_one.ts";
-import { newRunFile } from "../../daemon/run_files.ts";
-import { StartError } from "../../daemon/start_error.ts";
-import { createLogger, describeError, type Logger } from "../../log/logger.ts";
-import type { Argv } from "../../process/command_options.ts";
-import { DAEMONIZED, detachingWarnings } from "../../process/detaching.ts";
-import { ForegroundCommand } from "../../process/foreground_command.ts";
-import { ProcessTree } from "../../process/process_tree.ts";
-import { findProgramProblem } from "../../process/program_check.ts";
-import { findHostTools } from "../../process/shell.ts";
+import { TLS_OR_SASL_KEY } from "../../config/sections/resolve_zookeeper_access.ts";
+import { NotifyRelay } from "../../os/systemd/notify_relay.ts";
+import { ownProgram } from "../../os/own_program.ts";
+import { prepareRelease, takeOverSessionFile } from "../../supervisor/release/release_session.ts";
+import { checkZooKeeperAccess } from "../../diagnosis/preflight/zookeeper_access.ts";
+import { warnOfProcessOne } from "../../os/process_one.ts";
+import { newRunFile } from "../../supervisor/release/run_files.ts";
+import { StartError } from "../../base/start_error.ts";
+import { createLogger, describeError, type Logger } from "../../base/log/logger.ts";
+import type { Argv } from "../../supervisor/command_options.ts";
+import { DAEMONIZED, detachingWarnings } from "../../supervisor/workload/detaching.ts";
+import { ForegroundCommand } from "../../supervisor/launch/foreground_command.ts";
+import { ProcessTree } from "../../supervisor/workload/process_tree.ts";
+import { findProgramProblem } from "../../supervisor/launch/program_check.ts";
+import { findHostTools } from "../../supervisor/launch/shell.ts";
 import {
   type RelayOptions,
   withConnectString,
   ZooKeeperRelay,
-} from "../../relay/zookeeper_relay.ts";
+} from "../../zookeeper/relay/zookeeper_relay.ts";
 import type { CommandContext } from "../command_context.ts";
 import { sourceFor } from "../configuration_files.ts";
 import type { Options } from "../options.ts";
-import { accessOf, type AccessSettings } from "../../zookeeper_access/settings.ts";
+import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.ts";
 
 /** As `env` and shells do. */
 const EXIT_NO_PROGRAM = 127;

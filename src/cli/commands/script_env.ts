@@ -1,4 +1,4 @@
-import { VERSION } from "../../daemon/version.ts";
+import { VERSION } from "../../base/version.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";
 import type { Options } from "../options.ts";

@@ -2,9 +2,9 @@ import {
   type ClusterStatus,
   collectStatus,
   waitUntilHealthy,
-} from "../../cluster/cluster_status.ts";
-import { ClusterCollector } from "../../cluster/collect/cluster_collector.ts";
-import { isUnreachable } from "../../cluster/diagnosis/unreachable_masters.ts";
+} from "../../diagnosis/cluster_status.ts";
+import { ClusterCollector } from "../../diagnosis/collect/cluster_collector.ts";
+import { isUnreachable } from "../../diagnosis/rules/unreachable_masters.ts";
 import type { CommandContext } from "../command_context.ts";
 import { loadFor } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
@@ -19,7 +19,7 @@ import {
   notesOf,
   problemLines,
 } from "../status/report.ts";
-import { styleFor } from "../style.ts";
+import { styleFor } from "../../base/text/style.ts";
 import { ProgressLine } from "../screen.ts";
 import { showWaiting } from "../status/waiting.ts";
 import { watchCluster } from "../status/watching.ts";

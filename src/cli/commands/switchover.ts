@@ -1,6 +1,9 @@
-import { switchoverTimeoutMs } from "../../config/command_configuration.ts";
-import { formatHostPort, parseHostPort } from "../../config/host_port.ts";
-import { planAndSwitchOver, type PlannedSwitchover } from "../../cluster/planned_switchover.ts";
+import { switchoverTimeoutMs } from "../../config/sections/command_configuration.ts";
+import { formatHostPort, parseHostPort } from "../../config/values/host_port.ts";
+import {
+  planAndSwitchOver,
+  type PlannedSwitchover,
+} from "../../election/switchover/operation/planned_switchover.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { MAX_SWITCHOVER_MS } from "../../election/switchover/documents.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -9,7 +12,7 @@ import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
-import { rounded, switchoverText } from "../../cluster/switchover_text.ts";
+import { rounded, switchoverText } from "../../election/switchover/operation/switchover_text.ts";
 
 /** Transfers leadership to another master and prints the result in one line. */
 export async function switchover(options: Options, context: CommandContext): Promise<number> {

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { hasOnlyExample } from "../../config/conf_file.ts";
+import { hasOnlyExample } from "../../config/syntax/conf_file.ts";
 import { clusterHosts, hasBinary } from "../../hosts/deploy/deploy.ts";
 import { Upgrade } from "../../hosts/deploy/upgrade.ts";
 import { OperationError } from "../../hosts/errors.ts";

@@ -1,24 +1,24 @@
 import { join } from "node:path";
 import { completeZooCfg, type DataDirectories } from "../../config/zoo_cfg/apache_server.ts";
 import { formatProblem, type Problem } from "../../config/config_error.ts";
-import { loadZooCfg } from "../../config/conf_file.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
-import { parseServerChoice } from "../../config/zookeeper_server.ts";
+import { parseServerChoice } from "../../config/values/zookeeper_server.ts";
 import { parseJavaProperties } from "../../config/zoo_cfg/java_properties.ts";
 import { JAAS_FILE_KEY } from "../../config/zoo_cfg/known_settings.ts";
 import { clientListener, findZooServer, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
-import { isWildcard } from "../../config/locality.ts";
+import { isWildcard } from "../../config/values/locality.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
 import { withoutOwnLoopback } from "../../config/zoo_cfg/etc_hosts.ts";
-import { readEtcHosts } from "../../daemon/local_host.ts";
+import { readEtcHosts } from "../../config/local_host.ts";
 import {
   claimDataDirectory,
   isOwnDirectory,
   replaceFile,
-} from "../../daemon/zookeeper_server/data_directory.ts";
-import { checkSecurityFiles } from "../../daemon/zookeeper_server/security.ts";
-import { chooseServer, type ServerKind } from "../../daemon/zookeeper_server/server_choice.ts";
-import { refuseEmbeddedData } from "../../daemon/zookeeper_server/embedded_directory.ts";
+} from "../../zookeeper/server/startup/data_directory.ts";
+import { checkSecurityFiles } from "../../zookeeper/server/startup/security.ts";
+import { chooseServer, type ServerKind } from "../../zookeeper/server/startup/server_choice.ts";
+import { refuseEmbeddedData } from "../../zookeeper/server/startup/embedded_directory.ts";
 import type { ApacheServer, Readiness } from "../../hosts/daemons/apache_zookeeper.ts";
 import { findDirectories } from "../configuration_files.ts";
 import { EXIT_OK } from "../exit_code.ts";

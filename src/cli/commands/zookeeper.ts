@@ -1,14 +1,14 @@
 import type { Problem } from "../../config/config_error.ts";
-import { loadZooCfg } from "../../config/conf_file.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import {
   type EmbeddedZooCfg,
   resolveEmbeddedZooCfg,
 } from "../../config/zoo_cfg/embedded_server.ts";
 import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
-import { checkServerSecrets } from "../../daemon/preflight/zookeeper_secrets.ts";
-import { claimDataDirectory } from "../../daemon/zookeeper_server/data_directory.ts";
-import { checkSecurityFiles } from "../../daemon/zookeeper_server/security.ts";
-import { runZooKeeperServer } from "../../daemon/zookeeper_server/zookeeper_server.ts";
+import { checkServerSecrets } from "../../diagnosis/preflight/zookeeper_secrets.ts";
+import { claimDataDirectory } from "../../zookeeper/server/startup/data_directory.ts";
+import { checkSecurityFiles } from "../../zookeeper/server/startup/security.ts";
+import { runZooKeeperServer } from "../../zookeeper/server/startup/zookeeper_server.ts";
 import { findDirectories, loadFor } from "../configuration_files.ts";
 import type { Options } from "../options.ts";
 import type { CommandContext } from "../command_context.ts";

@@ -1,14 +1,14 @@
-import { commandOf, stateProblem } from "../../cluster/diagnosis/command.ts";
-import type { Finding, Severity } from "../../cluster/diagnosis/finding.ts";
-import { applyRules } from "../../cluster/diagnosis/diagnosis.ts";
-import { protectionLines } from "../../cluster/diagnosis/protection_rules.ts";
+import { commandOf, stateProblem } from "../../diagnosis/rules/command.ts";
+import type { Finding, Severity } from "../../diagnosis/rules/finding.ts";
+import { applyRules } from "../../diagnosis/rules/diagnosis.ts";
+import { protectionLines } from "../../diagnosis/rules/protection_rules.ts";
 import {
   type ClusterSnapshot,
   type MasterAnswer,
   publishedLeader,
   seenElection,
-} from "../../cluster/snapshot.ts";
-import type { Style } from "../style.ts";
+} from "../../diagnosis/snapshot.ts";
+import type { Style } from "../../base/text/style.ts";
 
 export interface DoctorReport {
   snapshot: ClusterSnapshot;

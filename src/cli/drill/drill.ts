@@ -3,13 +3,13 @@ import {
   collectStatus,
   type SnapshotSource,
   waitUntilHealthy,
-} from "../../cluster/cluster_status.ts";
-import { actingLeader, answering } from "../../cluster/snapshot.ts";
+} from "../../diagnosis/cluster_status.ts";
+import { actingLeader, answering } from "../../diagnosis/snapshot.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { openHighAvailabilityServices } from "../../daemon/high_availability/open.ts";
-import { localHostTest } from "../../daemon/local_host.ts";
+import { openHighAvailabilityServices } from "../../election/services/open.ts";
+import { localHostTest } from "../../config/local_host.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { createLogger } from "../../log/logger.ts";
+import { createLogger } from "../../base/log/logger.ts";
 
 /** The result of a round. */
 export type RoundResult =

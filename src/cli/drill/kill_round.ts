@@ -1,5 +1,5 @@
-import { withLimit } from "../../async/abortable.ts";
-import type { HighAvailabilityServices } from "../../daemon/high_availability/services.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import type { HighAvailabilityServices } from "../../election/services/services.ts";
 import { electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { monotonicNow } from "../../os/clock.ts";

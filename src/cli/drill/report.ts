@@ -1,8 +1,12 @@
-import { milliseconds, named, rounded } from "../../cluster/switchover_text.ts";
+import {
+  milliseconds,
+  named,
+  rounded,
+} from "../../election/switchover/operation/switchover_text.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { CommandContext } from "../command_context.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
-import { counted } from "../../cluster/text.ts";
+import { counted } from "../../diagnosis/text.ts";
 import type { DrillResult, RoundResult } from "./drill.ts";
 
 /** Prints one line per round of a drill, and the result. */

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { withLimit } from "../../async/abortable.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import type { DrilledLeader } from "./drill.ts";
 
 export interface RestartOptions {

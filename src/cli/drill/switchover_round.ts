@@ -1,8 +1,8 @@
 import type { Configuration } from "../../config/configuration.ts";
-import { formatHostPort } from "../../config/host_port.ts";
-import { planAndSwitchOver } from "../../cluster/planned_switchover.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { planAndSwitchOver } from "../../election/switchover/operation/planned_switchover.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { switchoverText } from "../../cluster/switchover_text.ts";
+import { switchoverText } from "../../election/switchover/operation/switchover_text.ts";
 import type { DrilledLeader, RoundResult } from "./drill.ts";
 
 export interface SwitchoverRoundOptions {

@@ -1,10 +1,10 @@
-import { AnySignal } from "../../async/any_signal.ts";
-import { backoff } from "../../async/backoff.ts";
-import { delay } from "../../async/delay.ts";
-import { LatestValue } from "../../async/latest_value.ts";
-import { runTogether } from "../../async/run_together.ts";
-import { formatHostPort, type HostPort } from "../../config/host_port.ts";
-import { WebClient } from "../../daemon/web_client.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { backoff } from "../../base/async/backoff.ts";
+import { delay } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
+import { WebClient } from "../../api/client/web_client.ts";
 import { parseEvent, type ReadEvent } from "./journal_text.ts";
 
 export interface FollowOptions {

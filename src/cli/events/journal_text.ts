@@ -1,5 +1,5 @@
-import { fields } from "../../election/json_document.ts";
-import { printable } from "../state/text.ts";
+import { fields } from "../../base/json_document.ts";
+import { printable } from "../../base/text/printable.ts";
 
 /** An event of a journal. Its texts are untrusted and can contain control characters. */
 export interface ReadEvent {

@@ -1,10 +1,10 @@
-import { aborted, withLimit } from "../../async/abortable.ts";
+import { aborted, withLimit } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import type { HostPort } from "../../config/host_port.ts";
-import { openHighAvailabilityServices } from "../../daemon/high_availability/open.ts";
-import type { HighAvailabilityServices } from "../../daemon/high_availability/services.ts";
-import { StartError } from "../../daemon/start_error.ts";
-import { createLogger } from "../../log/logger.ts";
+import type { HostPort } from "../../config/values/host_port.ts";
+import { openHighAvailabilityServices } from "../../election/services/open.ts";
+import type { HighAvailabilityServices } from "../../election/services/services.ts";
+import { StartError } from "../../base/start_error.ts";
+import { createLogger } from "../../base/log/logger.ts";
 import { noLeaderText } from "../leader/leader_text.ts";
 import { leaderChanges } from "../leader/leader_changes.ts";
 

@@ -1,5 +1,5 @@
-import { withLimit } from "../../async/abortable.ts";
-import { LatestValue } from "../../async/latest_value.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { LocalFileError } from "../errors.ts";
 import { leaderEnvironment } from "./leader_text.ts";

@@ -1,8 +1,8 @@
-import { delay } from "../../async/delay.ts";
+import { delay } from "../../base/async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { parseHostPort } from "../../config/host_port.ts";
-import type { HighAvailabilityServices } from "../../daemon/high_availability/services.ts";
-import { WebClient } from "../../daemon/web_client.ts";
+import { parseHostPort } from "../../config/values/host_port.ts";
+import type { HighAvailabilityServices } from "../../election/services/services.ts";
+import { WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 
 const PROBE_INTERVAL_MS = 100;

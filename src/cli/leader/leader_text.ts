@@ -1,7 +1,7 @@
 import type {
   ConnectionState,
   HighAvailabilityServices,
-} from "../../daemon/high_availability/services.ts";
+} from "../../election/services/services.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 
 /** Formats the leader as one line of JSON. All fields are null if there is no leader. */

@@ -1,6 +1,6 @@
-import { runTogether, type Service } from "../../async/run_together.ts";
-import type { HighAvailabilityServices } from "../../daemon/high_availability/services.ts";
-import { StartError } from "../../daemon/start_error.ts";
+import { runTogether, type Service } from "../../base/async/run_together.ts";
+import type { HighAvailabilityServices } from "../../election/services/services.ts";
+import { StartError } from "../../base/start_error.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { noLeaderText } from "./leader_text.ts";
 import type { ExecCommand } from "./exec_command.ts";

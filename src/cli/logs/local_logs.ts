@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { readLines } from "../../process/lines.ts";
+import { readLines } from "../../base/text/lines.ts";
 import { type LogLine, timeOf } from "./log_line.ts";
 
 /** Which lines are read. */

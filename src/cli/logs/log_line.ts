@@ -1,4 +1,4 @@
-import { printable } from "../state/text.ts";
+import { printable } from "../../base/text/printable.ts";
 
 /** A line in the log file of a daemon or its command. */
 export interface LogLine {

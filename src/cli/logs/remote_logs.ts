@@ -1,10 +1,10 @@
-import { abortable, withLimit } from "../../async/abortable.ts";
-import { programDirOf } from "../../daemon/own_program.ts";
+import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { programDirOf } from "../../os/own_program.ts";
 import type { Host } from "../../hosts/host.ts";
 import { quoted, spawnShell, type SshSettings, stopShell } from "../../hosts/ssh.ts";
-import { readLines } from "../../process/lines.ts";
+import { readLines } from "../../base/text/lines.ts";
 import type { Directories } from "../configuration_files.ts";
-import { printable } from "../state/text.ts";
+import { printable } from "../../base/text/printable.ts";
 import type { Selection } from "./local_logs.ts";
 import { type LogLine, parseLogLine } from "./log_line.ts";
 

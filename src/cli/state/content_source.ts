@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import type { Bytes } from "../../storage/storage.ts";
+import type { Bytes } from "../../state/storage/storage.ts";
 import type { CommandContext } from "../command_context.ts";
 import { asLocalFileError, LocalFileError } from "../errors.ts";
 

@@ -1,7 +1,7 @@
 import { basename, dirname, join, resolve } from "node:path";
 import type { CommandContext } from "../command_context.ts";
 import { asLocalFileError, UsageError } from "../errors.ts";
-import { TextCheck } from "./text.ts";
+import { TextCheck } from "../../base/text/printable.ts";
 
 /** The destination of the content of an entry. */
 export interface Target extends AsyncDisposable {

@@ -1,8 +1,8 @@
 import { joinPath, type ZooKeeper } from "zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
-import { recordAction } from "../../daemon/audit_records.ts";
-import { nodeAcl } from "../../daemon/high_availability/zookeeper_access.ts";
-import { StartError } from "../../daemon/start_error.ts";
+import { recordAction } from "../../api/access/audit_records.ts";
+import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+import { StartError } from "../../base/start_error.ts";
 import { STATE_COMMAND } from "../../election/candidates.ts";
 import { candidatePrefix, latchQueue } from "../../election/latch_order.ts";
 import { electionLayout } from "../../election/layout.ts";

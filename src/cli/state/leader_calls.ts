@@ -1,8 +1,8 @@
-import { withLimit } from "../../async/abortable.ts";
-import { AnySignal } from "../../async/any_signal.ts";
-import { StateClient } from "../../daemon/state_client.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { StateClient } from "../../api/client/state_client.ts";
 import type { LeaderDetails, LeaderInformation } from "../../election/leadership.ts";
-import { TokenError } from "../../http/token_header.ts";
+import { TokenError } from "../../api/access/token_header.ts";
 import { isStateError, StateError } from "../../state/errors.ts";
 import type { StateAccess } from "./zookeeper_access.ts";
 import { findToken } from "./token.ts";

@@ -1,4 +1,4 @@
-import type { Bytes } from "../../storage/storage.ts";
+import type { Bytes } from "../../state/storage/storage.ts";
 import type { StateCommandContext } from "./state_command.ts";
 
 /** Shows the progress of a long operation. */

@@ -2,7 +2,7 @@
 import cliProgress from "cli-progress";
 import { monotonicNow } from "../../os/clock.ts";
 import type { Terminal } from "../byte_streams.ts";
-import { formatSize } from "./table.ts";
+import { formatSize } from "../../base/text/table.ts";
 
 /** The bar is shown for at least this many bytes, or after this time, so that short operations do not flicker. */
 const MIN_BYTES = 4 * 1024 * 1024;

@@ -1,4 +1,4 @@
-import { AnySignal } from "../../async/any_signal.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { EntryVersion } from "../../state/entry.ts";
 import type { CommandAction } from "../command.ts";

@@ -1,10 +1,10 @@
 import { join } from "node:path";
 import type { Configuration } from "../../config/configuration.ts";
-import { readTokens } from "../../daemon/token_file.ts";
-import { localHostTest } from "../../daemon/local_host.ts";
-import { StartError } from "../../daemon/start_error.ts";
-import { TokenError } from "../../http/token_header.ts";
-import { tokenPath } from "../../master/state/open_state.ts";
+import { readTokens } from "../../api/access/token_file.ts";
+import { localHostTest } from "../../config/local_host.ts";
+import { StartError } from "../../base/start_error.ts";
+import { TokenError } from "../../api/access/token_header.ts";
+import { tokenPath } from "../../state/service/open_state.ts";
 import type { LeaderAddress } from "../../election/leadership.ts";
 
 /** A token must be valid in an HTTP header. */

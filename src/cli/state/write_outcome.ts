@@ -1,5 +1,5 @@
-import { withLimit } from "../../async/abortable.ts";
-import { delay } from "../../async/delay.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
 import { StateError } from "../../state/errors.ts";
 import type { StateAccess } from "./zookeeper_access.ts";
 

@@ -6,11 +6,11 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
-import { openClusterStorage } from "../../master/state/open_state.ts";
+import { openClusterStorage } from "../../state/service/open_state.ts";
 import { electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { followLeader } from "../../election/leader_retrieval.ts";
-import { createLogger } from "../../log/logger.ts";
+import { createLogger } from "../../base/log/logger.ts";
 import type { EntryVersion } from "../../state/entry.ts";
 import { StateError } from "../../state/errors.ts";
 import { asStateError } from "../../state/failure.ts";
@@ -18,7 +18,7 @@ import { stateLayout } from "../../state/layout.ts";
 import { versionOf } from "../../state/pointer.ts";
 import { readPointer } from "../../state/pointers.ts";
 import { brokenEntry, checkName, StateReader } from "../../state/state_reader.ts";
-import type { Storage } from "../../storage/storage.ts";
+import type { Storage } from "../../state/storage/storage.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 
 /** Access to the state of a cluster and to its leader. */

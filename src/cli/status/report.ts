@@ -1,8 +1,8 @@
-import type { ClusterStatus } from "../../cluster/cluster_status.ts";
-import type { Failover } from "../../cluster/collect/failovers.ts";
-import { protectionLines } from "../../cluster/diagnosis/protection_rules.ts";
-import { sharingNote } from "../../cluster/diagnosis/standby_state.ts";
-import { stateName } from "../../cluster/ensemble/server_state.ts";
+import type { ClusterStatus } from "../../diagnosis/cluster_status.ts";
+import type { Failover } from "../../diagnosis/collect/failovers.ts";
+import { protectionLines } from "../../diagnosis/rules/protection_rules.ts";
+import { sharingNote } from "../../diagnosis/rules/standby_state.ts";
+import { stateName } from "../../diagnosis/ensemble/server_state.ts";
 import {
   actingLeader,
   type ClusterSnapshot,
@@ -12,14 +12,14 @@ import {
   publishedLeader,
   type ServerSnapshot,
   withEpoch,
-} from "../../cluster/snapshot.ts";
-import { counted, shortText } from "../../cluster/text.ts";
-import type { WorkerCount } from "../../cluster/collect/worker_count.ts";
-import { formatHostPort } from "../../config/host_port.ts";
-import { ADD_COMMAND } from "../../daemon/missing_command.ts";
-import type { FilesStatus } from "../../http/status.ts";
-import { formatSize, type Paint, styledTitles, table } from "../state/table.ts";
-import { PLAIN, type Style } from "../style.ts";
+} from "../../diagnosis/snapshot.ts";
+import { counted, shortText } from "../../diagnosis/text.ts";
+import type { WorkerCount } from "../../diagnosis/collect/worker_count.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { ADD_COMMAND } from "../../diagnosis/preflight/missing_command.ts";
+import type { FilesStatus } from "../../api/status.ts";
+import { formatSize, type Paint, styledTitles, table } from "../../base/text/table.ts";
+import { PLAIN, type Style } from "../../base/text/style.ts";
 
 /** The tables, then the summary. */
 export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN): string {

@@ -1,4 +1,4 @@
-import type { ClusterStatus } from "../../cluster/cluster_status.ts";
+import type { ClusterStatus } from "../../diagnosis/cluster_status.ts";
 import type { ProgressLine } from "../screen.ts";
 
 /** Shows the first problem, and how many others there are. */

@@ -1,13 +1,13 @@
-import { delay } from "../../async/delay.ts";
+import { delay } from "../../base/async/delay.ts";
 import {
   type ClusterStatus,
   collectStatus,
   type SnapshotSource,
-} from "../../cluster/cluster_status.ts";
+} from "../../diagnosis/cluster_status.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { LiveScreen } from "../screen.ts";
-import { type Style, styleFor } from "../style.ts";
+import { type Style, styleFor } from "../../base/text/style.ts";
 import { formatJson, notesOf, problemLines, summary, tables } from "./report.ts";
 
 const INTERVAL_MS = 1000;

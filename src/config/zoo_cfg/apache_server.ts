@@ -1,5 +1,5 @@
 import { invalidValue, type Problem, ProblemList } from "../config_error.ts";
-import { parseChoice, splitList } from "../plain_values.ts";
+import { parseChoice, splitList } from "../values/plain_values.ts";
 import {
   formatJavaProperty,
   javaLines,

@@ -1,6 +1,6 @@
-import type { TlsServerSettings } from "../../security/tls/listen.ts";
+import type { TlsServerSettings } from "../../net/listen.ts";
 import { invalidValue } from "../config_error.ts";
-import { parseBoolean, parseChoice, splitList } from "../plain_values.ts";
+import { parseBoolean, parseChoice, splitList } from "../values/plain_values.ts";
 import type { ReadProperty } from "./java_properties.ts";
 import { JAAS_FILE_KEY } from "./known_settings.ts";
 import type { ClientListener } from "./server_address.ts";

@@ -5,7 +5,7 @@ import {
   propertyReader,
   type ReadProperty,
 } from "./java_properties.ts";
-import { parseBoolean, parseInteger, splitList } from "../plain_values.ts";
+import { parseBoolean, parseInteger, splitList } from "../values/plain_values.ts";
 import { clientListener, findZooServer, type ZooCfg } from "./zoo_cfg.ts";
 import { meaningOfZooSetting } from "./known_settings.ts";
 import { suggestedZooKey } from "./warnings.ts";

@@ -1,7 +1,7 @@
 import type { Problem } from "../config_error.ts";
-import { isIPv6 } from "../host_port.ts";
+import { isIPv6 } from "../values/host_port.ts";
 import type { ZooCfg } from "./zoo_cfg.ts";
-import { isLoopback } from "../locality.ts";
+import { isLoopback } from "../values/locality.ts";
 
 const FILE = "/etc/hosts";
 

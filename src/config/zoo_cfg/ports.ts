@@ -1,6 +1,6 @@
 import type { Problem } from "../config_error.ts";
-import { formatHost } from "../host_port.ts";
-import { hostKey, isWildcard, normalHost } from "../locality.ts";
+import { formatHost } from "../values/host_port.ts";
+import { hostKey, isWildcard, normalHost } from "../values/locality.ts";
 import type { ClientListener, ZooServer } from "./server_address.ts";
 
 interface Listener {

@@ -1,5 +1,5 @@
 import { invalidValue } from "../config_error.ts";
-import { formatHost, isIPv6, parseHost, parsePort } from "../host_port.ts";
+import { formatHost, isIPv6, parseHost, parsePort } from "../values/host_port.ts";
 import { withoutComment } from "./java_properties.ts";
 
 /** An address at which a server accepts connections from other servers. */

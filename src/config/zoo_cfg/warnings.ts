@@ -6,8 +6,8 @@ import {
   type Property,
   withoutComment,
 } from "./java_properties.ts";
-import { nearest } from "../edit_distance.ts";
-import { splitList } from "../plain_values.ts";
+import { nearest } from "../../base/text/edit_distance.ts";
+import { splitList } from "../values/plain_values.ts";
 import {
   isZooKey,
   ZOO_BOOLEANS,

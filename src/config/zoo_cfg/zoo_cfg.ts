@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { ConfigError, invalidValue, ProblemList } from "../config_error.ts";
-import { parseHost, parsePort } from "../host_port.ts";
+import { parseHost, parsePort } from "../values/host_port.ts";
 import {
   parseJavaProperties,
   type Property,

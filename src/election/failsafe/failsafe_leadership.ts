@@ -1,6 +1,6 @@
-import { aborted } from "../../async/abortable.ts";
-import { delay } from "../../async/delay.ts";
-import { asError, type Logger } from "../../log/logger.ts";
+import { aborted } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import { asError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { LatchLeadership } from "../latch_leadership.ts";
 import {

@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { fields, parseObject } from "../json_document.ts";
+import { fields, parseObject } from "../../base/json_document.ts";
 import { type Member, parseTerms, type PromiseTerms } from "./record.ts";
 
 /** A request for a promise. No secret is sent, because any program may listen on the port of a dead master. */

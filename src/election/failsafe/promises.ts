@@ -44,8 +44,8 @@
  * read ZooKeeper is held back only by the members before it in the queue.
  * @module
  */
-import { withLimit } from "../../async/abortable.ts";
-import { asError } from "../../log/logger.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { FailsafeMember } from "./member.ts";
 import { Signer } from "./messages.ts";

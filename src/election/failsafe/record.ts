@@ -1,6 +1,6 @@
 import { isZkError, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
 import { type Candidate, isForeign, STATE_COMMAND } from "../candidates.ts";
-import { fields, parseObject } from "../json_document.ts";
+import { fields, parseObject } from "../../base/json_document.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { RegisteredMaster } from "../registration.ts";
 

@@ -1,5 +1,5 @@
 import { type Acl, ChangeListener, isFinal, isZkError, type TransactionStep } from "zookeeper";
-import { asError } from "../../log/logger.ts";
+import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { readCandidates } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";

@@ -7,7 +7,7 @@ import {
   type TransactionStep,
   type ZooKeeper,
 } from "zookeeper";
-import type { Logger } from "../../log/logger.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { Heartbeat } from "../heartbeat.ts";
 import type { LatchNode } from "../latch.ts";

@@ -1,4 +1,4 @@
-import { parseObject } from "../json_document.ts";
+import { parseObject } from "../../base/json_document.ts";
 
 /** The request for a planned switchover. */
 export interface SwitchoverRequest {

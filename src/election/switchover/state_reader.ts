@@ -1,5 +1,5 @@
 import { getDataIfExists, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
-import type { Logger } from "../../log/logger.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { SwitchoverState } from "./action.ts";

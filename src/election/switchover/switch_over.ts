@@ -8,8 +8,8 @@ import {
   TransactionError,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../../async/abortable.ts";
-import { AnySignal } from "../../async/any_signal.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";

@@ -1,12 +1,12 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { withLimit } from "../../async/abortable.ts";
-import { askServer } from "../../cluster/ensemble/server_state.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { askServer } from "../../diagnosis/ensemble/server_state.ts";
 import type { Environment } from "../../config/environment.ts";
-import { formatHostPort, type HostPort } from "../../config/host_port.ts";
-import { DEBIAN_ZOOKEEPER } from "../../daemon/zookeeper_server/server_choice.ts";
-import { connect } from "../../process/connect.ts";
-import { findProgramProblem } from "../../process/program_check.ts";
+import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
+import { DEBIAN_ZOOKEEPER } from "../../zookeeper/server/startup/server_choice.ts";
+import { connect } from "../../net/connect.ts";
+import { findProgramProblem } from "../../supervisor/launch/program_check.ts";
 import { OperationError } from "../errors.ts";
 import { APACHE_CONF_OPTION, APACHE_MAIN_CLASS } from "./discovery.ts";
 import type { StartRequest } from "./start.ts";

@@ -1,5 +1,5 @@
-import { withLimit } from "../../async/abortable.ts";
-import { programDirOf } from "../../daemon/own_program.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { programDirOf } from "../../os/own_program.ts";
 import { OperationError } from "../errors.ts";
 import { type Instance, updatePidFile } from "./pid_file.ts";
 import { readProcesses } from "./process_table.ts";

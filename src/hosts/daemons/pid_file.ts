@@ -1,6 +1,6 @@
 import { lchown, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { withLimit } from "../../async/abortable.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import { OperationError } from "../errors.ts";
 import type { ProcessId } from "./process_table.ts";
 import { type DaemonSettings, instanceName } from "./settings.ts";

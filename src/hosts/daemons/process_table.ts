@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { withLimit } from "../../async/abortable.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { OperationError } from "../errors.ts";
 

@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
-import { withLimit } from "../../async/abortable.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import { filesIn, ignoreMissing, type Instance } from "./pid_file.ts";
 import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";

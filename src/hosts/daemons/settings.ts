@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
 import type { Environment } from "../../config/environment.ts";
-import type { InstalledPackage } from "../../daemon/own_program.ts";
+import type { InstalledPackage } from "../../os/own_program.ts";
 import { OperationError } from "../errors.ts";
 import type { Output } from "../host_calls.ts";
 

@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { currentUser } from "../../daemon/local_host.ts";
+import { currentUser } from "../../config/local_host.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { OperationError } from "../errors.ts";
 import { quoted } from "../ssh.ts";

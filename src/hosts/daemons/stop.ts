@@ -1,4 +1,4 @@
-import { KILLED_MESSAGE } from "../../process/command_state.ts";
+import { KILLED_MESSAGE } from "../../supervisor/command_state.ts";
 import { OperationError } from "../errors.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";
 import { type Instance, lockPidDirectory, updatePidFile } from "./pid_file.ts";

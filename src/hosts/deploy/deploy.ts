@@ -1,4 +1,4 @@
-import { hasConfFile } from "../../config/conf_file.ts";
+import { hasConfFile } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { OperationError } from "../errors.ts";
 import {

@@ -1,4 +1,4 @@
-import { inParallel } from "../../async/in_parallel.ts";
+import { inParallel } from "../../base/async/in_parallel.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";

@@ -1,4 +1,4 @@
-import { listed } from "../../cluster/text.ts";
+import { listed } from "../../diagnosis/text.ts";
 import { type Host, localHost } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import { EXIT_NOT_INSTALLED, type Operation, requireInstallation } from "../installation.ts";

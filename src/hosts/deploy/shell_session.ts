@@ -1,5 +1,5 @@
-import { withLimit } from "../../async/abortable.ts";
-import { delay } from "../../async/delay.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import {

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { listed } from "../../cluster/text.ts";
-import { findConfFile, hasConfFile } from "../../config/conf_file.ts";
+import { listed } from "../../diagnosis/text.ts";
+import { findConfFile, hasConfFile } from "../../config/syntax/conf_file.ts";
 import { SECRET_NAME } from "../../config/secrets.ts";
 import { OperationError } from "../errors.ts";
 

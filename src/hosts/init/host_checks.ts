@@ -1,7 +1,7 @@
-import type { Finding } from "../../cluster/diagnosis/finding.ts";
-import { duration, listed } from "../../cluster/text.ts";
-import { isIPv4, isIPv6 } from "../../config/ip_address.ts";
-import { isLoopback } from "../../config/locality.ts";
+import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { duration, listed } from "../../diagnosis/text.ts";
+import { isIPv4, isIPv6 } from "../../config/values/ip_address.ts";
+import { isLoopback } from "../../config/values/locality.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted } from "../ssh.ts";
 import type { HostFacts, HostNeeds } from "./host_facts.ts";

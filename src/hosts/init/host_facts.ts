@@ -1,6 +1,6 @@
-import type { InstalledPackage } from "../../daemon/own_program.ts";
-import { DEBIAN_ZOOKEEPER } from "../../daemon/zookeeper_server/server_choice.ts";
-import requireProgram from "../../process/require_program.sh" with { type: "text" };
+import type { InstalledPackage } from "../../os/own_program.ts";
+import { DEBIAN_ZOOKEEPER } from "../../zookeeper/server/startup/server_choice.ts";
+import requireProgram from "../../supervisor/launch/require_program.sh" with { type: "text" };
 import { DEBIAN_HOME } from "../daemons/apache_zookeeper.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted, runShell, type ShellOptions } from "../ssh.ts";

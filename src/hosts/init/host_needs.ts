@@ -1,6 +1,6 @@
 import { join, resolve } from "node:path";
 import type { Configuration } from "../../config/configuration.ts";
-import type { InstalledPackage } from "../../daemon/own_program.ts";
+import type { InstalledPackage } from "../../os/own_program.ts";
 import {
   configuredServers,
   configuredWorkers,

@@ -1,10 +1,14 @@
-import { formatAddress, formatHost, formatHostPort } from "../../config/host_port.ts";
+import { formatAddress, formatHost, formatHostPort } from "../../config/values/host_port.ts";
 import { lookUpKey } from "../../config/key_lookup.ts";
 import { KEYS } from "../../config/keys.ts";
-import { hostKey, isLoopback } from "../../config/locality.ts";
+import { hostKey, isLoopback } from "../../config/values/locality.ts";
 import type { SshHost } from "../../config/logins.ts";
-import { parseYamlList } from "../../config/yaml_inline.ts";
-import { type Timing, USUAL_TIMING, zooCfgTiming } from "../../daemon/failover_timing.ts";
+import { parseYamlList } from "../../config/syntax/yaml_inline.ts";
+import {
+  type Timing,
+  USUAL_TIMING,
+  zooCfgTiming,
+} from "../../diagnosis/preflight/failover_timing.ts";
 import { planTiming } from "./timing.ts";
 
 /** The cluster that the user asks for. */

@@ -8,7 +8,7 @@ import {
   type StopNeeds,
   type Timing,
   USUAL_TIMING,
-} from "../../daemon/failover_timing.ts";
+} from "../../diagnosis/preflight/failover_timing.ts";
 
 const DEFAULT_FAILOVER_MS = 4000;
 

@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { findConfFile } from "../../config/conf_file.ts";
+import { findConfFile } from "../../config/syntax/conf_file.ts";
 import { KEYS } from "../../config/keys.ts";
-import { isLoopback } from "../../config/locality.ts";
+import { isLoopback } from "../../config/values/locality.ts";
 import { loadSshHosts } from "../../config/logins.ts";
 import type { GeneratedFile } from "./generated_files.ts";
 import type { ClusterRequest } from "./plan.ts";

@@ -1,9 +1,9 @@
-import type { Actor } from "../../daemon/audit_records.ts";
-import { RequestError } from "../../http/responses.ts";
-import type { Access, PathParameters, Route } from "../../http/router.ts";
-import { clientAddress } from "../../http/server.ts";
-import { tokenOf, unauthorized } from "../../http/token_header.ts";
-import { hasRole, type TokenRole, type Tokens } from "../../security/tokens.ts";
+import type { Actor } from "../../api/access/audit_records.ts";
+import { RequestError } from "../../net/http/server/responses.ts";
+import type { Access, PathParameters, Route } from "../../net/http/server/router.ts";
+import { clientAddress } from "../../net/http/server/server.ts";
+import { tokenOf, unauthorized } from "../../api/access/token_header.ts";
+import { hasRole, type TokenRole, type Tokens } from "../../auth/tokens.ts";
 import type { AuditLog } from "./audit_log.ts";
 
 export interface AccessOptions {

@@ -1,7 +1,7 @@
-import { delay } from "../../async/delay.ts";
-import { shortText } from "../../cluster/text.ts";
-import type { Actor } from "../../daemon/audit_records.ts";
-import type { Logger } from "../../log/logger.ts";
+import { delay } from "../../base/async/delay.ts";
+import { shortText } from "../../diagnosis/text.ts";
+import type { Actor } from "../../api/access/audit_records.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import type { Journal } from "../journal/journal.ts";
 
 type Details = Actor & Readonly<Record<string, string | number | undefined>>;

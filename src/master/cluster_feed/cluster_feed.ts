@@ -1,25 +1,25 @@
-import { withLimit } from "../../async/abortable.ts";
-import { delay } from "../../async/delay.ts";
-import { LatestValue } from "../../async/latest_value.ts";
-import { runTogether } from "../../async/run_together.ts";
-import { diagnose, type Finding } from "../../cluster/diagnosis/diagnosis.ts";
-import type { WebClient } from "../../daemon/web_client.ts";
+import { withLimit } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import { diagnose, type Finding } from "../../diagnosis/rules/diagnosis.ts";
+import type { WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
-import type { ClusterDocument } from "../../http/cluster_document.ts";
-import type { EventHub } from "../../http/events_hub.ts";
-import type { NodeStatus } from "../../http/status.ts";
-import type { Logger } from "../../log/logger.ts";
+import type { ClusterDocument } from "../../api/cluster_document.ts";
+import type { EventHub } from "../../api/events_hub.ts";
+import type { NodeStatus } from "../../api/status.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
-import { changeKey, clusterDocument, leaseOf } from "../../cluster/cluster_document.ts";
-import type { Candidates } from "../../cluster/collect/election_reader.ts";
+import { changeKey, clusterDocument, leaseOf } from "../../diagnosis/cluster_document.ts";
+import type { Candidates } from "../../diagnosis/collect/election_reader.ts";
 import {
   electionOf,
   masterSnapshot,
   type MasterView,
-} from "../../cluster/collect/master_snapshot.ts";
-import { ownStatus } from "../../cluster/collect/master_status.ts";
+} from "../../diagnosis/collect/master_snapshot.ts";
+import { ownStatus } from "../../diagnosis/collect/master_status.ts";
 import { type Viewers, whileTrue } from "./viewers.ts";
 import { type CollectSurvey, SURVEY_LIMIT_MS, SurveyPoll } from "./survey_poll.ts";
 import { askLeader, type LeaderAnswer } from "./leader_poll.ts";

@@ -1,11 +1,11 @@
-import { AnySignal } from "../../async/any_signal.ts";
-import { delay } from "../../async/delay.ts";
-import type { LatestValue } from "../../async/latest_value.ts";
-import { MAX_WORKERS } from "../../cluster/cluster_document.ts";
-import type { MasterView } from "../../cluster/collect/master_snapshot.ts";
-import { requestStatus } from "../../cluster/collect/master_status.ts";
-import { failureText } from "../../cluster/text.ts";
-import { HiddenMasterError, type WebClient } from "../../daemon/web_client.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { delay } from "../../base/async/delay.ts";
+import type { LatestValue } from "../../base/async/latest_value.ts";
+import { MAX_WORKERS } from "../../diagnosis/cluster_document.ts";
+import type { MasterView } from "../../diagnosis/collect/master_snapshot.ts";
+import { requestStatus } from "../../diagnosis/collect/master_status.ts";
+import { failureText } from "../../diagnosis/text.ts";
+import { HiddenMasterError, type WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { monotonicNow } from "../../os/clock.ts";
 

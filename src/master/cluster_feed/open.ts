@@ -1,13 +1,13 @@
-import { LatestValue } from "../../async/latest_value.ts";
-import { reloadConfiguredCluster } from "../../cluster/collect/configured_cluster.ts";
-import type { NodeSurvey } from "../../cluster/collect/node_survey.ts";
-import { requestStatus } from "../../cluster/collect/master_status.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { reloadConfiguredCluster } from "../../diagnosis/collect/configured_cluster.ts";
+import type { NodeSurvey } from "../../diagnosis/collect/node_survey.ts";
+import { requestStatus } from "../../diagnosis/collect/master_status.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { Pause } from "../../election/pause.ts";
-import type { ClusterCalls } from "../../http/cluster_routes.ts";
-import { EventHub } from "../../http/events_hub.ts";
-import type { Role, StateStatus } from "../../http/status.ts";
-import type { Logger } from "../../log/logger.ts";
+import type { ClusterCalls } from "../../api/cluster_routes.ts";
+import { EventHub } from "../../api/events_hub.ts";
+import type { Role, StateStatus } from "../../api/status.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import { AuditLog } from "../access/audit_log.ts";
 import { JournalWriter } from "../journal/journal_writer.ts";
 import { Journal } from "../journal/journal.ts";
@@ -83,7 +83,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
 function surveyor({ configuration, web }: ClusterWatchOptions): ClusterFeedOptions["collect"] {
   let survey: NodeSurvey | undefined;
   return async (election, options) => {
-    const { NodeSurvey } = await import("../../cluster/collect/node_survey.ts");
+    const { NodeSurvey } = await import("../../diagnosis/collect/node_survey.ts");
     survey ??= new NodeSurvey(configuration, web);
     return await survey.collect(election, await reloadConfiguredCluster(configuration), options);
   };
@@ -100,7 +100,7 @@ async function watchElection(
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") return undefined;
   const { electionLayout } = await import("../../election/layout.ts");
-  const { nodeAcl } = await import("../../daemon/high_availability/zookeeper_access.ts");
+  const { nodeAcl } = await import("../../election/services/zookeeper_access.ts");
   const { ElectionWatch } = await import("./election_watch.ts");
   const { HistoryWriter } = await import("../history/history_writer.ts");
   const layout = electionLayout(zookeeper.namespace);

@@ -1,8 +1,8 @@
-import { delay } from "../../async/delay.ts";
-import { LatestValue } from "../../async/latest_value.ts";
-import type { Survey } from "../../cluster/collect/master_snapshot.ts";
-import { applyRules } from "../../cluster/diagnosis/diagnosis.ts";
-import type { ClusterSnapshot, Election } from "../../cluster/snapshot.ts";
+import { delay } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import type { Survey } from "../../diagnosis/collect/master_snapshot.ts";
+import { applyRules } from "../../diagnosis/rules/diagnosis.ts";
+import type { ClusterSnapshot, Election } from "../../diagnosis/snapshot.ts";
 import { monotonicNow } from "../../os/clock.ts";
 
 export type CollectSurvey = (

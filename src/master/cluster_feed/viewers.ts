@@ -1,5 +1,5 @@
-import { LatestValue } from "../../async/latest_value.ts";
-import { runTogether, type Service } from "../../async/run_together.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether, type Service } from "../../base/async/run_together.ts";
 import { monotonicNow } from "../../os/clock.ts";
 
 /** Whether there are viewers of the cluster: open streams, or a recent request. */

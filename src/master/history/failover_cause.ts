@@ -1,4 +1,4 @@
-import { type MasterStatus, requestStatus } from "../../cluster/collect/master_status.ts";
+import { type MasterStatus, requestStatus } from "../../diagnosis/collect/master_status.ts";
 import type { LeadershipCause, PastLeadership } from "../../election/history.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 

@@ -1,9 +1,9 @@
 import type { Acl } from "zookeeper";
-import { aborted, withLimit } from "../../async/abortable.ts";
-import { AnySignal } from "../../async/any_signal.ts";
-import { LatestValue } from "../../async/latest_value.ts";
-import { runTogether } from "../../async/run_together.ts";
-import { formatSessionId } from "../../relay/session_text.ts";
+import { aborted, withLimit } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
   type Ending,
   type LeadershipCause,
@@ -18,12 +18,12 @@ import {
   type WrittenHistory,
 } from "../../election/history_node.ts";
 import type { Leadership } from "../../election/leadership.ts";
-import type { NodeStatus } from "../../http/status.ts";
-import type { Logger } from "../../log/logger.ts";
+import type { NodeStatus } from "../../api/status.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import type { LeadershipEnd } from "../role.ts";
-import type { FencedLeadership } from "../state/state_service.ts";
+import type { FencedLeadership } from "../../state/service/state_service.ts";
 import { type AskLeader, causeOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";
 

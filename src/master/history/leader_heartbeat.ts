@@ -9,8 +9,8 @@ import {
 } from "zookeeper";
 import { electionLayout } from "../../election/layout.ts";
 import { leaseBudget } from "../../election/lease.ts";
-import type { SessionSource } from "../../daemon/high_availability/services.ts";
-import type { Logger } from "../../log/logger.ts";
+import type { SessionSource } from "../../election/services/services.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";

@@ -1,6 +1,6 @@
-import type { JournalEvent, JournalKind } from "../../http/cluster_document.ts";
-import type { JournalDocument, JournalFeed } from "../../http/events_feed.ts";
-import { formatEvent } from "../../http/events_format.ts";
+import type { JournalEvent, JournalKind } from "../../api/cluster_document.ts";
+import type { JournalDocument, JournalFeed } from "../../api/events_feed.ts";
+import { formatEvent } from "../../api/events_format.ts";
 
 interface Entry {
   number: number;

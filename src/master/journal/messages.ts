@@ -1,9 +1,9 @@
-import { formatHostPort } from "../../config/host_port.ts";
-import type { ConnectionState } from "../../daemon/high_availability/services.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import type { ConnectionState } from "../../election/services/services.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
-import type { Role } from "../../http/status.ts";
-import type { CommandState } from "../../process/command_state.ts";
+import type { Role } from "../../api/status.ts";
+import type { CommandState } from "../../supervisor/command_state.ts";
 import type { JournalDetails } from "./journal.ts";
 
 /** The message of a journal entry, and its details. */

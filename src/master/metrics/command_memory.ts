@@ -1,6 +1,6 @@
-import { delay } from "../../async/delay.ts";
-import type { LatestValue } from "../../async/latest_value.ts";
-import type { CommandState } from "../../process/command_state.ts";
+import { delay } from "../../base/async/delay.ts";
+import type { LatestValue } from "../../base/async/latest_value.ts";
+import type { CommandState } from "../../supervisor/command_state.ts";
 
 const INTERVAL_MS = 5000;
 const LIMIT_MS = 2000;

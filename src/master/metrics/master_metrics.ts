@@ -1,12 +1,12 @@
 import { Gauge, Registry } from "prom-client";
-import { runTogether } from "../../async/run_together.ts";
-import type { Finding } from "../../cluster/diagnosis/finding.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import type { Finding } from "../../diagnosis/rules/finding.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import type { MetricsText } from "../../http/metrics.ts";
-import type { SessionObserver } from "../../daemon/high_availability/services.ts";
+import type { MetricsText } from "../../api/metrics.ts";
+import type { SessionObserver } from "../../election/services/services.ts";
 import { FailoverTimer } from "../history/failover_timer.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
-import { VERSION } from "../../daemon/version.ts";
+import { VERSION } from "../../base/version.ts";
 import { CommandMemory } from "./command_memory.ts";
 import { Events } from "./events.ts";
 import { ProcessGauges } from "./process_gauges.ts";

@@ -6,7 +6,7 @@ import {
   type NodeStatus,
   type Role,
   type StateStatus,
-} from "../../http/status.ts";
+} from "../../api/status.ts";
 import { OptionalGauge, StateSet } from "./gauges.ts";
 
 const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];

@@ -3,7 +3,7 @@ import { cp } from "node:fs/promises";
 import { parseArgs } from "node:util";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
-import { inParallel } from "../../../src/async/in_parallel.ts";
+import { inParallel } from "../../../src/base/async/in_parallel.ts";
 import { rights } from "../namespaces.ts";
 import { Network } from "../network.ts";
 import { HOME } from "../service/systems.ts";

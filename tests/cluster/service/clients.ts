@@ -3,8 +3,8 @@
  * the next line, each continues until a job is acknowledged, checks and deletes its jobs, and prints a report.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { call, type CallOptions } from "../../../src/http/call.ts";
-import { readLines } from "../../../src/process/lines.ts";
+import { call, type CallOptions } from "../../../src/api/client/call.ts";
+import { readLines } from "../../../src/base/text/lines.ts";
 import { until } from "../../support/until.ts";
 
 export interface ClientReport {

@@ -1,4 +1,4 @@
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import type { Cluster } from "../cluster.ts";
 import { latchPathOf, writeIsRefused } from "../fence.ts";
 import { freeze, freezeWithGuards } from "../faults.ts";

@@ -1,4 +1,4 @@
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { leaseBudget } from "../../../src/election/lease.ts";
 import { until } from "../../support/until.ts";
 import type { Cluster } from "../cluster.ts";

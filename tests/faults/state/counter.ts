@@ -1,6 +1,6 @@
-import { delay } from "../../../src/async/delay.ts";
-import { describeError } from "../../../src/log/logger.ts";
-import { exchange } from "../../../src/storage/http/client.ts";
+import { delay } from "../../../src/base/async/delay.ts";
+import { describeError } from "../../../src/base/log/logger.ts";
+import { exchange } from "../../../src/net/http/client/client.ts";
 import type { LeaderEndpoint, LeaderSearch } from "./leader_search.ts";
 import { readWriteAnswer } from "./state_call.ts";
 

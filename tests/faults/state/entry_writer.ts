@@ -1,6 +1,6 @@
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import type { Expectation } from "../../../src/state/entry.ts";
-import { describeError } from "../../../src/log/logger.ts";
+import { describeError } from "../../../src/base/log/logger.ts";
 import type { RandomSource } from "../../unit/election/random_source.ts";
 import type { EntryChecker, Write } from "./entry_checker.ts";
 import { contentOf } from "./content.ts";

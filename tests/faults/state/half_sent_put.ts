@@ -1,4 +1,4 @@
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import type { EntryChecker, Write } from "./entry_checker.ts";
 import { contentOf } from "./content.ts";
 import { readWriteAnswer, type WriteAnswer } from "./state_call.ts";

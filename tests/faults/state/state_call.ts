@@ -1,5 +1,5 @@
 import type { Expectation } from "../../../src/state/entry.ts";
-import { exchange, ExchangeError } from "../../../src/storage/http/client.ts";
+import { exchange, ExchangeError } from "../../../src/net/http/client/client.ts";
 import type { Acknowledgement, Write } from "./entry_checker.ts";
 
 /** The outcome of a write as reported to its sender. */

@@ -1,10 +1,10 @@
 import { connect, type ZooKeeper } from "zookeeper";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { checkState } from "../../../src/state/check.ts";
 import { isStateError } from "../../../src/state/errors.ts";
 import { StateReader } from "../../../src/state/state_reader.ts";
-import { FileStorage } from "../../../src/storage/file_storage.ts";
-import type { Bytes } from "../../../src/storage/storage.ts";
+import { FileStorage } from "../../../src/state/storage/file_storage.ts";
+import type { Bytes } from "../../../src/state/storage/storage.ts";
 import type { Cluster } from "../cluster.ts";
 import { NAMESPACE } from "../fence.ts";
 import type { SeenVersion } from "./entry_checker.ts";

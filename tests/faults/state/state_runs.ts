@@ -1,5 +1,5 @@
-import { delay } from "../../../src/async/delay.ts";
-import { describeError } from "../../../src/log/logger.ts";
+import { delay } from "../../../src/base/async/delay.ts";
+import { describeError } from "../../../src/base/log/logger.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";

@@ -1,6 +1,6 @@
-import { abortable } from "../../../src/async/abortable.ts";
-import { delay } from "../../../src/async/delay.ts";
-import { call } from "../../../src/http/call.ts";
+import { abortable } from "../../../src/base/async/abortable.ts";
+import { delay } from "../../../src/base/async/delay.ts";
+import { call } from "../../../src/api/client/call.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
 import type { Cluster } from "../cluster.ts";

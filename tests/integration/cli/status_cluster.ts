@@ -1,5 +1,5 @@
-import { call } from "../../../src/http/call.ts";
-import type { ClusterDocument } from "../../../src/http/cluster_document.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { aborted } from "../../../src/async/abortable.ts";
+import { aborted } from "../../../src/base/async/abortable.ts";
 import { openStateAccess } from "../../../src/cli/state/zookeeper_access.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { isStateError } from "../../../src/state/errors.ts";

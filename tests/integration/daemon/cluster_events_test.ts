@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { connect, ZooKeeper } from "zookeeper";
-import type { ClusterDocument } from "../../../src/http/cluster_document.ts";
-import { call } from "../../../src/http/call.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
+import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
 import { EventReader } from "../../support/event_reader.ts";
 import { samples } from "../../support/prometheus_text.ts";
 import { until } from "../../support/until.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { text as textOf } from "node:stream/consumers";
-import { findUser, requirePrivileges } from "../../../src/process/command_user.ts";
-import { GuardedCommand } from "../../../src/process/guarded_command.ts";
+import { findUser, requirePrivileges } from "../../../src/supervisor/launch/command_user.ts";
+import { GuardedCommand } from "../../../src/supervisor/guard/guarded_command.ts";
 import { until } from "../../support/until.ts";
 import { logged, TokenCluster } from "./token_cluster.ts";
 

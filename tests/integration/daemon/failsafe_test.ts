@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { call } from "../../../src/http/call.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { StateCluster } from "./state_cluster.ts";

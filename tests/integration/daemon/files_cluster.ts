@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { call } from "../../../src/http/call.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { call } from "../../../src/http/call.ts";
-import type { ClusterDocument } from "../../../src/http/cluster_document.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
-import type { TlsClientSettings } from "../../../src/security/tls/connect.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
+import type { TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { call } from "../../../src/http/call.ts";
+import { call } from "../../../src/api/client/call.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";

@@ -4,8 +4,8 @@ import {
   type ReleaseOptions,
   type ReleaseOutcome,
   releaseSession,
-} from "../../../src/daemon/release_session.ts";
-import { createLogger } from "../../../src/log/logger.ts";
+} from "../../../src/supervisor/release/release_session.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";

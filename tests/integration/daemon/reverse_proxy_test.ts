@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { call } from "../../../src/http/call.ts";
-import type { ClusterDocument } from "../../../src/http/cluster_document.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { freePort } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";

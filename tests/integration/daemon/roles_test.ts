@@ -1,10 +1,10 @@
 /** Every route of a real master, with every kind of token. */
 import assert from "node:assert/strict";
-import type { Route } from "../../../src/http/router.ts";
+import type { Route } from "../../../src/net/http/server/router.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/servers.ts";
-import { tokenPath } from "../../../src/master/state/open_state.ts";
-import { testConfiguration } from "../../unit/daemon/fakes.ts";
+import { tokenPath } from "../../../src/state/service/open_state.ts";
+import { testConfiguration } from "../../unit/election/services/fakes.ts";
 import { secretOf, TokenCluster } from "./token_cluster.ts";
 
 const CLIENTS = ["none", "wrong", "read", "operate", "worker", "cluster", "command"];

@@ -1,8 +1,8 @@
 import { connect, type ZooKeeper } from "zookeeper";
-import { call } from "../../../src/http/call.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
-import { exchange, type HttpAnswer } from "../../../src/storage/http/client.ts";
-import type { Bytes } from "../../../src/storage/storage.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
+import { exchange, type HttpAnswer } from "../../../src/net/http/client/client.ts";
+import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { StateStatus } from "../../../src/http/status.ts";
+import type { StateStatus } from "../../../src/api/status.ts";
 import { StateCluster } from "./state_cluster.ts";
 
 const PUBLISHED = "leader address published";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ClusterDocument } from "../../../src/http/cluster_document.ts";
+import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { checkAnswer } from "../../unit/docs/openapi.ts";
 import { StateCluster, TOKEN } from "./state_cluster.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { NodeStatus } from "../../../src/http/status.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
 import { connect } from "../../../src/zookeeper/mod.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";

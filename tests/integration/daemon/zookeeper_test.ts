@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { connect, joinPath, type ZooKeeper } from "zookeeper";
-import { call } from "../../../src/http/call.ts";
+import { call } from "../../../src/api/client/call.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";

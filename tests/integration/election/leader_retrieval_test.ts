@@ -4,7 +4,7 @@ import { encodeDetails, encodeLeaderInformation } from "../../../src/election/le
 import { publish } from "../../../src/election/leader_publication.ts";
 import { followLeader } from "../../../src/election/leader_retrieval.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ADDRESS, layout, LIMIT_MS, openSession, TestElection } from "./test_election.ts";

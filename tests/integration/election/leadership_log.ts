@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { AnySignal } from "../../../src/async/any_signal.ts";
-import { delay } from "../../../src/async/delay.ts";
+import { AnySignal } from "../../../src/base/async/any_signal.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { connect, type Watcher, type ZooKeeper } from "zookeeper";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";

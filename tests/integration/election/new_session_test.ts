@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import type { Configuration } from "../../../src/config/configuration.ts";
-import type { HighAvailabilityServices } from "../../../src/daemon/high_availability/services.ts";
-import { openZooKeeperServices } from "../../../src/daemon/high_availability/zookeeper.ts";
+import type { HighAvailabilityServices } from "../../../src/election/services/services.ts";
+import { openZooKeeperServices } from "../../../src/election/services/zookeeper.ts";
 import type { LeaderInformation, Leadership } from "../../../src/election/leadership.ts";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { freePort } from "../../support/ports.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { testConfiguration } from "../../unit/daemon/fakes.ts";
+import { testConfiguration } from "../../unit/election/services/fakes.ts";
 import { ADDRESS, errorOf, layout, LIMIT_MS, loss, TestElection } from "./test_election.ts";
 
 const EXPIRIES = 5;

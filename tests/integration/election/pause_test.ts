@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { OPEN_ACL, parentPath, retryOnConnectionLoss } from "zookeeper";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import type { Pause } from "../../../src/election/pause.ts";
 import {
   pauseFailovers,

@@ -1,8 +1,8 @@
-import { AnySignal } from "../../../src/async/any_signal.ts";
-import { aborted } from "../../../src/async/abortable.ts";
+import { AnySignal } from "../../../src/base/async/any_signal.ts";
+import { aborted } from "../../../src/base/async/abortable.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
 import { prepareSwitchover, switchOver } from "../../../src/election/switchover/switch_over.ts";
-import { ElectionReader } from "../../../src/cluster/collect/election_reader.ts";
+import { ElectionReader } from "../../../src/diagnosis/collect/election_reader.ts";
 import { until } from "../../support/until.ts";
 import { type Candidate, layout, LIMIT_MS, type TestElection } from "./test_election.ts";
 import { LeadershipLog } from "./leadership_log.ts";

@@ -4,7 +4,7 @@ import { Heartbeat } from "../../../src/election/heartbeat.ts";
 import { latchQueue } from "../../../src/election/latch_order.ts";
 import { type ElectionLayout, electionLayout } from "../../../src/election/layout.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
-import { createLogger, type Logger } from "../../../src/log/logger.ts";
+import { createLogger, type Logger } from "../../../src/base/log/logger.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { filesCluster } from "../daemon/files_cluster.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { withLimit } from "../../../src/async/abortable.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
+import { withLimit } from "../../../src/base/async/abortable.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
 import { until } from "../../support/until.ts";
 import { BalancedCluster } from "./balanced_cluster.ts";
 import { type PersistentAnswer, PersistentConnection } from "./persistent_connection.ts";

@@ -1,7 +1,7 @@
 import { connect, type ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { followLeader } from "../../../src/election/leader_retrieval.ts";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import type { TimedAnswer } from "./polling_client.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 

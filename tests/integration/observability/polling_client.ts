@@ -1,4 +1,4 @@
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { type PersistentAnswer, PersistentConnection } from "./persistent_connection.ts";
 
 export interface PollingClientOptions {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import { killWorkload } from "../../../src/process/workload.ts";
-import { encodeLine } from "../../../src/process/guard_protocol.ts";
+import { killWorkload } from "../../../src/supervisor/workload/workload.ts";
+import { encodeLine } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { fromFileUrl } from "../daemon/source_tree.ts";
 import { alive, childrenOf } from "./processes.ts";
 import { asNobody, GUARD, TestGuard, type TestGuardOptions, withoutCgroup } from "./test_guard.ts";

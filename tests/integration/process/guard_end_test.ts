@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { HANDED_OVER } from "../../../src/process/detaching.ts";
+import { HANDED_OVER } from "../../../src/supervisor/workload/detaching.ts";
 import { until } from "../../support/until.ts";
 import { alive } from "./processes.ts";
 import { TestGuard } from "./test_guard.ts";

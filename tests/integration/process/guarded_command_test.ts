@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
-import { GuardedCommand } from "../../../src/process/guarded_command.ts";
-import { encodeLaunch, type Launch, launcherArgv } from "../../../src/process/launch_script.ts";
+import { GuardedCommand } from "../../../src/supervisor/guard/guarded_command.ts";
+import {
+  encodeLaunch,
+  type Launch,
+  launcherArgv,
+} from "../../../src/supervisor/launch/launch_script.ts";
 
 const SHELLS = [["bash", "bash"], ["the default shell", undefined]] as const;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { probe, type ProbeTarget } from "../../../src/process/probe.ts";
+import { probe, type ProbeTarget } from "../../../src/supervisor/health/probe.ts";
 import { alive } from "./processes.ts";
 
 const { signal } = new AbortController();

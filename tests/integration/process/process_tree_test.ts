@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isMark } from "../../../src/process/workload.ts";
+import { isMark } from "../../../src/supervisor/workload/workload.ts";
 import { readLockLimit } from "../../../src/os/processes.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../daemon/masterd_home.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { CoolDown } from "../../../src/process/cool_down.ts";
-import type { HealthOptions } from "../../../src/process/health_checks.ts";
-import { type RestartLoopOptions, runWithRestarts } from "../../../src/process/restart_loop.ts";
-import type { CommandState } from "../../../src/process/command_state.ts";
+import { CoolDown } from "../../../src/supervisor/cool_down.ts";
+import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
+import { type RestartLoopOptions, runWithRestarts } from "../../../src/supervisor/restart_loop.ts";
+import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { alive } from "./processes.ts";
 import { SupervisedHost, TestRunContext } from "./supervised_host.ts";
 

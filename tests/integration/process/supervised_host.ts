@@ -1,7 +1,11 @@
-import { createLogger } from "../../../src/log/logger.ts";
-import type { CommandOptions, RunContext } from "../../../src/process/command_options.ts";
-import { type GuardLimits, type GuardSystem, HOST } from "../../../src/process/guard_system.ts";
-import { Supervisor } from "../../../src/process/supervisor.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
+import type { CommandOptions, RunContext } from "../../../src/supervisor/command_options.ts";
+import {
+  type GuardLimits,
+  type GuardSystem,
+  HOST,
+} from "../../../src/supervisor/guard/guard_system.ts";
+import { Supervisor } from "../../../src/supervisor/supervisor.ts";
 import { until } from "../../support/until.ts";
 import { withEnvironment } from "./processes.ts";
 import { GUARD } from "./test_guard.ts";

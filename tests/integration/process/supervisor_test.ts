@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { CommandStartError } from "../../../src/process/command_state.ts";
+import { CommandStartError } from "../../../src/supervisor/command_state.ts";
 import { alive } from "./processes.ts";
 import { SupervisedHost, TestRunContext } from "./supervised_host.ts";
 

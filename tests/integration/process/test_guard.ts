@@ -1,12 +1,12 @@
-import { LatestValue } from "../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import {
   decodeReport,
   encodeLine,
   type GuardOrder,
   type GuardReport,
   type RunOrder,
-} from "../../../src/process/guard_protocol.ts";
-import { readLines } from "../../../src/process/lines.ts";
+} from "../../../src/supervisor/guard/guard_protocol.ts";
+import { readLines } from "../../../src/base/text/lines.ts";
 import { fromFileUrl, main, permissions } from "../daemon/source_tree.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { killWorkload } from "../../../src/process/workload.ts";
+import { killWorkload } from "../../../src/supervisor/workload/workload.ts";
 import { TestProcess } from "../../support/process.ts";
 import { isAlive } from "./processes.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { createLogger } from "../../../src/log/logger.ts";
-import { resetConnection } from "../../../src/os/tcp_reset.ts";
-import { ZooKeeperRelay } from "../../../src/relay/zookeeper_relay.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
+import { resetConnection } from "../../../src/net/tcp_reset.ts";
+import { ZooKeeperRelay } from "../../../src/zookeeper/relay/zookeeper_relay.ts";
 import { connect, parseConnectString, type ZooKeeper } from "../../../src/zookeeper/mod.ts";
 import { operations } from "../../../src/zookeeper/wire/operations.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { closeSession, parseConnectString } from "zookeeper";
-import { accessOptions } from "../../../src/zookeeper_access/options.ts";
+import { accessOptions } from "../../../src/zookeeper/access/options.ts";
 import { EPHEMERAL_PROGRAM } from "../../support/ephemeral_nodes.ts";
 import { RawZooKeeper } from "../../support/raw_zookeeper.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

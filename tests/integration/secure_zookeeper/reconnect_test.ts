@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { connect, CREATOR_ACL, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { digestServer } from "../../../src/security/sasl/digest_md5.ts";
-import { accessOptions } from "../../../src/zookeeper_access/options.ts";
+import { digestServer } from "../../../src/auth/sasl/digest_md5.ts";
+import { accessOptions } from "../../../src/zookeeper/access/options.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePort } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

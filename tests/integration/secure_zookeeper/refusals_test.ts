@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { CREATOR_ACL } from "zookeeper";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { freePort } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";

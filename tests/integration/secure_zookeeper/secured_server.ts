@@ -1,6 +1,6 @@
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import type { ZooKeeperConfiguration } from "../../../src/config/configuration.ts";
-import type { KerberosLogin } from "../../../src/security/kerberos/login.ts";
+import type { KerberosLogin } from "../../../src/auth/kerberos/login.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { Kdc } from "../../support/kdc.ts";
 import { freePorts } from "../../support/ports.ts";

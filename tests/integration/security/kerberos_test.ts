@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/async/delay.ts";
-import { Acceptor, Initiator } from "../../../src/security/kerberos/context.ts";
-import type { KerberosLogin } from "../../../src/security/kerberos/login.ts";
-import { gssapiClient } from "../../../src/security/sasl/gssapi.ts";
+import { delay } from "../../../src/base/async/delay.ts";
+import { Acceptor, Initiator } from "../../../src/auth/kerberos/context.ts";
+import type { KerberosLogin } from "../../../src/auth/kerberos/login.ts";
+import { gssapiClient } from "../../../src/auth/sasl/gssapi.ts";
 import { Kdc } from "../../support/kdc.ts";
 import { TestProcess } from "../../support/process.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";

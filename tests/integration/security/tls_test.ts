@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { withLimit } from "../../../src/async/abortable.ts";
-import { connectTls, type TlsClientSettings } from "../../../src/security/tls/connect.ts";
-import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/security/tls/errors.ts";
-import { parseCertificate, readCredentials } from "../../../src/security/tls/files.ts";
-import { type Accepted, listen, type TlsServerSettings } from "../../../src/security/tls/listen.ts";
+import { withLimit } from "../../../src/base/async/abortable.ts";
+import { connectTls, type TlsClientSettings } from "../../../src/net/tls/connect.ts";
+import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/net/tls/errors.ts";
+import { parseCertificate, readCredentials } from "../../../src/net/tls/files.ts";
+import { type Accepted, listen, type TlsServerSettings } from "../../../src/net/listen.ts";
 import {
   type Certificate,
   type CertificateOptions,
@@ -12,7 +12,7 @@ import {
   openssl,
 } from "../../support/certificates.ts";
 import { until } from "../../support/until.ts";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
 
 /** Returns what it receives. */
 function startEcho(tls?: Partial<TlsServerSettings>) {

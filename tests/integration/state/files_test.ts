@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { OPEN_ACL } from "zookeeper";
-import { createLogger } from "../../../src/log/logger.ts";
-import type { StandbyFiles } from "../../../src/http/status.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
+import type { StandbyFiles } from "../../../src/api/status.ts";
 import {
   collect,
   readGenerations,
   readSavedFiles,
-} from "../../../src/master/files/archive_reader.ts";
-import { Handover } from "../../../src/master/files/handover.ts";
-import { localPaths } from "../../../src/master/files/local_path.ts";
-import { watchStandbyFiles } from "../../../src/master/files/standby_files.ts";
+} from "../../../src/state/files/archive_reader.ts";
+import { Handover } from "../../../src/state/files/handover.ts";
+import { localPaths } from "../../../src/state/files/local_path.ts";
+import { watchStandbyFiles } from "../../../src/state/files/standby_files.ts";
 import { StateStore } from "../../../src/state/state_store.ts";
 import { ZooKeeperStorage } from "../../../src/state/zookeeper_storage.ts";
-import { LeaderFiles, type LeaderFilesOptions } from "../../../src/master/files/leader_files.ts";
+import { LeaderFiles, type LeaderFilesOptions } from "../../../src/state/files/leader_files.ts";
 import { StateError } from "../../../src/state/errors.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

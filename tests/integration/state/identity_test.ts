@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { checkState } from "../../../src/state/check.ts";
 import { isStateError } from "../../../src/state/errors.ts";
-import { FileStorage } from "../../../src/storage/file_storage.ts";
+import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { bytesOf, StateMaster, textOf } from "./state_master.ts";

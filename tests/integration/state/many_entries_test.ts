@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { checkState } from "../../../src/state/check.ts";
-import { FileStorage } from "../../../src/storage/file_storage.ts";
+import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { bytesOf, StateMaster } from "./state_master.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { checkState } from "../../../src/state/check.ts";
 import type { Entry } from "../../../src/state/entry.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";

@@ -1,7 +1,7 @@
 import { type Acl, connect, digestAuthentication, OPEN_ACL, type ZooKeeper } from "zookeeper";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { StateStore } from "../../../src/state/state_store.ts";
-import type { Bytes, Storage } from "../../../src/storage/storage.ts";
+import type { Bytes, Storage } from "../../../src/state/storage/storage.ts";
 
 const NAMESPACE = "/flink/cluster";
 

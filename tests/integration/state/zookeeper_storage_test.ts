@@ -5,7 +5,7 @@ import { OPEN_ACL, ZkError } from "zookeeper";
 import { moveState } from "../../../src/state/move.ts";
 import { StateReader } from "../../../src/state/state_reader.ts";
 import { ZooKeeperStorage } from "../../../src/state/zookeeper_storage.ts";
-import type { Bytes } from "../../../src/storage/storage.ts";
+import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";

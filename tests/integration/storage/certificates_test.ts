@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import { parseStorageUrl } from "../../../src/config/storage_url.ts";
-import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/security/tls/errors.ts";
-import { openStorage } from "../../../src/storage/open.ts";
-import type { StorageOptions } from "../../../src/storage/options.ts";
+import { parseStorageUrl } from "../../../src/config/values/storage_url.ts";
+import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/net/tls/errors.ts";
+import { openStorage } from "../../../src/state/storage/open.ts";
+import type { StorageOptions } from "../../../src/state/storage/options.ts";
 import {
   type Certificate,
   createAuthority,
   createCertificate,
 } from "../../support/certificates.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
-import { recordedLog } from "../../unit/daemon/fakes.ts";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
-import { textOf } from "../../unit/storage/contents.ts";
+import { recordedLog } from "../../unit/election/services/fakes.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { textOf } from "../../unit/state/storage/contents.ts";
 import { signal } from "./hdfs_directory.ts";
 
 function serve({ certFile, keyFile }: Certificate, answer: (request: Request) => Response) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { TestProcess } from "../../support/process.ts";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
 import { release } from "./injected_fault.ts";
 import type { StorageOrder, StorageResult } from "./storage_child.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { FileStorage } from "../../../src/storage/file_storage.ts";
+import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { until } from "../../support/until.ts";
-import { recordedLog } from "../../unit/daemon/fakes.ts";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
-import { pieces, textOf } from "../../unit/storage/contents.ts";
+import { recordedLog } from "../../unit/election/services/fakes.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { pieces, textOf } from "../../unit/state/storage/contents.ts";
 import { FaultyStorage } from "./faulty_storage.ts";
 
 const options = { signal: new AbortController().signal };

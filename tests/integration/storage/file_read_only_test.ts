@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
 import { assertUnharmed, directoryWithOldBlob, FaultyStorage } from "./faulty_storage.ts";
 import { canMount, smallFileSystem } from "./private_mount.ts";
 

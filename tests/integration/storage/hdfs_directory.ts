@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import {
   isStorageError,
   StorageError,
   type StorageErrorKind,
-} from "../../../src/storage/errors.ts";
-import { openHdfsStorage } from "../../../src/storage/hdfs/hdfs_storage.ts";
-import type { HdfsOptions, StorageLocation } from "../../../src/storage/options.ts";
+} from "../../../src/state/storage/errors.ts";
+import { openHdfsStorage } from "../../../src/state/storage/hdfs/hdfs_storage.ts";
+import type { HdfsOptions, StorageLocation } from "../../../src/state/storage/options.ts";
 import type { WebHdfsCluster } from "../../support/webhdfs_server.ts";
 
 export const URL_OF_DIRECTORY = "hdfs:///flink/c 1";

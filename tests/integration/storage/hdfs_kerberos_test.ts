@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Acceptor } from "../../../src/security/kerberos/context.ts";
-import type { KerberosLogin } from "../../../src/security/kerberos/login.ts";
+import { Acceptor } from "../../../src/auth/kerberos/context.ts";
+import type { KerberosLogin } from "../../../src/auth/kerberos/login.ts";
 import { Kdc } from "../../support/kdc.ts";
 import type { PlainReply } from "../../support/plain_http_server.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";

@@ -2,8 +2,8 @@
  * Requests each URL in the arguments, and prints the response, or the kind and message of the
  * error.
  */
-import { StorageError } from "../../../src/storage/errors.ts";
-import { exchange } from "../../../src/storage/http/client.ts";
+import { StorageError } from "../../../src/state/storage/errors.ts";
+import { exchange } from "../../../src/net/http/client/client.ts";
 
 const { signal } = new AbortController();
 

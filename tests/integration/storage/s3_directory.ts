@@ -1,6 +1,6 @@
-import { openS3Storage } from "../../../src/storage/s3/s3_storage.ts";
-import type { S3Options } from "../../../src/storage/options.ts";
-import type { Storage } from "../../../src/storage/storage.ts";
+import { openS3Storage } from "../../../src/state/storage/s3/s3_storage.ts";
+import type { S3Options } from "../../../src/state/storage/options.ts";
+import type { Storage } from "../../../src/state/storage/storage.ts";
 import type { PlainReply } from "../../support/plain_http_server.ts";
 import {
   ACCESS_KEY,
@@ -9,8 +9,8 @@ import {
   type S3ServerOptions,
   SECRET_KEY,
 } from "../../support/s3_server.ts";
-import { type RecordedLog, recordedLog } from "../../unit/daemon/fakes.ts";
-import { textOf } from "../../unit/storage/contents.ts";
+import { type RecordedLog, recordedLog } from "../../unit/election/services/fakes.ts";
+import { textOf } from "../../unit/state/storage/contents.ts";
 
 export interface S3DirectoryOptions extends S3ServerOptions {
   timeoutMs?: number;

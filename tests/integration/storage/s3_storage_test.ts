@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { openS3Storage } from "../../../src/storage/s3/s3_storage.ts";
-import { recordedLog } from "../../unit/daemon/fakes.ts";
+import { openS3Storage } from "../../../src/state/storage/s3/s3_storage.ts";
+import { recordedLog } from "../../unit/election/services/fakes.ts";
 import { ACCESS_KEY, SECRET_KEY } from "../../support/s3_server.ts";
-import { manyPieces, pieces } from "../../unit/storage/contents.ts";
+import { manyPieces, pieces } from "../../unit/state/storage/contents.ts";
 import { S3Directory } from "./s3_directory.ts";
 
 Deno.test("write() creates an object from path and name, which read() returns", async () => {

@@ -1,7 +1,7 @@
-import { createLogger } from "../../../src/log/logger.ts";
-import { StorageError } from "../../../src/storage/errors.ts";
-import { FileStorage } from "../../../src/storage/file_storage.ts";
-import type { Storage } from "../../../src/storage/storage.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
+import { StorageError } from "../../../src/state/storage/errors.ts";
+import { FileStorage } from "../../../src/state/storage/file_storage.ts";
+import type { Storage } from "../../../src/state/storage/storage.ts";
 import { TextLineStream } from "../../support/text_line_stream.ts";
 
 /** An operation for the child process, as a line of JSON. */

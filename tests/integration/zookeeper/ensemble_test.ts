@@ -3,7 +3,7 @@ import { retryOnConnectionLoss, type ZooKeeper } from "../../../src/zookeeper/mo
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { reached, traceStates } from "../../unit/zookeeper/session_trace.ts";
+import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
 import { bound, bytes, open } from "./clients.ts";
 
 apacheTest("a session survives the death of its server, and requests continue", async () => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isZkError, type TransactionStep } from "../../../src/zookeeper/mod.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { reached, traceStates } from "../../unit/zookeeper/session_trace.ts";
+import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
 import { bound, newRoot, open, shared } from "./clients.ts";
 
 const LIMIT_BYTES = 1_048_575;

@@ -12,7 +12,7 @@ import {
 } from "../../../src/zookeeper/mod.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { reached } from "../../unit/zookeeper/session_trace.ts";
+import { reached } from "../../unit/zookeeper/client/session_trace.ts";
 import { bound, bytes, newRoot, open, shared } from "./clients.ts";
 
 let server: ZooKeeperServer;

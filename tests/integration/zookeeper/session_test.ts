@@ -4,7 +4,7 @@ import { SilentServer } from "../../support/silent_server.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { reached, traceStates } from "../../unit/zookeeper/session_trace.ts";
+import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
 import { bound, bytes, newRoot, open, shared } from "./clients.ts";
 
 let server: ZooKeeperServer;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { failedAttempts, reached } from "../../unit/zookeeper/session_trace.ts";
+import { failedAttempts, reached } from "../../unit/zookeeper/client/session_trace.ts";
 import type { SessionEvent, ZooKeeper } from "../../../src/zookeeper/mod.ts";
 import { bound, bytes, newRoot, open, shared } from "./clients.ts";
 

@@ -3,7 +3,7 @@ import { isZkError, type WatchEvent } from "../../../src/zookeeper/mod.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { reached } from "../../unit/zookeeper/session_trace.ts";
+import { reached } from "../../unit/zookeeper/client/session_trace.ts";
 import { bytes, newRoot, open, shared } from "./clients.ts";
 
 let server: ZooKeeperServer;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { ClientSocket, type FrameHandler } from "../../../src/zookeeper_server/client_socket.ts";
-import { CommitBarrier } from "../../../src/zookeeper_server/commit_barrier.ts";
+import { ClientSocket, type FrameHandler } from "../../../src/zookeeper/server/client_socket.ts";
+import { CommitBarrier } from "../../../src/zookeeper/server/commit_barrier.ts";
 import { until } from "../../support/until.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { StorageFailedError } from "../../../src/zookeeper_server/storage/errors.ts";
+import { StorageFailedError } from "../../../src/zookeeper/server/storage/errors.ts";
 import { OpCode } from "../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../src/zookeeper/wire/operations.ts";
 import type { Stat } from "../../../src/zookeeper/wire/records.ts";

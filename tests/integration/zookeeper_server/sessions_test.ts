@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { connect } from "zookeeper";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

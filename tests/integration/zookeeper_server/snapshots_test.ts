@@ -1,4 +1,4 @@
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { until } from "../../support/until.ts";
 import { bytes, open } from "../zookeeper/clients.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { canTrace, traced } from "../storage/injected_fault.ts";
 import { canMount, smallFileSystem } from "../storage/private_mount.ts";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
-import { fill, OpenedStore } from "../../unit/zookeeper_server/storage/opened_store.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { fill, OpenedStore } from "../../unit/zookeeper/server/storage/opened_store.ts";
 import { assertComplete, RunningStore } from "./running_store.ts";
 
 const LOG = "0000000000000001.log";
@@ -206,7 +206,7 @@ Deno.test("open() rejects a directory in use, and accepts it when the other proc
 
 /** Returns the output of a process that cannot open a store. */
 async function failureOfOpen(directory: string, prefix: readonly string[]): Promise<string> {
-  const module = import.meta.resolve("../../../src/zookeeper_server/storage/mod.ts");
+  const module = import.meta.resolve("../../../src/zookeeper/server/storage/mod.ts");
   const code = `import { Store } from "${module}";
     try {
       const { signal } = new AbortController();

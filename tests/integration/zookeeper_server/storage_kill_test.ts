@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/async/delay.ts";
-import { TestDirectory } from "../../unit/daemon/test_directory.ts";
+import { delay } from "../../../src/base/async/delay.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
 import { assertComplete, RunningStore } from "./running_store.ts";
 
 /** Set KILLS=500 for a long run. */

@@ -1,5 +1,5 @@
-import { createLogger } from "../../../src/log/logger.ts";
-import { StorageFailedError, Store } from "../../../src/zookeeper_server/storage/mod.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
+import { StorageFailedError, Store } from "../../../src/zookeeper/server/storage/mod.ts";
 
 /** How many records may be pending at the same time. */
 const OUTSTANDING = 20n;

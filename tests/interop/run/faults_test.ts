@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { connect, type ZooKeeper } from "zookeeper";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
 import { ContestedLock } from "./contested_lock.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { formatBuild, parseFacts } from "../../../src/cli/build_facts.ts";
-import { VERSION } from "../../../src/daemon/version.ts";
+import { VERSION } from "../../../src/base/version.ts";
 
 const TEXT = "commit=70bb8ef;time=2026-01-02T03:04:05Z;modified=no;deno=2.6.8;base=x from npm";
 

@@ -4,7 +4,7 @@ import { runCommandLine } from "../../../src/cli/command_line.ts";
 import { COMMANDS } from "../../../src/cli/commands.ts";
 import { usageOf } from "../../../src/cli/help.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
-import { VERSION } from "../../../src/daemon/version.ts";
+import { VERSION } from "../../../src/base/version.ts";
 import { EXAMPLE, Installation, noStreams } from "./installation.ts";
 
 async function run(...words: string[]) {

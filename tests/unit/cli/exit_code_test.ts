@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { exitCodeOf } from "../../../src/cli/exit_code.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "../../../src/cli/errors.ts";
 import { ConfigError } from "../../../src/config/config_error.ts";
-import { StartError } from "../../../src/daemon/start_error.ts";
-import { TokenError } from "../../../src/http/token_header.ts";
+import { StartError } from "../../../src/base/start_error.ts";
+import { TokenError } from "../../../src/api/access/token_header.ts";
 import { StateError, type StateErrorKind } from "../../../src/state/errors.ts";
-import { StorageError, type StorageErrorKind } from "../../../src/storage/errors.ts";
+import { StorageError, type StorageErrorKind } from "../../../src/state/storage/errors.ts";
 
 Deno.test("exitCodeOf() distinguishes kinds of failures", () => {
   const cases: [error: unknown, code: number][] = [

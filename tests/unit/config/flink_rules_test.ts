@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { decodeConfText } from "../../../src/config/conf_text.ts";
-import { parseConfigYaml, parseFlinkConf } from "../../../src/config/flink_conf.ts";
-import { parseYamlFragment } from "../../../src/config/yaml_fragment.ts";
+import { decodeConfText } from "../../../src/config/syntax/conf_text.ts";
+import { parseConfigYaml, parseFlinkConf } from "../../../src/config/syntax/flink_conf.ts";
+import { parseYamlFragment } from "../../../src/config/syntax/yaml_fragment.ts";
 
 /** Returns a generator of numbers between 0 and 1 that depends only on the seed (mulberry32). */
 function randomFrom(seed: number): () => number {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { COMMAND_KEYS } from "../../../src/config/command_keys.ts";
+import { COMMAND_KEYS } from "../../../src/config/sections/command_keys.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
-import { STATE_KEYS } from "../../../src/config/state_keys.ts";
-import { checkLease } from "../../../src/daemon/lease_check.ts";
+import { STATE_KEYS } from "../../../src/config/sections/state_keys.ts";
+import { checkLease } from "../../../src/diagnosis/preflight/lease_check.ts";
 import { withConfDir } from "./conf_dir.ts";
 
 const OF_SOME_STORAGE =

@@ -1,17 +1,17 @@
 import assert from "node:assert/strict";
-import type { ClusterDocument } from "../../../src/http/cluster_document.ts";
-import { clusterRoutes } from "../../../src/http/cluster_routes.ts";
-import { dashboardRoutes } from "../../../src/http/dashboard/routes.ts";
-import { openapiRoutes } from "../../../src/http/openapi_routes.ts";
-import { metricsRoutes } from "../../../src/http/metrics.ts";
-import type { JournalFeed } from "../../../src/http/events_feed.ts";
-import { answerBy, type Route } from "../../../src/http/router.ts";
-import { NotLeadingError, type StateCalls } from "../../../src/http/state_calls.ts";
+import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
+import { clusterRoutes } from "../../../src/api/cluster_routes.ts";
+import { dashboardRoutes } from "../../../src/dashboard/routes.ts";
+import { openapiRoutes } from "../../../src/api/openapi_routes.ts";
+import { metricsRoutes } from "../../../src/api/metrics.ts";
+import type { JournalFeed } from "../../../src/api/events_feed.ts";
+import { answerBy, type Route } from "../../../src/net/http/server/router.ts";
+import { NotLeadingError, type StateCalls } from "../../../src/api/state_calls.ts";
 import { StateError } from "../../../src/state/errors.ts";
-import { stateRoutes } from "../../../src/http/state_routes.ts";
-import { type NodeStatus, statusRoutes } from "../../../src/http/status.ts";
-import { switchoverRoutes } from "../../../src/http/switchover_routes.ts";
-import { workerRoutes } from "../../../src/http/worker_calls.ts";
+import { stateRoutes } from "../../../src/api/state_routes.ts";
+import { type NodeStatus, statusRoutes } from "../../../src/api/status.ts";
+import { switchoverRoutes } from "../../../src/election/switchover/operation/switchover_routes.ts";
+import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import project from "../../../deno.json" with { type: "json" };
 import {
   checkAnswer,
@@ -121,7 +121,7 @@ const JOURNAL = {
   events: [{ id: "0a1b2c3d.1", at: CLUSTER.now, kind: "role" as const, message: "leads", x: 1 }],
 };
 
-/** The return type of all functions of src/http that create routes. */
+/** The return type of all functions of src that create routes. */
 const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   statusRoutes: statusRoutes(() => STATUS),
   clusterRoutes: clusterRoutes({
@@ -155,7 +155,7 @@ function documented({ method, path }: Route): string {
 }
 
 Deno.test("openapi.yaml contains exactly the routes of the code", async () => {
-  const exported = await routeFunctions(new URL("../../../src/http/", import.meta.url));
+  const exported = await routeFunctions(new URL("../../../src/", import.meta.url));
   assert.deepEqual(exported.sort(), Object.keys(ROUTES).sort(), "each belongs into ROUTES here");
   const routes = Object.values(ROUTES).flat().map(documented);
   assert.deepEqual([...operations().keys()].sort(), [...new Set(routes)].sort());

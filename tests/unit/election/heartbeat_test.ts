@@ -11,7 +11,7 @@ import {
 } from "zookeeper";
 import { Heartbeat, type HeartbeatObserver } from "../../../src/election/heartbeat.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 
 const LAYOUT = electionLayout("/cluster");

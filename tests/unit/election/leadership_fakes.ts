@@ -9,7 +9,7 @@ import {
 import type { HeldLatch } from "../../../src/election/heartbeat.ts";
 import { LatchLeadership } from "../../../src/election/latch_leadership.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 
 export const NODE = { name: "latch-1", path: "/latch/latch-1", czxid: 3n };
 export const SESSION_ID = 7n;

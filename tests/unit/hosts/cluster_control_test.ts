@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { MasterRole } from "../../../src/cluster/snapshot.ts";
+import type { MasterRole } from "../../../src/diagnosis/snapshot.ts";
 import { masterStopOrder } from "../../../src/hosts/cluster_control.ts";
 import { daemonName } from "../../../src/hosts/rolling_restart.ts";
 import { masterOn } from "./example_hosts.ts";

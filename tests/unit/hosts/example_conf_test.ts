@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readdir } from "node:fs/promises";
-import { loadWorkers } from "../../../src/config/conf_file.ts";
+import { loadWorkers } from "../../../src/config/syntax/conf_file.ts";
 import { readMainFile } from "../../../src/config/sources.ts";
 import { createConfFromExample } from "../../../src/hosts/example_conf.ts";
 

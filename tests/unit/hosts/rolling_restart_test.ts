@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { MasterRole } from "../../../src/cluster/snapshot.ts";
+import type { MasterRole } from "../../../src/diagnosis/snapshot.ts";
 import type { ClusterMonitor, EnsembleState } from "../../../src/hosts/cluster_monitor.ts";
 import type { ConfiguredDaemon, Host, ServerDaemon } from "../../../src/hosts/host.ts";
 import {

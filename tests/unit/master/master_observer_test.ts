@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import {
   type FollowedValues,
   type MasterObserver,
   observeTogether,
 } from "../../../src/master/master_observer.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
-import { recordedLog } from "../daemon/fakes.ts";
+import { recordedLog } from "../election/services/fakes.ts";
 
 const VALUES: FollowedValues = {
   leader: new LatestValue(undefined),

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { runMaster } from "../../../src/master/master.ts";
-import { call } from "../../../src/http/call.ts";
-import type { NodeStatus } from "../../../src/http/status.ts";
+import { call } from "../../../src/api/client/call.ts";
+import type { NodeStatus } from "../../../src/api/status.ts";
 import { listenAgain } from "../../support/ports.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../daemon/fakes.ts";
+import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
 
 const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 const signal = new AbortController().signal;

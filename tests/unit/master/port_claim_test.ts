@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { claimPort } from "../../../src/master/servers.ts";
-import { StartError } from "../../../src/daemon/start_error.ts";
-import { recordedLog } from "../daemon/fakes.ts";
+import { StartError } from "../../../src/base/start_error.ts";
+import { recordedLog } from "../election/services/fakes.ts";
 
 function claim(ports: number[], bind: (port: number) => number) {
   const { logger, lines } = recordedLog();

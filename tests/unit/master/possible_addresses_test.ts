@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import type { MastersEntry } from "../../../src/config/masters.ts";
-import { parsePortRange } from "../../../src/config/port_range.ts";
+import type { MastersEntry } from "../../../src/config/syntax/masters.ts";
+import { parsePortRange } from "../../../src/config/values/port_range.ts";
 import {
   type AddressRequest,
   type NodeAddress,
   possibleAddresses,
 } from "../../../src/master/possible_addresses.ts";
-import { testConfiguration } from "../daemon/fakes.ts";
+import { testConfiguration } from "../election/services/fakes.ts";
 
 const MASTERS: MastersEntry[] = [
   { host: "far.example", webuiPort: 8081, line: 1 },

@@ -11,7 +11,7 @@ import {
   type ZkErrorCode,
   type ZooKeeper,
 } from "zookeeper";
-import { abortable } from "../../../src/async/abortable.ts";
+import { abortable } from "../../../src/base/async/abortable.ts";
 import { childrenOf, type FakeEnsemble, type FakeTree, statOf } from "./fake_ensemble.ts";
 
 /** A fault for the next request of an operation. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { StorageErrorKind } from "../../../src/storage/errors.ts";
+import type { StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import { ENTRIES, forever, StateFixture } from "./state_fixture.ts";
 
 const OPTIONS = { required: [], signal: forever };

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { OPEN_ACL } from "zookeeper";
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { isStateError, type StateError, type StateErrorKind } from "../../../src/state/errors.ts";
 import { StateStore, type StateStoreOptions } from "../../../src/state/state_store.ts";
-import type { Bytes } from "../../../src/storage/storage.ts";
+import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { FakeEnsemble } from "./fake_ensemble.ts";
 import { FakeZooKeeper } from "./fake_zookeeper.ts";

@@ -1,6 +1,6 @@
-import { createLogger } from "../../../src/log/logger.ts";
+import { createLogger } from "../../../src/base/log/logger.ts";
 import { StateStore } from "../../../src/state/state_store.ts";
-import type { StorageErrorKind } from "../../../src/storage/errors.ts";
+import type { StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import { MemoryStorage, type StorageFault } from "../../support/memory_storage.ts";
 import type { RandomSource } from "../election/random_source.ts";
 import { nextTurn } from "./event_loop.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isStorageError, type StorageErrorKind } from "../../../src/storage/errors.ts";
+import { isStorageError, type StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import { until } from "../../support/until.ts";
 import { nextTurn } from "./event_loop.ts";
 import { bytesOf, forever, haltingContent, rejects, StateFixture } from "./state_fixture.ts";

@@ -8,8 +8,8 @@ import {
   startReading,
   verified,
 } from "../../../src/state/verified_content.ts";
-import { StorageError } from "../../../src/storage/errors.ts";
-import type { Bytes } from "../../../src/storage/storage.ts";
+import { StorageError } from "../../../src/state/storage/errors.ts";
+import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { bytesOf, forever, textOf } from "./state_fixture.ts";
 
 const measureOf = (text: string): Measure => ({

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/async/delay.ts";
+import { delay } from "../../../src/base/async/delay.ts";
 import { freePort } from "../../support/ports.ts";
 import { SilentServer } from "../../support/silent_server.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";

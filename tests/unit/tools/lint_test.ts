@@ -7,41 +7,41 @@ function messages(file: string, source: string): string[] {
 }
 
 const ALLOWED: readonly (readonly [file: string, specifier: string])[] = [
-  ["src/async/delay.ts", "./backoff.ts"],
-  ["src/async/delay.ts", "node:events"],
-  ["src/config/masters.ts", "../async/delay.ts"],
-  ["src/config/flink_conf.ts", "yaml"],
-  ["src/zookeeper/session.ts", "./wire/records.ts"],
+  ["src/base/async/delay.ts", "./backoff.ts"],
+  ["src/base/async/delay.ts", "node:events"],
+  ["src/config/syntax/masters.ts", "../async/delay.ts"],
+  ["src/config/syntax/flink_conf.ts", "yaml"],
+  ["src/zookeeper/client/session.ts", "./wire/records.ts"],
   ["src/zookeeper/wire/records.ts", "./buffer.ts"],
   ["src/election/latch.ts", "zookeeper"],
   ["src/election/latch.ts", "../zookeeper/mod.ts"],
   ["src/state/store.ts", "../storage/file.ts"],
-  ["src/zookeeper_server/server.ts", "../zookeeper/wire/records.ts"],
+  ["src/zookeeper/server/server.ts", "../zookeeper/wire/records.ts"],
   ["src/master/master.ts", "../election/latch.ts"],
   ["src/master/master.ts", "../config/configuration.ts"],
-  ["src/config/command_configuration.ts", "../process/restart_policy.ts"],
+  ["src/config/sections/command_configuration.ts", "../process/restart_policy.ts"],
   ["src/cli/run.ts", "../master/master.ts"],
   ["src/cli/run.ts", "../../deno.json"],
-  ["src/daemon/version.ts", "../../deno.json"],
+  ["src/base/version.ts", "../../deno.json"],
   ["src/cli/parse.ts", "@std/cli/parse-args"],
   ["main.ts", "./src/cli/run.ts"],
-  ["tests/unit/async/delay_test.ts", "../../../src/async/delay.ts"],
+  ["tests/unit/base/async/delay_test.ts", "../../../src/base/async/delay.ts"],
   ["bench/run.ts", "npm:node-zookeeper-client@1.1.3"],
 ];
 
 const REFUSED: readonly (readonly [file: string, specifier: string, message: string])[] = [
   [
-    "src/async/delay.ts",
+    "src/base/async/delay.ts",
     "../log/logger.ts",
     "Layer async may not import log; it may import nothing of the project",
   ],
   [
-    "src/config/masters.ts",
+    "src/config/syntax/masters.ts",
     "../http/server.ts",
     "Layer config may not import http; it may import async, log, security, zookeeper, zookeeper_access, election, storage, state, relay, process",
   ],
   [
-    "src/zookeeper/session.ts",
+    "src/zookeeper/client/session.ts",
     "../async/delay.ts",
     "Layer zookeeper may not import async; it may import zookeeper/wire",
   ],
@@ -61,7 +61,7 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
     "Layer election may not import zookeeper/wire; it may import zookeeper, async, log",
   ],
   [
-    "src/daemon/lifetime.ts",
+    "src/os/lifetime.ts",
     "../master/master.ts",
     "Layer daemon may not import master; it may import async, log, security, zookeeper, zookeeper_access, election, storage, " +
     "state, relay, process, zookeeper/wire, zookeeper_server, config, http, deno.json",
@@ -77,11 +77,11 @@ const REFUSED: readonly (readonly [file: string, specifier: string, message: str
     "Layer main.ts may not import master; it may import cli",
   ],
   [
-    "src/log/logger.ts",
+    "src/base/log/logger.ts",
     "../../tests/support/until.ts",
     "Layer log may not import tests/support/until.ts; it may import nothing of the project",
   ],
-  ["src/http/server.ts", "yaml", "Layer http may not import yaml; that is for config"],
+  ["src/net/http/server/server.ts", "yaml", "Layer http may not import yaml; that is for config"],
   [
     "src/cli/run.ts",
     "npm:yaml@2.8.1",
@@ -111,7 +111,7 @@ Deno.test("layers checks every form of import, and accepts absolute file names",
     `await import("../http/a.ts");`,
     `type B = import("../http/a.ts").A;`,
   ];
-  const file = new URL("../../../src/log/logger.ts", import.meta.url).pathname;
+  const file = new URL("../../../src/base/log/logger.ts", import.meta.url).pathname;
   for (const form of forms) assert.equal(messages(file, form).length, 1, form);
 });
 
@@ -142,10 +142,10 @@ Deno.test("process-edge ignores other members", () => {
 Deno.test("wall-clock forbids the wall clock where sessions and leadership are timed", () => {
   const forms = [`Date.now();`, `const now = Date.now;`, `new Date();`, `Date();`];
   for (const form of forms) {
-    for (const file of ["src/zookeeper/session.ts", "src/election/latch.ts"]) {
+    for (const file of ["src/zookeeper/client/session.ts", "src/election/latch.ts"]) {
       assert.deepEqual(messages(file, form), ["masterd/wall-clock: The wall clock can jump"], form);
     }
-    assert.deepEqual(messages("src/log/logger.ts", form), [], form);
+    assert.deepEqual(messages("src/base/log/logger.ts", form), [], form);
   }
 });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import manifest from "../../../package.json" with { type: "json" };
-import { VERSION } from "../../../src/daemon/version.ts";
+import { VERSION } from "../../../src/base/version.ts";
 import { readComponents } from "../../../tools/notices/components.ts";
 import { formatNotices } from "../../../tools/notices/format.ts";
 import { npmComponents } from "../../../tools/notices/sources.ts";

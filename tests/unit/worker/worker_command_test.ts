@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../src/async/latest_value.ts";
-import type { TaskmanagerCommand } from "../../../src/config/command_configuration.ts";
+import { LatestValue } from "../../../src/base/async/latest_value.ts";
+import type { TaskmanagerCommand } from "../../../src/config/sections/command_configuration.ts";
 import type { RegistrationState } from "../../../src/worker/registration.ts";
 import { runWorkerCommand } from "../../../src/worker/worker_command.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
-import { endCommand, FakeSystem } from "../process/fake_guard.ts";
-import { recordedLog } from "../daemon/fakes.ts";
+import { endCommand, FakeSystem } from "../supervisor/fake_guard.ts";
+import { recordedLog } from "../election/services/fakes.ts";
 
 /** A worker's command with fake guards, whose leader the test selects. */
 function followingCommand(onLeaderChange: TaskmanagerCommand["onLeaderChange"]) {

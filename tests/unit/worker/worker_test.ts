@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import { limitUnregistered, type RegistrationState } from "../../../src/worker/registration.ts";
 import { runWorker } from "../../../src/worker/worker.ts";
 import { WorkerRegistry } from "../../../src/master/worker_registry.ts";
-import { answerBy } from "../../../src/http/router.ts";
-import { HttpServer } from "../../../src/http/server.ts";
-import { workerRoutes } from "../../../src/http/worker_calls.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../daemon/fakes.ts";
+import { answerBy } from "../../../src/net/http/server/router.ts";
+import { HttpServer } from "../../../src/net/http/server/server.ts";
+import { workerRoutes } from "../../../src/api/worker_calls.ts";
+import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
 
 const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 

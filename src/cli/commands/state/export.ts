@@ -1,15 +1,15 @@
 import { resolve } from "node:path";
-import { counted } from "../../../cluster/text.ts";
-import { nodeAcl } from "../../../daemon/high_availability/zookeeper_access.ts";
-import { StartError } from "../../../daemon/start_error.ts";
+import { counted } from "../../../diagnosis/text.ts";
+import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { StartError } from "../../../base/start_error.ts";
 import {
   decodeManifest,
   isFilesEntry,
   isGenerationEntry,
   MANIFEST_ENTRY,
   partsOf,
-} from "../../../master/files/archive.ts";
-import { collect, ignoreDamage } from "../../../master/files/archive_reader.ts";
+} from "../../../state/files/archive.ts";
+import { collect, ignoreDamage } from "../../../state/files/archive_reader.ts";
 import type { Entry } from "../../../state/entry.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
 import { encodeExport, type ExportedVersion, verifyExport } from "../../../state/export_file.ts";
@@ -20,7 +20,7 @@ import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import { openTarget } from "../../state/content_target.ts";
 import { exclusiveAccess } from "../../state/exclusive_access.ts";
 import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
-import { formatSize } from "../../state/table.ts";
+import { formatSize } from "../../../base/text/table.ts";
 
 const MAX_ATTEMPTS = 10;
 

@@ -1,22 +1,22 @@
 import { join, resolve } from "node:path";
-import { counted } from "../../../cluster/text.ts";
-import { nodeAcl } from "../../../daemon/high_availability/zookeeper_access.ts";
-import { StartError } from "../../../daemon/start_error.ts";
-import { createLogger } from "../../../log/logger.ts";
-import { idOf, type Manifest, partsOf } from "../../../master/files/archive.ts";
+import { counted } from "../../../diagnosis/text.ts";
+import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { StartError } from "../../../base/start_error.ts";
+import { createLogger } from "../../../base/log/logger.ts";
+import { idOf, type Manifest, partsOf } from "../../../state/files/archive.ts";
 import {
   ignoreDamage,
   readGenerations,
   readManifest,
   readSavedFiles,
-} from "../../../master/files/archive_reader.ts";
-import { ArchiveStore, type Entries } from "../../../master/files/archive_store.ts";
-import { Handover } from "../../../master/files/handover.ts";
-import { type LocalFile, realRoot, scan } from "../../../master/files/local_files.ts";
-import { localPathId } from "../../../master/files/local_path.ts";
-import { Packer } from "../../../master/files/packer.ts";
-import { Backup, restorePath } from "../../../master/files/restore.ts";
-import { findUser } from "../../../process/command_user.ts";
+} from "../../../state/files/archive_reader.ts";
+import { ArchiveStore, type Entries } from "../../../state/files/archive_store.ts";
+import { Handover } from "../../../state/files/handover.ts";
+import { type LocalFile, realRoot, scan } from "../../../state/files/local_files.ts";
+import { localPathId } from "../../../state/files/local_path.ts";
+import { Packer } from "../../../state/files/packer.ts";
+import { Backup, restorePath } from "../../../state/files/restore.ts";
+import { findUser } from "../../../supervisor/launch/command_user.ts";
 import { StateError } from "../../../state/errors.ts";
 import { problemOf } from "../../../state/recovery.ts";
 import type { StateReader } from "../../../state/state_reader.ts";
@@ -25,8 +25,8 @@ import { asLocalFileError } from "../../errors.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { exclusiveAccess } from "../../state/exclusive_access.ts";
 import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
-import { formatSize, styledTitles, table } from "../../state/table.ts";
-import { styleFor } from "../../style.ts";
+import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
+import { styleFor } from "../../../base/text/style.ts";
 
 /** Lists the last save and the generations, newest first. */
 export const files = stateCommand({

@@ -1,14 +1,14 @@
-import { parseDuration } from "../../../config/duration.ts";
+import { parseDuration } from "../../../config/values/duration.ts";
 import type { Collection } from "../../../state/garbage_collector.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
-import type { BlobInfo } from "../../../storage/storage.ts";
+import type { BlobInfo } from "../../../state/storage/storage.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { LeaderCalls } from "../../state/leader_calls.ts";
 import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
-import { counted } from "../../../cluster/text.ts";
-import { formatSize, type Paint, styledTitles, table } from "../../state/table.ts";
-import { type Style, styleFor } from "../../style.ts";
+import { counted } from "../../../diagnosis/text.ts";
+import { formatSize, type Paint, styledTitles, table } from "../../../base/text/table.ts";
+import { type Style, styleFor } from "../../../base/text/style.ts";
 
 export interface CollectRequest {
   /** Default: the value in the configuration of the leader. */

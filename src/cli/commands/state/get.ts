@@ -1,4 +1,4 @@
-import { abortable } from "../../../async/abortable.ts";
+import { abortable } from "../../../base/async/abortable.ts";
 import { isStateError } from "../../../state/errors.ts";
 import { checkName } from "../../../state/state_reader.ts";
 import { EXIT_OK } from "../../exit_code.ts";
@@ -10,7 +10,7 @@ import {
   versionOption,
 } from "../../state/state_command.ts";
 import { openProgress, withProgress } from "../../state/progress.ts";
-import { counted } from "../../../cluster/text.ts";
+import { counted } from "../../../diagnosis/text.ts";
 import { openTarget, type Target } from "../../state/content_target.ts";
 import { UsageError } from "../../errors.ts";
 

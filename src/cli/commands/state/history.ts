@@ -3,8 +3,8 @@ import { checkName } from "../../../state/state_reader.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { entryJson, stateCommand, type StateCommandContext } from "../../state/state_command.ts";
-import { formatSize, styledTitles, table } from "../../state/table.ts";
-import { type Style, styleFor } from "../../style.ts";
+import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
+import { type Style, styleFor } from "../../../base/text/style.ts";
 
 /** Prints the stored versions of an entry, newest first. */
 export const history = stateCommand({ read: nameOf, act: listVersions });

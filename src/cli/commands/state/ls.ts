@@ -1,11 +1,11 @@
-import { isGenerationEntry, isPartEntry } from "../../../master/files/archive.ts";
+import { isGenerationEntry, isPartEntry } from "../../../state/files/archive.ts";
 import type { Entry } from "../../../state/entry.ts";
 import type { EntryList } from "../../../state/state_reader.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import { entryJson, stateCommand, type StateCommandContext } from "../../state/state_command.ts";
-import { formatSize, styledTitles, table } from "../../state/table.ts";
-import { printable } from "../../state/text.ts";
-import { type Style, styleFor } from "../../style.ts";
+import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
+import { printable } from "../../../base/text/printable.ts";
+import { type Style, styleFor } from "../../../base/text/style.ts";
 
 /** Prints the entries. Broken ones are reported on standard error. */
 export const ls = stateCommand({ read: () => undefined, act: (_, run) => listEntries(run) });

@@ -1,8 +1,8 @@
-import { counted } from "../../../cluster/text.ts";
+import { counted } from "../../../diagnosis/text.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { loadConfiguration } from "../../../config/read_configuration.ts";
 import type { ConfigurationSource } from "../../../config/sources.ts";
-import { parseStorageUrl } from "../../../config/storage_url.ts";
+import { parseStorageUrl } from "../../../config/values/storage_url.ts";
 import { type MoveResult, moveState } from "../../../state/move.ts";
 import { fencedStorage } from "../../../state/zookeeper_storage.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -12,7 +12,7 @@ import type { Options } from "../../options.ts";
 import { exclusiveAccess } from "../../state/exclusive_access.ts";
 import { openProgress } from "../../state/progress.ts";
 import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
-import { formatSize } from "../../state/table.ts";
+import { formatSize } from "../../../base/text/table.ts";
 import { openStorageOf } from "../../state/zookeeper_access.ts";
 
 /** Moves the state to another storage while no master runs. */

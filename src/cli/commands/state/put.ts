@@ -14,7 +14,7 @@ import { LeaderCalls } from "../../state/leader_calls.ts";
 import { openProgress, type Progress, withProgress } from "../../state/progress.ts";
 import { findWriteOutcome } from "../../state/write_outcome.ts";
 import { openSource, type Source } from "../../state/content_source.ts";
-import { counted } from "../../../cluster/text.ts";
+import { counted } from "../../../diagnosis/text.ts";
 import { UsageError } from "../../errors.ts";
 
 export interface PutRequest {

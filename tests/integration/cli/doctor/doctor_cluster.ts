@@ -1,5 +1,5 @@
-import type { Finding } from "../../../../src/cluster/diagnosis/finding.ts";
-import type { HostCheck, Refusal } from "../../../../src/cluster/snapshot.ts";
+import type { Finding } from "../../../../src/diagnosis/rules/finding.ts";
+import type { HostCheck, Refusal } from "../../../../src/diagnosis/snapshot.ts";
 import { until } from "../../../support/until.ts";
 import { StatusCluster } from "../status_cluster.ts";
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { connect } from "zookeeper";
-import type { Finding, Severity } from "../../../../src/cluster/diagnosis/finding.ts";
+import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
 import { candidatePrefix } from "../../../../src/election/latch_order.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
-import type { ClusterVerdict } from "../../../../src/http/cluster_document.ts";
+import type { ClusterVerdict } from "../../../../src/api/cluster_document.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { freePort } from "../../../support/ports.ts";
 import type { TestProcess } from "../../../support/process.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ZooKeeperConfiguration } from "../../../../src/config/configuration.ts";
 import { clusterId, listingJson, listingTable } from "../../../../src/cli/clusters/listing_text.ts";
-import type { ListedNode } from "../../../../src/cluster/listing/find_clusters.ts";
+import type { ListedNode } from "../../../../src/diagnosis/listing/find_clusters.ts";
 
 const LEADER = {
   address: "http://one:8081",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../support/ports.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
-import { FakeServer } from "../../zookeeper/fake_server.ts";
+import { FakeServer } from "../../zookeeper/client/fake_server.ts";
 import { EXAMPLE, Installation } from "../installation.ts";
 
 async function clusters(...words: string[]) {

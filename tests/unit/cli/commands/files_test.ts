@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { VERSION } from "../../../../src/daemon/version.ts";
+import { VERSION } from "../../../../src/base/version.ts";
 import { EXAMPLE, Installation } from "../installation.ts";
 
 async function run(words: string[], files: Record<string, string> = {}) {

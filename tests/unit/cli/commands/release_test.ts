@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SessionFile } from "../../../../src/daemon/session_file.ts";
+import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { Installation } from "../installation.ts";
 
 async function release(

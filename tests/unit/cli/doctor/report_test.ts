@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { diagnosisJson, formatDiagnosis, isWell } from "../../../../src/cli/doctor/report.ts";
-import { COLORED, PLAIN } from "../../../../src/cli/style.ts";
-import type { Finding, Severity } from "../../../../src/cluster/diagnosis/finding.ts";
-import { cluster } from "../../cluster/snapshots.ts";
+import { COLORED, PLAIN } from "../../../../src/base/text/style.ts";
+import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
+import { cluster } from "../../diagnosis/snapshots.ts";
 
 function finding(severity: Severity, advice: string | null = "do it"): Finding {
   return { name: `a-${severity}`, severity, sentence: `it is ${severity}`, advice };

@@ -6,8 +6,8 @@ import {
   runDrill,
 } from "../../../../src/cli/drill/drill.ts";
 import { DrillReport } from "../../../../src/cli/drill/report.ts";
-import type { ClusterSnapshot } from "../../../../src/cluster/snapshot.ts";
-import { cluster, leading, master, SESSION_ID, silent } from "../../cluster/snapshots.ts";
+import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
+import { cluster, leading, master, SESSION_ID, silent } from "../../diagnosis/snapshots.ts";
 
 const WELL = cluster();
 const SILENT = cluster({ masters: [leading("a:8081"), master("b:8081", silent())] });

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { killRound, type KillRoundOptions } from "../../../../src/cli/drill/kill_round.ts";
 import type { DrilledLeader } from "../../../../src/cli/drill/drill.ts";
-import type { HighAvailabilityServices } from "../../../../src/daemon/high_availability/services.ts";
+import type { HighAvailabilityServices } from "../../../../src/election/services/services.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
-import { OTHER_SESSION_ID, published, SESSION_ID } from "../../cluster/snapshots.ts";
+import { OTHER_SESSION_ID, published, SESSION_ID } from "../../diagnosis/snapshots.ts";
 
 const LEADER: DrilledLeader = {
   name: "a:8081",

@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
 import { follow } from "../../../../src/cli/events/follow.ts";
 import type { ReadEvent } from "../../../../src/cli/events/journal_text.ts";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
-import type { HostPort } from "../../../../src/config/host_port.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
+import type { HostPort } from "../../../../src/config/values/host_port.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
-import type { ClusterDocument } from "../../../../src/http/cluster_document.ts";
-import { clusterRoutes } from "../../../../src/http/cluster_routes.ts";
-import { EventHub } from "../../../../src/http/events_hub.ts";
-import { answerBy } from "../../../../src/http/router.ts";
-import { HttpServer } from "../../../../src/http/server.ts";
-import { createLogger } from "../../../../src/log/logger.ts";
+import type { ClusterDocument } from "../../../../src/api/cluster_document.ts";
+import { clusterRoutes } from "../../../../src/api/cluster_routes.ts";
+import { EventHub } from "../../../../src/api/events_hub.ts";
+import { answerBy } from "../../../../src/net/http/server/router.ts";
+import { HttpServer } from "../../../../src/net/http/server/server.ts";
+import { createLogger } from "../../../../src/base/log/logger.ts";
 import { until } from "../../../support/until.ts";
 
 const logger = createLogger("test", { write: () => {} });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ExecCommand } from "../../../../src/cli/leader/exec_command.ts";
 import { LocalFileError } from "../../../../src/cli/errors.ts";
 import { until } from "../../../support/until.ts";
-import { published } from "../../cluster/snapshots.ts";
+import { published } from "../../diagnosis/snapshots.ts";
 
 /** An ExecCommand that runs a shell script, and the directory where the script writes. */
 class Running implements AsyncDisposable {

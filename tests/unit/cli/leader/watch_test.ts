@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import { leaderJson, noLeaderText } from "../../../../src/cli/leader/leader_text.ts";
 import { watch, type WatchOptions } from "../../../../src/cli/leader/watch.ts";
 import type {
   ConnectionState,
   HighAvailabilityServices,
-} from "../../../../src/daemon/high_availability/services.ts";
-import { StartError } from "../../../../src/daemon/start_error.ts";
+} from "../../../../src/election/services/services.ts";
+import { StartError } from "../../../../src/base/start_error.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
-import { published } from "../../cluster/snapshots.ts";
+import { published } from "../../diagnosis/snapshots.ts";
 
 const A = published("a:8081");
 const B = published("b:8081");

@@ -1,4 +1,4 @@
-import { aborted } from "../../../../src/async/abortable.ts";
+import { aborted } from "../../../../src/base/async/abortable.ts";
 import type { Terminal } from "../../../../src/cli/byte_streams.ts";
 import type { CommandContext } from "../../../../src/cli/command_context.ts";
 import type { StateCommandContext } from "../../../../src/cli/state/state_command.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LeaderCalls } from "../../../../src/cli/state/leader_calls.ts";
-import { TokenError } from "../../../../src/http/token_header.ts";
+import { TokenError } from "../../../../src/api/access/token_header.ts";
 import { isStateError, type StateError } from "../../../../src/state/errors.ts";
 import { FakeLeader, refuse } from "../../../support/fake_leader.ts";
 import { FakeRun } from "./fake_run.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findToken } from "../../../../src/cli/state/token.ts";
 import type { Configuration } from "../../../../src/config/configuration.ts";
-import { TokenError } from "../../../../src/http/token_header.ts";
+import { TokenError } from "../../../../src/api/access/token_header.ts";
 
 const LEADER = { host: "one.example", webuiPort: 8081, rpcPort: 6123 };
 const OWN_FILE = `masterd-${Deno.hostname()}-8081.token`;

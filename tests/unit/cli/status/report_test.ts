@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { type ClusterStatus, statusOf } from "../../../../src/cluster/cluster_status.ts";
+import { type ClusterStatus, statusOf } from "../../../../src/diagnosis/cluster_status.ts";
 import { formatJson, formatRoles, formatTables } from "../../../../src/cli/status/report.ts";
-import type { ClusterSnapshot } from "../../../../src/cluster/snapshot.ts";
-import { COLORED } from "../../../../src/cli/style.ts";
-import { countWorkers } from "../../../../src/cluster/collect/worker_count.ts";
+import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
+import { COLORED } from "../../../../src/base/text/style.ts";
+import { countWorkers } from "../../../../src/diagnosis/collect/worker_count.ts";
 import {
   cluster,
   election,
@@ -13,7 +13,7 @@ import {
   SESSION_ID,
   silent,
   vacant,
-} from "../../cluster/snapshots.ts";
+} from "../../diagnosis/snapshots.ts";
 
 function status(more: Partial<ClusterSnapshot> = {}): ClusterStatus {
   return statusOf(cluster(more));

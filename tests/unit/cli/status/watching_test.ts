@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import type { ClusterSnapshot } from "../../../../src/cluster/snapshot.ts";
+import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
 import { watchCluster } from "../../../../src/cli/status/watching.ts";
-import { cluster, leading, master, silent } from "../../cluster/snapshots.ts";
+import { cluster, leading, master, silent } from "../../diagnosis/snapshots.ts";
 
 const WELL = cluster();
 const SILENT = cluster({ masters: [leading("a:8081"), master("b:8081", silent())] });

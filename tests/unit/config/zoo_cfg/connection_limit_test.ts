@@ -5,7 +5,7 @@ import {
   countConnections,
   DEFAULT_CONNECTIONS_PER_ADDRESS,
 } from "../../../../src/config/zoo_cfg/connection_limit.ts";
-import { DEFAULT_SETTINGS } from "../../../../src/zookeeper_server/mod.ts";
+import { DEFAULT_SETTINGS } from "../../../../src/zookeeper/server/mod.ts";
 
 const FILE = "conf/zoo.cfg";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseFlinkConf } from "../../../../src/config/flink_conf.ts";
+import { parseFlinkConf } from "../../../../src/config/syntax/flink_conf.ts";
 import {
   type ClusterRequest,
   type ConfFiles,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { KEYS } from "../../../../src/config/keys.ts";
 import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
-import { runPreflight } from "../../../../src/daemon/preflight/preflight.ts";
+import { runPreflight } from "../../../../src/diagnosis/preflight/preflight.ts";
 import {
   type ClusterRequest,
   type ConfFiles,

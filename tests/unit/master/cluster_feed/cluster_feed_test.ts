@@ -1,20 +1,20 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import { ClusterFeed } from "../../../../src/master/cluster_feed/cluster_feed.ts";
 import { Viewers } from "../../../../src/master/cluster_feed/viewers.ts";
-import type { ConnectionState } from "../../../../src/daemon/high_availability/services.ts";
+import type { ConnectionState } from "../../../../src/election/services/services.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
-import type { Candidates } from "../../../../src/cluster/collect/election_reader.ts";
+import type { Candidates } from "../../../../src/diagnosis/collect/election_reader.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import type { Pause } from "../../../../src/election/pause.ts";
-import type { ClusterDocument } from "../../../../src/http/cluster_document.ts";
-import { EventHub } from "../../../../src/http/events_hub.ts";
-import type { NodeStatus } from "../../../../src/http/status.ts";
+import type { ClusterDocument } from "../../../../src/api/cluster_document.ts";
+import { EventHub } from "../../../../src/api/events_hub.ts";
+import type { NodeStatus } from "../../../../src/api/status.ts";
 import { until } from "../../../support/until.ts";
-import { request } from "../../http/requests.ts";
-import { recordedLog } from "../../daemon/fakes.ts";
-import { cluster } from "../../cluster/snapshots.ts";
-import { CANDIDATES, LEADER, leading, standby } from "../../cluster/master_view.ts";
+import { request } from "../../api/requests.ts";
+import { recordedLog } from "../../election/services/fakes.ts";
+import { cluster } from "../../diagnosis/snapshots.ts";
+import { CANDIDATES, LEADER, leading, standby } from "../../diagnosis/master_view.ts";
 
 /** A ClusterFeed with its input, and a reader of its stream. */
 function start(own: NodeStatus = leading()) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import {
   askLeader,
   type LeaderAnswer,
@@ -7,7 +7,7 @@ import {
 } from "../../../../src/master/cluster_feed/leader_poll.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import { PlainHttpServer, type PlainReply } from "../../../support/plain_http_server.ts";
-import { LEADER, leading } from "../../cluster/master_view.ts";
+import { LEADER, leading } from "../../diagnosis/master_view.ts";
 
 /** A leader with this address. */
 function leaderAt(host: string, webuiPort: number): LeaderInformation {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Viewers, whileTrue } from "../../../../src/master/cluster_feed/viewers.ts";
-import { aborted } from "../../../../src/async/abortable.ts";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
+import { aborted } from "../../../../src/base/async/abortable.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 
 Deno.test("Viewers is active for a while after a request, and as long as a stream is open", () => {
   const world = { streams: 0, ms: 0 };

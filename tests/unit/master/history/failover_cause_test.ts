@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { MasterStatus } from "../../../../src/cluster/collect/master_status.ts";
+import type { MasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
 import { causeOf } from "../../../../src/master/history/failover_cause.ts";
 import { FailoverTimer } from "../../../../src/master/history/failover_timer.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { OPEN_ACL } from "zookeeper";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import type { LeadershipEnd } from "../../../../src/master/role.ts";
-import type { ConnectionState } from "../../../../src/daemon/high_availability/services.ts";
+import type { ConnectionState } from "../../../../src/election/services/services.ts";
 import {
   HistoryWriter,
   type HistoryWriterOptions,
@@ -16,7 +16,7 @@ import type { LeaderInformation, Leadership } from "../../../../src/election/lea
 import { until } from "../../../support/until.ts";
 import { FakeHistoryNode } from "../../election/fake_history.ts";
 import { led } from "../../election/past_leaderships.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../daemon/fakes.ts";
+import { FakeLeadership, FakeServices, recordedLog } from "../../election/services/fakes.ts";
 
 const CONNECTED: ConnectionState = {
   kind: "connected",

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
-import type { ConnectionState } from "../../../../src/daemon/high_availability/services.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
+import type { ConnectionState } from "../../../../src/election/services/services.ts";
 import { JournalWriter } from "../../../../src/master/journal/journal_writer.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import type { Pause } from "../../../../src/election/pause.ts";
-import type { Role } from "../../../../src/http/status.ts";
-import type { CommandState } from "../../../../src/process/command_state.ts";
+import type { Role } from "../../../../src/api/status.ts";
+import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
-import { FakeLeadership, FakeServices } from "../../daemon/fakes.ts";
+import { FakeLeadership, FakeServices } from "../../election/services/fakes.ts";
 
 function start() {
   const journal = new Journal({ boot: "b" });

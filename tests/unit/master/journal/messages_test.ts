@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ConnectionState } from "../../../../src/daemon/high_availability/services.ts";
+import type { ConnectionState } from "../../../../src/election/services/services.ts";
 import {
   commandNote,
   connectionNote,
@@ -7,7 +7,7 @@ import {
   roleNote,
 } from "../../../../src/master/journal/messages.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
-import type { CommandState } from "../../../../src/process/command_state.ts";
+import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 
 const LEADER: LeaderInformation = {
   leaderSessionId: "a",

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import {
   CommandMemory,
   readGroupMemory,
   sumOfGroup,
 } from "../../../../src/master/metrics/command_memory.ts";
-import type { CommandState } from "../../../../src/process/command_state.ts";
+import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 
 function running(pid: number): CommandState {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { LatestValue } from "../../../../src/async/latest_value.ts";
-import type { ConnectionState } from "../../../../src/daemon/high_availability/services.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
+import type { ConnectionState } from "../../../../src/election/services/services.ts";
 import { MasterMetrics } from "../../../../src/master/metrics/master_metrics.ts";
-import { VERSION } from "../../../../src/daemon/version.ts";
+import { VERSION } from "../../../../src/base/version.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
-import type { NodeStatus } from "../../../../src/http/status.ts";
+import type { NodeStatus } from "../../../../src/api/status.ts";
 import { samples } from "../../../support/prometheus_text.ts";
 import { until } from "../../../support/until.ts";
 

@@ -1,0 +1,164 @@
+import { Buffer } from "node:buffer";
+import type { Configuration } from "../../config/configuration.ts";
+import type { HostPort } from "../../config/values/host_port.ts";
+import { expandPublicUrl, HTTP_KEYS } from "../../config/sections/http_keys.ts";
+import { isLoopback } from "../../config/values/locality.ts";
+import { fields } from "../../base/json_document.ts";
+import { leaderAddress } from "../../election/leadership.ts";
+import { type Answer, call, type CallOptions, type Transport } from "./call.ts";
+import { type ReceivedEvent, receiveEvents, type ReceiveOptions } from "./events_client.ts";
+import { isDenial, READ_DENIED, TokenError } from "../access/token_header.ts";
+import { readSecretFile } from "../../auth/secret_file.ts";
+import { localHostTest } from "../../config/local_host.ts";
+import { readStatusToken } from "../access/token_file.ts";
+
+/** A master listens only on the loopback interface of another host, so its silence means nothing. */
+export class HiddenMasterError extends Error {
+  override readonly name = "HiddenMasterError";
+}
+
+/** The web port of a master; `address` selects one IP address of its host. */
+export type WebPort = HostPort & { address?: string };
+
+type TokenSource = () => string | undefined | Promise<string | undefined>;
+
+/** Sends requests to the web port of masters: directly, or through the proxy if they listen on loopback. */
+export class WebClient {
+  readonly #http: Partial<Configuration["http"]>;
+  /** `rest.bind-address`, if other hosts cannot connect to it. */
+  readonly #loopback: string | undefined;
+  readonly #isLocal: (host: string) => boolean;
+  readonly #token: TokenSource | undefined;
+
+  /**
+   * A client for the CLI. It reads its token for each request, because a command may run while that is replaced.
+   * @throws {TokenError} if it needs one and has none
+   */
+  static async withToken(configuration: Configuration): Promise<WebClient> {
+    const first = await readStatusToken(configuration);
+    return new WebClient(configuration, () => readStatusToken(configuration).catch(() => first));
+  }
+
+  constructor(
+    { rest, http }: Partial<Pick<Configuration, "rest" | "http">> = {},
+    token?: TokenSource,
+  ) {
+    this.#token = token;
+    this.#http = http ?? {};
+    this.#loopback = isLoopback(rest?.bindAddress ?? "") ? rest?.bindAddress : undefined;
+    this.#isLocal = this.#loopback === undefined ? () => false : localHostTest();
+  }
+
+  /** The page of a master for browsers; undefined if its name is not that of a host. */
+  link(master: HostPort): string | undefined {
+    if (!isHostName(master.host)) return undefined;
+    return URL.parse(`${this.#publicUrl(master) ?? this.#origin(master)}/`)?.href;
+  }
+
+  /** Whether requests go to an address of the master's host. */
+  isDirect(master: HostPort): boolean {
+    return ["direct", "hidden"].includes(this.#route(master));
+  }
+
+  /** Errors of a direct connection are not wrapped, because they tell whether the master runs. */
+  async get(
+    master: WebPort,
+    path: string,
+    options: Pick<CallOptions, "maxBytes" | "signal">,
+  ): Promise<Answer> {
+    const { base, ...transport } = await this.#locate(master);
+    try {
+      const token = await this.#token?.();
+      const answer = await call(base + path, { method: "GET", token, ...options, ...transport });
+      // The errors of a master are JSON.
+      if (this.#route(master) === "proxy" && answer.status >= 300 && answer.body === undefined) {
+        const advice = answer.status === 401 ? `; check ${HTTP_KEYS.proxyPasswordFile.name}` : "";
+        throw new Error(`HTTP ${answer.status}${advice}`);
+      }
+      if (isDenial(answer.status) && typeof fields(answer.body).error === "string") {
+        throw new TokenError(READ_DENIED);
+      }
+      return answer;
+    } catch (error) {
+      options.signal.throwIfAborted();
+      throw this.#explain(error, master);
+    }
+  }
+
+  /** Sends JSON without a token. */
+  async post(
+    master: WebPort,
+    path: string,
+    options: Pick<CallOptions, "body" | "maxBytes" | "signal">,
+  ): Promise<Answer> {
+    const { base, ...transport } = await this.#locate(master);
+    try {
+      return await call(base + path, { method: "POST", ...options, ...transport });
+    } catch (error) {
+      options.signal.throwIfAborted();
+      throw this.#explain(error, master);
+    }
+  }
+
+  async *events(
+    master: WebPort,
+    options: ReceiveOptions,
+  ): AsyncGenerator<ReceivedEvent, void, void> {
+    const { base, ...transport } = await this.#locate(master);
+    try {
+      const token = await this.#token?.();
+      yield* receiveEvents(`${base}/api/v1/events`, { token, ...options, ...transport });
+    } catch (error) {
+      options.signal.throwIfAborted();
+      throw this.#explain(error, master);
+    }
+  }
+
+  // A hidden master is tried nevertheless, because its host may have another rest.bind-address.
+  #route(master: HostPort): "direct" | "loopback" | "proxy" | "hidden" {
+    if (this.#loopback === undefined || isLoopback(master.host)) return "direct";
+    if (this.#isLocal(master.host)) return "loopback";
+    // A URL without placeholders leads to whichever master the proxy chooses.
+    return this.#http.publicUrl?.includes("{") ? "proxy" : "hidden";
+  }
+
+  async #locate(master: WebPort): Promise<Transport & { base: string }> {
+    if (!isHostName(master.host)) throw new Error("its host name is invalid");
+    const { restTls, proxyCaFile: caFile, proxyPasswordFile } = this.#http;
+    const route = this.#route(master);
+    if (route !== "proxy") {
+      const address = route === "loopback" ? this.#loopback : master.address;
+      return { base: this.#origin(master), tls: restTls?.client, address };
+    }
+    const login = proxyPasswordFile && await readSecretFile(proxyPasswordFile);
+    const proxyLogin = login && `Basic ${Buffer.from(login).toString("base64")}`;
+    return { base: this.#publicUrl(master)!, tls: { caFile }, proxyLogin };
+  }
+
+  #explain(error: unknown, master: HostPort): unknown {
+    if (error instanceof TokenError) return error;
+    const route = this.#route(master);
+    if (route === "proxy") {
+      return new Error(`at the proxy ${this.#publicUrl(master)}: ${(error as Error).message}`);
+    }
+    if (route !== "hidden") return error;
+    return new HiddenMasterError(
+      `rest.bind-address is ${this.#loopback}, so other hosts can ask it only through a proxy: ` +
+        `set ${HTTP_KEYS.publicUrl.name} with {host}`,
+    );
+  }
+
+  #publicUrl(master: HostPort): string | undefined {
+    const { publicUrl } = this.#http;
+    return publicUrl && expandPublicUrl(publicUrl, master);
+  }
+
+  #origin({ host, port }: HostPort): string {
+    return leaderAddress({ host, webuiPort: port, scheme: this.#http.restTls && "https" });
+  }
+}
+
+/** The name may come from ZooKeeper, where others can write. */
+function isHostName(host: string): boolean {
+  return /^[\w:][\w.:-]{0,252}$/.test(host);
+}

@@ -1,0 +1,35 @@
+import type { ClusterDocument } from "./cluster_document.ts";
+import type { EventHub } from "./events_hub.ts";
+import { jsonResponse } from "../net/http/server/responses.ts";
+import type { Route } from "../net/http/server/router.ts";
+
+/** Answers requests about the whole cluster. */
+export interface ClusterCalls {
+  /** The cluster document; slower after a period without requests. */
+  document(): Promise<ClusterDocument>;
+  events: Pick<EventHub, "open" | "journal">;
+}
+
+/** Routes with the state of the whole cluster, the same from every master. */
+export function clusterRoutes({ document, events }: ClusterCalls): Route[] {
+  return [
+    {
+      method: "GET",
+      path: "/api/v1/cluster",
+      access: "status",
+      answer: async () => jsonResponse(200, await document()),
+    },
+    {
+      method: "GET",
+      path: "/api/v1/events",
+      access: "status",
+      answer: (request) => events.open(request),
+    },
+    {
+      method: "GET",
+      path: "/api/v1/journal",
+      access: "status",
+      answer: () => jsonResponse(200, events.journal.document()),
+    },
+  ];
+}

@@ -1,0 +1,189 @@
+import type { FailsafeStatus } from "../election/leadership.ts";
+import { jsonResponse } from "../net/http/server/responses.ts";
+import type { Route } from "../net/http/server/router.ts";
+
+export type Role = "starting" | "standby" | "leader" | "stopping";
+
+/** The answer of a master at `/api/v1/status`. */
+export interface NodeStatus {
+  node: {
+    host: string;
+    webuiPort: number;
+    rpcPort: number | null;
+    pid: number;
+    version: string;
+    startedAt: string;
+    /** Wall clock time. */
+    now: string;
+    /** By how many milliseconds the wall clock was set since the start; negative if it was set back. */
+    clockStepMs: number;
+  };
+  clusterId: string;
+  role: Role;
+  leader: LeaderStatus | null;
+  connection: ConnectionStatus;
+  /** The workers registered here; only a leader has any. */
+  workers: readonly WorkerStatus[];
+  /** The state of the leader's command; null if none is configured. */
+  command: CommandStatus | null;
+  /** The file name of the command's program; its arguments may contain secrets. */
+  program?: string;
+  /** The addresses that this master holds while it leads. */
+  virtualIps?: readonly string[];
+  /** The stored state; null if this node is not the leader, or stores no state. */
+  state: StateStatus | null;
+  /** Whether this standby can read the state; absent if it is not a standby, or does not know. */
+  stateAccess?: StateAccess;
+  /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
+  rejectedWorkers?: number;
+  /** Why this master cannot add or announce the virtual IP address; absent if it can. */
+  virtualIpProblem?: string;
+  /** Why this standby could not take over, apart from its connection; absent if it could. */
+  cannotLead?: string;
+  /** Absent unless this node leads with masterd.failsafe. */
+  failsafe?: FailsafeStatus;
+}
+
+/** Whether a standby could use the stored state if it became the leader. */
+export interface StateAccess {
+  kind: "readable" | "unreadable";
+  /** Whether there are entries, or a leader requires some. */
+  isNeeded: boolean;
+  /** Why it is unreadable, and what to do. */
+  problem?: string;
+  files?: StandbyFiles;
+}
+
+export const STANDBY_FILES_KINDS = ["unrestorable", "originals", "unlisted"] as const;
+
+/** Why a standby could not restore the saved files, or would lose files by that. */
+export interface StandbyFiles {
+  kind: typeof STANDBY_FILES_KINDS[number];
+  problem: string;
+}
+
+/** The state in storageDir; degraded: an operator should check it. */
+export interface StateStatus {
+  kind: "recovering" | "healthy" | "degraded";
+  /** The number of entries, including broken ones; null while unknown. */
+  entries: number | null;
+  /** At most 100. */
+  broken: { name: string; problem: string }[];
+  brokenCount: number;
+  /** The last error of the storage, until it works again. */
+  lastError?: string;
+  /** Absent unless files follow the leader. */
+  files?: FilesStatus;
+}
+
+/** The last save of the files that follow the leader. */
+export interface FilesStatus {
+  count: number;
+  bytes: number;
+  /** A crash loses the changes of this time. A check that finds no change counts as a save. */
+  saveAgeMs: number;
+  /** How close the files are to the nearest limit; absent before the first save of this leader. */
+  limitPercent?: number;
+}
+
+export interface LeaderStatus {
+  address: string;
+  leaderSessionId: string;
+  /** Decimal digits, because epochs do not fit into a JSON number; null if the leader is not masterd. */
+  epoch: string | null;
+  /** Whether the node that answers is this leader. */
+  own: boolean;
+  /** How long leadership is guaranteed; null for another node, and if it has no time limit. */
+  leaseLeftMs: number | null;
+  /** `host:port` of the leader's program; absent if it publishes none. */
+  serviceAddress?: string;
+}
+
+/** The state of the leader's command, and its details. */
+export interface CommandStatus {
+  kind: "idle" | "starting" | "running" | "standby" | "stopping" | "waiting" | "cooling-down";
+  /** Resident memory of its processes; absent until it is measured. */
+  memoryBytes?: number;
+  [detail: string]: unknown;
+}
+
+/** The state of the connection to ZooKeeper, and its details. */
+export interface ConnectionStatus {
+  kind: "none" | "connecting" | "connected" | "suspended" | "lost";
+  sessionId?: string;
+  sessionTimeoutMs?: number;
+  lastError?: string;
+  /** The newest transaction that a suspended session has seen, `0x1f`. */
+  lastZxid?: string;
+  [detail: string]: string | number | undefined;
+}
+
+export interface WorkerStatus {
+  workerId: string;
+  host: string;
+  /** The IP address from which it registered. */
+  address?: string;
+  pid: number;
+  millisecondsSinceHeartbeat: number;
+}
+
+/** Routes for people, load balancers and health checks. */
+export function statusRoutes(status: (options?: { maxWorkers: number }) => NodeStatus): Route[] {
+  // Load balancers ask several times a second, and there may be thousands of workers.
+  const route = (path: string, answer: (status: NodeStatus) => Response): Route => ({
+    method: "GET",
+    path,
+    access: "public",
+    isHealthCheck: true,
+    answer: () => answer(status({ maxWorkers: 0 })),
+  });
+  return [
+    {
+      method: "GET",
+      path: "/api/v1/status",
+      access: "status",
+      isHealthCheck: true,
+      answer: () => statusResponse(status()),
+    },
+    route("/leader", (now) => roleResponse(now, "leader")),
+    route("/standby", (now) => roleResponse(now, "standby")),
+    route("/live", () => jsonResponse(200, { live: true })),
+    route("/ready", readyResponse),
+  ];
+}
+
+function codeOf(holds: boolean): number {
+  return holds ? 200 : 503;
+}
+
+function statusResponse(status: NodeStatus): Response {
+  return jsonResponse(codeOf(status.role !== "stopping"), status);
+}
+
+function roleResponse(status: NodeStatus, role: Role): Response {
+  const { role: current, leader, stateAccess, cannotLead } = status;
+  const access = role === "standby" && stateAccess !== undefined ? { stateAccess } : {};
+  return jsonResponse(codeOf(current === role && isReady(status)), {
+    role: current,
+    leader,
+    cannotLead,
+    ...access,
+  });
+}
+
+function readyResponse(status: NodeStatus): Response {
+  const ready = isReady(status);
+  return jsonResponse(codeOf(ready), {
+    ready,
+    role: status.role,
+    connection: status.connection.kind,
+    cannotLead: status.cannotLead,
+  });
+}
+
+/** Whether the node leads, or can take over now. */
+export function isReady({ role, connection, cannotLead }: NodeStatus): boolean {
+  if (role === "leader") return true;
+  if (cannotLead !== undefined) return false;
+  return role === "standby" && (connection.kind === "connected" || connection.kind === "none");
+}

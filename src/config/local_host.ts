@@ -1,0 +1,71 @@
+import { type ResolveHost, resolveHost } from "zookeeper";
+import { withLimit } from "../base/async/abortable.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import { isLocalHost, isLoopback } from "./values/locality.ts";
+import { fullHostname, type HostIdentity } from "./zoo_cfg/etc_hosts.ts";
+
+const LOOKUP_LIMIT_MS = 2000;
+const PARALLEL_LOOKUPS = 16;
+
+/** Returns a function that checks whether a host name or address belongs to this machine. It does not use DNS. */
+export function localHostTest(): (host: string) => boolean {
+  const identity = localIdentity();
+  const withDomain = { hostname: fullHostname(readEtcHosts(), identity.hostname), addresses: [] };
+  return (host) => isLocalHost(host, identity) || isLocalHost(host, withDomain);
+}
+
+/** The names that resolve to this machine. A name without an answer in time counts as another host. */
+export async function resolveLocalNames(
+  names: readonly string[],
+  { resolve = resolveHost, identity = localIdentity() }: {
+    resolve?: ResolveHost;
+    identity?: HostIdentity;
+  } = {},
+): Promise<ReadonlySet<string>> {
+  const found = new Set<string>();
+  const isFullName = (name: string) =>
+    name.toLowerCase().startsWith(`${identity.hostname.toLowerCase()}.`);
+  const lookUpAll = (signal: AbortSignal) =>
+    // Full names first, so that slow lookups of other hosts cannot use up the time.
+    inParallel(new Set([...names.filter(isFullName), ...names]), PARALLEL_LOOKUPS, async (name) => {
+      const addresses = signal.aborted ? [] : await resolve(name).catch(() => []);
+      // Some resolvers return a loopback address for unknown names, such as aliases that only ssh knows.
+      const isOwn = (address: string) =>
+        isLoopback(address) ? isFullName(name) : isLocalHost(address, identity);
+      if (addresses.length > 0 && addresses.every(isOwn) && !signal.aborted) found.add(name);
+    });
+  await withLimit(lookUpAll, { act: "Looking up hosts", timeoutMs: LOOKUP_LIMIT_MS }).catch(
+    () => {},
+  );
+  return found;
+}
+
+/** Empty if the file cannot be read. */
+export function readEtcHosts(): string {
+  try {
+    return Deno.readTextFileSync("/etc/hosts");
+  } catch {
+    return "";
+  }
+}
+
+/** The name of this machine, and the addresses of its network interfaces. */
+export function localIdentity(): HostIdentity {
+  return {
+    hostname: Deno.hostname(),
+    addresses: Deno.networkInterfaces().map(({ address }) => address),
+  };
+}
+
+// The user database may be on a server that does not respond.
+const USER_LIMIT_MS = 10_000;
+
+/** The name of the current user; undefined if it has none. */
+export async function currentUser(): Promise<string | undefined> {
+  const { success, stdout } = await new Deno.Command("id", {
+    args: ["-un"],
+    stderr: "null",
+    signal: AbortSignal.timeout(USER_LIMIT_MS),
+  }).output();
+  return success ? new TextDecoder().decode(stdout).trim() : undefined;
+}

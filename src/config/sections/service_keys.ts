@@ -1,0 +1,82 @@
+import { invalidValue } from "../config_error.ts";
+import { parsePositiveDuration } from "../values/duration.ts";
+import { formatHostPort, type HostPort, parsePort, readHostPort } from "../values/host_port.ts";
+import { isIPv4, isIPv6 } from "../values/ip_address.ts";
+import { defaulted, optional } from "../key.ts";
+import { isWildcard } from "../values/locality.ts";
+import { parseVirtualIps } from "../values/virtual_ip.ts";
+
+const OWN_HOST = "{host}";
+
+/** Settings for the ways in which clients reach the leader's program. */
+export const SERVICE_KEYS = {
+  serviceAddress: optional<HostPort>({
+    name: "masterd.jobmanager.address",
+    description:
+      "Service address that the leader publishes for its program: a port, or host:port in which {host} is the name of the master.",
+    parse: parseServiceAddress,
+    show: formatHostPort,
+  }),
+  virtualIp: optional({
+    name: "masterd.jobmanager.virtual-ip",
+    description:
+      "IPv4 or IPv6 addresses that only the leader's host has, such as 10.0.0.9/24 on eth0; up to 8, separated by commas.",
+    parse: parseVirtualIps,
+  }),
+  taskmanagerForward: optional<HostPort>({
+    name: "masterd.taskmanager.forward",
+    description:
+      "Address on each worker that is forwarded to the leader's service address: a port on 127.0.0.1, or IP:port.",
+    parse: parseForwardAddress,
+    show: formatHostPort,
+  }),
+  forwardHoldTimeout: defaulted({
+    name: "masterd.forward.hold-timeout",
+    default: "30 s",
+    description: "Time for which a new connection to a forwarded port waits for a leader.",
+    parse: parsePositiveDuration,
+  }),
+} as const;
+
+/** The `serviceAddress` field for the master on this host; no field if none is configured. */
+export function serviceAddressOn(
+  host: string,
+  configured: HostPort | undefined,
+): { serviceAddress?: string } {
+  if (configured === undefined) return {};
+  const own = { ...configured, host: configured.host.replaceAll(OWN_HOST, host) };
+  return { serviceAddress: formatHostPort(own) };
+}
+
+function parseServiceAddress(text: string): HostPort {
+  if (/^\d+$/.test(text)) return { host: OWN_HOST, port: parsePort(text, { min: 1 }) };
+  const address = addressOrNothing(text.replaceAll(OWN_HOST, "host"));
+  if (address === undefined || isWildcard(address.host)) {
+    throw invalidValue(
+      text,
+      `${JSON.stringify(text)} is not an address to which clients can connect; ` +
+        "write for example 7000, {host}:7000 or 10.0.0.9:7000",
+    );
+  }
+  return text.includes(OWN_HOST) ? { ...address, host: text.split(":")[0]! } : address;
+}
+
+/** Parses the address of a forwarded port. Host names are rejected, because they can have several addresses. */
+export function parseForwardAddress(text: string): HostPort {
+  const address = addressOrNothing(text.replace(/^(?:localhost:)?(?=\d+$)/, "127.0.0.1:"));
+  if (address !== undefined && (isIPv4(address.host) || isIPv6(address.host))) return address;
+  throw invalidValue(
+    text,
+    `${JSON.stringify(text)} is not a port from 1 to 65535, or an IP address with such a port; ` +
+      "write for example 7001, 127.0.0.1:7001 or [::1]:7001",
+  );
+}
+
+function addressOrNothing(text: string): HostPort | undefined {
+  try {
+    const address = readHostPort(text);
+    return address.port === 0 ? undefined : address;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,130 @@
+import { posix } from "node:path";
+import { decodeConfText, NOT_UTF8, undecodedAsLatin1 } from "./conf_text.ts";
+import { ConfigError, type Problem, ProblemList } from "../config_error.ts";
+import { type MastersEntry, parseMasters } from "./masters.ts";
+import { parseWorkers, type WorkersEntry } from "./workers.ts";
+import { parseZooCfg, type ZooCfg } from "../zoo_cfg/zoo_cfg.ts";
+
+/** A file of the configuration directory. */
+export interface ConfFile {
+  /** The name in messages: `conf/masters`. */
+  readonly file: string;
+  /** Decoded by `decodeConfText()`. */
+  readonly text: string;
+}
+
+/** Reads conf/masters; `defaultPort` is the port of lines without one. */
+export async function loadMasters(
+  confDir: string,
+  options: { defaultPort?: number; warn?: (problem: Problem) => void } = {},
+): Promise<MastersEntry[]> {
+  const content = "one host:port per line, for example localhost:8081";
+  const found = await readConfFile(confDir, "masters", content);
+  return parseHosts(found, (text) => parseMasters(text, found.file, options));
+}
+
+export async function loadWorkers(
+  confDir: string,
+  options: { warn?: (problem: Problem) => void } = {},
+): Promise<WorkersEntry[]> {
+  const found = await readConfFile(confDir, "workers", "one host per line");
+  return parseHosts(found, (text) => parseWorkers(text, found.file, options));
+}
+
+/** Reads conf/zoo.cfg; a relative `dataDir` is relative to the installation directory. */
+export async function loadZooCfg(confDir: string, options: { homeDir: string }): Promise<ZooCfg> {
+  const content = "lines such as server.1=localhost:2888:3888";
+  const { text, file } = await readConfFile(confDir, "zoo.cfg", content);
+  return parseZooCfg(undecodedAsLatin1(text), file, { baseDir: options.homeDir });
+}
+
+/** Reads a required file. If it does not exist, the error suggests creating it with `content`. */
+export async function readConfFile(
+  confDir: string,
+  name: string,
+  content: string,
+): Promise<ConfFile> {
+  const found = await findConfFile(confDir, name);
+  if (found !== undefined) return found;
+  throw await missingFile(confDir, name, `create it with ${content}`);
+}
+
+/** The error for a required file that does not exist. */
+export async function missingFile(
+  confDir: string,
+  name: string,
+  advice: string,
+): Promise<ConfigError> {
+  const message = await hasOnlyExample(confDir)
+    ? `${confDir} does not exist yet; create it with \`masterd init [HOST...]\`, or as a copy of conf.example`
+    : `no such file in ${confDir}; ${advice}`;
+  return new ConfigError([{ file: displayName(confDir, name), message }]);
+}
+
+/** Whether there is `conf.example` instead of `conf`, as in a fresh tarball. */
+export async function hasOnlyExample(confDir: string): Promise<boolean> {
+  const { dir, base } = posix.parse(confDir);
+  return !await hasConfFile(dir, base) && await hasConfFile(dir, `${base}.example`);
+}
+
+/** Reads a file if it exists. */
+export async function findConfFile(confDir: string, name: string): Promise<ConfFile | undefined> {
+  const file = displayName(confDir, name);
+  const path = posix.join(confDir, name);
+  try {
+    const message = rejectionReason(await Deno.stat(path));
+    if (message !== undefined) throw new ConfigError([{ file, message }]);
+    return rejectNul({ file, text: decodeConfText(await Deno.readFile(path)) });
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    if (error instanceof ConfigError) throw error;
+    const fact = error instanceof Error ? error.message : String(error);
+    const message = `cannot be read in ${confDir} (${fact}); make it readable for this user`;
+    throw new ConfigError([{ file, message }], { cause: error });
+  }
+}
+
+/** Whether the directory has such a file, readable or not. */
+export async function hasConfFile(confDir: string, name: string): Promise<boolean> {
+  return await Deno.lstat(posix.join(confDir, name)).then(() => true, () => false);
+}
+
+/** The name of a file in messages: `conf/masters`, without the parents of the configuration directory. */
+export function displayName(confDir: string, name: string): string {
+  return posix.join(posix.basename(posix.resolve(confDir)), name);
+}
+
+const MAX_MB = 16;
+
+/** Why a path is not read; undefined for files, and for devices: /dev/null can replace an empty file. */
+function rejectionReason({ isDirectory, isFifo, size }: Deno.FileInfo): string | undefined {
+  if (isDirectory) return "is a directory; replace it with a text file";
+  // Opening a named pipe waits until another process writes to it.
+  if (isFifo) return "is a named pipe; replace it with a text file";
+  if (size <= MAX_MB * 2 ** 20) return undefined;
+  return `is larger than ${MAX_MB} MB; remove everything that is not configuration`;
+}
+
+function rejectNul(found: ConfFile): ConfFile {
+  const { file, text } = found;
+  const nul = text.indexOf("\0");
+  if (nul === -1) return found;
+  const line = text.slice(0, nul).split("\n").length;
+  const message = "contains a NUL character: the file is corrupt or not text; replace it";
+  throw new ConfigError([{ file, line, message }]);
+}
+
+/** Parses a list of hosts; lines that are not UTF-8 are reported together with all other problems. */
+function parseHosts<T>({ file, text }: ConfFile, parse: (text: string) => T[]): T[] {
+  if (text.isWellFormed()) return parse(text);
+  const problems = new ProblemList();
+  const decoded = text.split("\n").map((rawLine, index) => {
+    const content = rawLine.split("#", 1)[0]!;
+    if (content.isWellFormed()) return content;
+    problems.add({ file, line: index + 1, message: NOT_UTF8 });
+    return "";
+  });
+  const hosts = problems.attempt({}, () => parse(decoded.join("\n"))) ?? [];
+  problems.throwIfAny();
+  return hosts;
+}

@@ -1,0 +1,89 @@
+import { invalidValue, type Problem, ProblemList } from "../config_error.ts";
+import { parseOrSuggest } from "../correction.ts";
+import { formatAddress, splitHostPort } from "../values/host_port.ts";
+import { warnOfListenAddress } from "../values/listen_address.ts";
+import { type Login, parseLogin } from "../values/login.ts";
+import { findAddresses } from "../values/loose_address.ts";
+
+/** An entry of conf/masters or conf/workers. */
+export interface HostLine extends Login {
+  readonly host: string;
+  readonly port?: number;
+  readonly line: number;
+}
+
+export interface HostLineOptions {
+  /** The port in corrections that errors suggest. If it is not set, hosts with a port are rejected. */
+  readonly suggestedPort?: number;
+  /** Throws a ConfigError if an entry conflicts with an earlier one; `written` is its host and port as written. */
+  readonly check?: (line: HostLine, written: string) => void;
+  /** Called for each valid entry that is probably a mistake. */
+  readonly warn?: (problem: Problem) => void;
+}
+
+/**
+ * Parses a file with one host per line. Comments start with `#`. A network topology prefix (`/rack1/host`) is
+ * ignored. `user@host` and `ssh-port=2222` set the ssh login. All invalid lines are reported together.
+ */
+export function parseHostLines(
+  text: string,
+  file: string,
+  options: HostLineOptions,
+): HostLine[] {
+  const { suggestedPort, check, warn } = options;
+  const problems = new ProblemList();
+  const lines: HostLine[] = [];
+  for (const [index, rawLine] of text.replace(/^\uFEFF/, "").split("\n").entries()) {
+    const content = rawLine.split("#", 1)[0]!.trim();
+    if (content === "") continue;
+    const place = { file, line: index + 1 };
+    problems.attempt(place, () => {
+      const read = (text: string) => readLine(text, options);
+      const { written, address, login } = parseOrSuggest(content, read, {
+        form: suggestedPort === undefined ? "a host without a port" : "host:port",
+        correct: (text) => corrected(text, options),
+      });
+      const line = { ...address, line: place.line, ...login };
+      check?.(line, written);
+      warnOfListenAddress([address], { warn: (message) => warn?.({ ...place, message }) });
+      lines.push(line);
+    });
+  }
+  problems.throwIfAny();
+  return lines;
+}
+
+function readLine(content: string, { suggestedPort }: HostLineOptions) {
+  const { address: written, login } = cutLogin(content);
+  const address = splitHostPort(written);
+  if (suggestedPort !== undefined || address.port === undefined) return { written, address, login };
+  throw invalidValue(written, `${JSON.stringify(written)} has a port`);
+}
+
+function cutLogin(content: string): { address: string; login: Login } {
+  const { address, options } = cutOptions(content);
+  const host = address.replace(/^\/?(?:[\w.-]+\/)*/, "");
+  if (host === "") {
+    throw invalidValue(
+      content,
+      `${JSON.stringify(content)} has no host after the rack; write for example /rack1/host1`,
+    );
+  }
+  return parseLogin(host, options);
+}
+
+function cutOptions(content: string): { address: string; options: string[] } {
+  const [address = "", ...options] = content.split(/\s+(?=[\w-]+=\S*(?:\s|$))/);
+  return { address, options };
+}
+
+// The rack before a host. In `node1/8081` there is none, because 8081 is a port.
+const RACK = /(?<=^|[\s,;|])\/?(?:[\w.-]+\/)+(?!\d{1,5}(?:[\s,;|]|$))/g;
+
+function corrected(content: string, { suggestedPort }: HostLineOptions): string[] {
+  const { address, options } = cutOptions(content);
+  return findAddresses(address.replace(RACK, "")).map(({ user, host, port = suggestedPort }) => {
+    const place = formatAddress(suggestedPort === undefined ? { host } : { host, port });
+    return [user ? `${user}@${place}` : place, ...options].join(" ");
+  });
+}

@@ -1,0 +1,49 @@
+import { invalidValue } from "../config_error.ts";
+import { isIPv4, isIPv6 } from "./ip_address.ts";
+import { normalHost } from "./locality.ts";
+
+/** An address that only the leader's host has. */
+export interface VirtualIp {
+  readonly address: string;
+  readonly prefixLength: number;
+  /** The network interface. */
+  readonly device: string;
+}
+
+/** Each announcement of each address starts a process. */
+const MAX_ADDRESSES = 8;
+/** Unspecified, loopback, multicast and reserved addresses, as `normalHost()` writes them. */
+const NOT_UNICAST = /^(?:(?:0|127|22[4-9]|2[3-5]\d)\.|\[::|\[ff\w\w:)/;
+
+/** Parses a comma-separated list of `10.0.0.9/24 on eth0`. */
+export function parseVirtualIps(text: string): VirtualIp[] {
+  const ips = text.split(",").map((item) => parseVirtualIp(item.trim()));
+  if (ips.length > MAX_ADDRESSES) {
+    throw invalidValue(text, `there are ${ips.length} addresses; write at most ${MAX_ADDRESSES}`);
+  }
+  if (new Set(ips.map(({ address }) => normalHost(address))).size < ips.length) {
+    throw invalidValue(text, "an address occurs twice; write each only once");
+  }
+  return ips;
+}
+
+export function formatVirtualIp({ address, prefixLength, device }: VirtualIp): string {
+  return `${address}/${prefixLength} on ${device}`;
+}
+
+function parseVirtualIp(text: string): VirtualIp {
+  const [, address = "", prefix, device = ""] =
+    /^([^\s/]+)\/(\d+)\s+on\s+(\w[\w.-]{0,14})$/.exec(text) ?? [];
+  const prefixLength = Number(prefix);
+  const bits = isIPv4(address) ? 32 : isIPv6(address) ? 128 : 0;
+  const isValid = prefixLength >= 1 && prefixLength <= bits &&
+    !NOT_UNICAST.test(normalHost(address));
+  if (isValid) return { address, prefixLength, device };
+  throw invalidValue(
+    text,
+    `${
+      JSON.stringify(text)
+    } is not a unicast address with a prefix length and a network interface; ` +
+      "write for example 10.0.0.9/24 on eth0, or fd00::9/64 on eth0",
+  );
+}

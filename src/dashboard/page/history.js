@@ -1,0 +1,105 @@
+import { since } from "./clock.js";
+import { element } from "./element.js";
+import { mark } from "./mark.js";
+import { addressText, countText, durationText, secondsText, timeText } from "./format.js";
+/** @import { PastLeadership } from "../../api/cluster_document.ts" */
+/** @import { Cluster } from "./types.ts" */
+
+/** Failovers after a crash are faster; after a longer gap, a session probably had to expire first. */
+const LONG_GAP_MS = 1000;
+
+/**
+ * The leaderships, newest first, with the gaps between them.
+ * @param {Cluster} cluster
+ * @param {{nowMs: number, isCurrent: boolean}} view
+ */
+export function renderHistory({ history, leader }, { nowMs, isCurrent }) {
+  if (history.length === 0) {
+    return [element("p", { class: "muted" }, isCurrent ? "None recorded yet." : "Unknown.")];
+  }
+  const items = history.flatMap((leadership, index) => [
+    ...(index === 0 && leader === null && isCurrent ? [renderOpenGap(leadership)] : []),
+    renderLeadership(leadership, { nowMs, isCurrent, next: history[index - 1] }),
+    renderGap(leadership),
+  ]);
+  return [
+    element("p", {}, summaryOf(history)),
+    element(
+      "div",
+      { class: "scroll", role: "region", "aria-label": "Timeline of leaderships", tabindex: 0 },
+      element("ol", { class: "timeline" }, ...items),
+    ),
+  ];
+}
+
+/** @param {readonly PastLeadership[]} history */
+function summaryOf(history) {
+  const gaps = history.flatMap(({ gapMs }) => gapMs === null ? [] : [gapMs]).sort((a, b) => a - b);
+  const count = countText(history.length, "leadership");
+  if (gaps.length === 0) return `${count}, no gap measured`;
+  const middle = durationText(gaps[Math.floor(gaps.length / 2)] ?? 0);
+  return `${count}; gaps without service: median ${middle}, longest ${
+    durationText(gaps.at(-1) ?? 0)
+  }`;
+}
+
+/** @param {PastLeadership} last */
+function renderOpenGap({ epoch }) {
+  return element("li", { key: `now after ${epoch}`, class: "gap open" }, "No leader now");
+}
+
+/**
+ * @param {PastLeadership} leadership
+ * @param {{nowMs: number, isCurrent: boolean, next: PastLeadership | undefined}} view
+ */
+function renderLeadership({ epoch, host, port, publishedAt, endedAt }, { nowMs, isCurrent, next }) {
+  // If its end was not recorded, it ended before the next one began.
+  const end = endedAt ?? next?.publishedAt ?? null;
+  const length = secondsText(since(publishedAt, end === null ? nowMs : Date.parse(end)));
+  const isActive = end === null && isCurrent;
+  const duration = end === null && !isCurrent ? "last known leader" : `for ${length}`;
+  return element(
+    "li",
+    { key: epoch, class: isActive ? "leadership active" : "leadership" },
+    element("b", {}, addressText({ host, port })),
+    element("span", {}, isActive ? `${duration} so far` : duration),
+    element(
+      "span",
+      { class: "muted" },
+      element("time", { datetime: publishedAt }, `from ${timeText(publishedAt, nowMs)}`),
+      ", ",
+      element("span", { class: "nowrap" }, `epoch ${epoch}`),
+    ),
+  );
+}
+
+/**
+ * The time without service before a leadership, and its cause.
+ * @param {PastLeadership} leadership
+ */
+function renderGap({ epoch, gapMs, cause }) {
+  const key = `gap before ${epoch}`;
+  if (cause === "first") {
+    return element("li", { key, class: "gap" }, "The first leadership of this cluster");
+  }
+  const isLong = gapMs !== null && gapMs >= LONG_GAP_MS;
+  const length = gapMs === null ? "A gap of unknown length" : durationText(gapMs);
+  return element(
+    "li",
+    { key, class: isLong ? "gap long" : "gap" },
+    isLong && mark("warning"),
+    element("b", {}, length),
+    `${gapMs === null ? "" : " without service"}, ${REASONS[cause] ?? REASONS.unknown}`,
+  );
+}
+
+/** @type {Readonly<Record<Exclude<PastLeadership["cause"], "first">, string>>} */
+const REASONS = {
+  switchover: "at a switchover",
+  stopped: "after a stop",
+  crashed: "after a crash",
+  expired: "after the session expired",
+  "zookeeper unavailable": "after ZooKeeper was unavailable",
+  "command failed": "after the command failed",
+  unknown: "for an unknown reason",
+};

@@ -1,0 +1,216 @@
+import { since } from "./clock.js";
+import { element, factList } from "./element.js";
+import { renderLease } from "./lease_bar.js";
+import { mark } from "./mark.js";
+import { addressText, masterUrl, numberText, secondsText, timeText } from "./format.js";
+/** @import { ClusterLeader, ClusterMaster, LeaseStatus } from "../../api/cluster_document.ts" */
+/** @import { CommandStatus } from "../../api/status.ts" */
+/** @import { Cluster, Received } from "./types.ts" */
+
+/**
+ * @typedef {object} View
+ * @property {Received<LeaseStatus> | undefined} lease
+ * @property {number} nowMs by the clock of the master
+ * @property {number} atMs by the clock of this page
+ * @property {boolean} isCurrent whether the data is up to date
+ */
+
+/**
+ * Renders the leader, then the other masters in the order of the queue.
+ * @param {Cluster} cluster
+ * @param {View} view
+ */
+export function renderMasters(cluster, view) {
+  const { leader, masters } = cluster;
+  const own = masters.find((master) => leader !== null && isAt(leader, master));
+  const first = leader === null
+    ? renderNoLeader(cluster, view)
+    : renderLeader(leader, own, { cluster, ...view });
+  const rest = masters.filter((master) => master !== own);
+  // Place 0 belongs to the leader, or to the next master if there is no leader.
+  const ahead = leader === null ? 0 : 1;
+  return [first, ...rest.map((master) => renderMaster(master, { ahead, ...view }))];
+}
+
+/**
+ * @param {ClusterLeader} leader
+ * @param {ClusterMaster} master
+ */
+function isAt(leader, master) {
+  return master.host === leader.host && master.port === leader.port;
+}
+
+/**
+ * @param {Cluster} cluster
+ * @param {View} view
+ */
+function renderNoLeader({ history }, { nowMs, isCurrent }) {
+  if (!isCurrent) return renderUnknownLeader();
+  const endedAt = history[0]?.endedAt ?? null;
+  return element(
+    "li",
+    { key: "nobody", class: "master vacant" },
+    heading("critical", "Vacant", element("span", { class: "name" }, "No leader")),
+    endedAt !== null && element(
+      "p",
+      {},
+      `Since ${timeText(endedAt, nowMs)}, for ${secondsText(since(endedAt, nowMs))}`,
+    ),
+  );
+}
+
+function renderUnknownLeader() {
+  return element(
+    "li",
+    { key: "nobody", class: "master outdated" },
+    heading("unknown", "Unknown", element("span", { class: "name" }, "Leader unknown")),
+  );
+}
+
+/**
+ * @param {ClusterLeader} leader
+ * @param {ClusterMaster | undefined} own its entry among the masters
+ * @param {{cluster: Cluster} & View} view
+ */
+function renderLeader(leader, own, { cluster, lease, nowMs, atMs, isCurrent }) {
+  const name = own === undefined ? element("span", { class: "name" }, leader.address) : named(own);
+  return element(
+    "li",
+    {
+      key: own === undefined ? "leader" : addressText(own),
+      class: isCurrent ? "master leader" : "master leader outdated",
+    },
+    isCurrent
+      ? heading("leader", "Leads", name, own?.isSelf === true)
+      : heading("unknown", "Last known leader", name, own?.isSelf === true),
+    leader.since !== null && element("p", {}, sinceText(leader.since, { nowMs, isCurrent })),
+    // Without ZooKeeper, leadership has no time limit.
+    own?.connection !== "none" && renderLease(lease, { atMs, isCurrent }),
+    factList([
+      ["Epoch", leader.epoch ?? "none: this leader is not masterd"],
+      ["Service", leader.serviceAddress ?? null],
+      ["Virtual IP", cluster.virtualIps?.join(", ") ?? null],
+      ["Program", cluster.program ?? null],
+      ["Command", describeCommand(cluster.command)],
+      ["Memory", describeMemory(cluster.command)],
+      ...factsOf(own, nowMs),
+    ]),
+  );
+}
+
+/**
+ * @param {string} iso
+ * @param {{nowMs: number, isCurrent: boolean}} view
+ */
+function sinceText(iso, { nowMs, isCurrent }) {
+  const time = timeText(iso, nowMs);
+  return isCurrent ? `For ${secondsText(since(iso, nowMs))}, since ${time}` : `Since ${time}`;
+}
+
+/**
+ * @param {ClusterMaster} master
+ * @param {{ahead: number} & View} view
+ */
+function renderMaster(master, { ahead, nowMs, isCurrent }) {
+  const { role, isRegistered, isSelf } = master;
+  const kind = !isCurrent ? "outdated" : isRegistered ? "registered" : "missing";
+  return element(
+    "li",
+    { key: addressText(master), class: `master ${kind}` },
+    isCurrent
+      ? heading(isRegistered ? role : "warning", placeText(master, ahead), named(master), isSelf)
+      : heading("unknown", "Unknown", named(master), isSelf),
+    factList([
+      // Masters in the queue are standbys.
+      ["Role", !isRegistered || role === "standby" ? null : role],
+      ...factsOf(master, nowMs),
+    ]),
+  );
+}
+
+/**
+ * @param {string} icon
+ * @param {string} badge
+ * @param {Element} name
+ * @param {boolean} isSelf
+ */
+function heading(icon, badge, name, isSelf = false) {
+  return element(
+    "div",
+    { class: "heading" },
+    element("p", { class: "badge" }, mark(icon), badge),
+    element("h3", {}, name),
+    isSelf && element("p", { class: "self" }, "this page"),
+  );
+}
+
+/** @param {ClusterMaster} master */
+function named(master) {
+  const url = master.isSelf ? undefined : masterUrl(master);
+  const text = addressText(master);
+  return url === undefined
+    ? element("span", { class: "name" }, text)
+    : element("a", { class: "name", href: url, rel: "noreferrer" }, text);
+}
+
+/**
+ * @param {ClusterMaster} master
+ * @param {number} ahead
+ */
+function placeText({ place, isRegistered }, ahead) {
+  if (!isRegistered) return "Missing";
+  if (place === null) return "Not in the queue";
+  return place <= ahead ? "Next in the queue" : `Number ${place - ahead + 1} in the queue`;
+}
+
+/**
+ * @param {ClusterMaster | undefined} master
+ * @param {number} nowMs
+ * @returns {[string, Node | string | null][]}
+ */
+function factsOf(master, nowMs) {
+  if (master === undefined) return [];
+  const { connection, pid, version, startedAt } = master;
+  return [
+    ["ZooKeeper", connection === null ? null : renderConnection(connection)],
+    ["Process", pid === null ? null : String(pid)],
+    ["masterd", version],
+    ["Started", startedAt === null ? null : timeText(startedAt, nowMs)],
+  ];
+}
+
+/**
+ * The ZooKeeper servers as this master sees them.
+ * @param {Cluster} cluster
+ */
+export function renderServers({ servers = [] }) {
+  return servers.map(({ name, state }) => {
+    const isServing = ["leader", "follower", "observer", "standalone"].includes(state);
+    return element(
+      "p",
+      { key: name, class: `state ${isServing ? "healthy" : "degraded"}` },
+      mark(isServing ? "ok" : "warning"),
+      element("b", {}, name),
+      `, ${state}`,
+    );
+  });
+}
+
+/** @param {string} connection */
+function renderConnection(connection) {
+  if (connection === "connected" || connection === "none") return connection;
+  return element("span", { class: "problem" }, mark("warning"), connection);
+}
+
+/** @param {CommandStatus | null} command */
+function describeCommand(command) {
+  if (command === null) return null;
+  const { kind, pid } = command;
+  return typeof pid === "number" ? `${kind}, pid ${pid}` : kind;
+}
+
+/** @param {CommandStatus | null} command */
+function describeMemory(command) {
+  const { memoryBytes } = command ?? {};
+  return memoryBytes === undefined ? null : `${numberText(Math.round(memoryBytes / 2 ** 20))} MiB`;
+}

@@ -1,0 +1,135 @@
+import { askForToken } from "./access.js";
+import { masterNow } from "./clock.js";
+import { ClusterFeed } from "./cluster_feed.js";
+import { byId } from "./element.js";
+import { renderHistory } from "./history.js";
+import { renderJournal } from "./journal.js";
+import { LeaseBar } from "./lease_bar.js";
+import { isUpToDate, renderLink } from "./connection.js";
+import { renderMasters, renderServers } from "./masters.js";
+import { patchChildren } from "./patch.js";
+import { renderState } from "./state.js";
+import { Switchover } from "./switchover.js";
+import { renderVerdict } from "./verdict.js";
+import { addressText } from "./format.js";
+import { renderWorkers } from "./workers.js";
+/** @import { LeaseStatus } from "../../api/cluster_document.ts" */
+/** @import { Cluster, PageState, Received } from "./types.ts" */
+
+const KEPT_EVENTS = 200;
+
+/**
+ * @typedef {object} View
+ * @property {number} atMs by the clock of this page
+ * @property {number} dataMs for which time the data is valid, by the clock of this page
+ * @property {boolean} isDisconnected whether the master no longer answers
+ * @property {boolean} isCurrent whether the data is up to date
+ */
+
+/** @type {PageState} */
+const shown = { link: { kind: "connecting" }, cluster: undefined, lease: undefined, journal: [] };
+const leaseBar = new LeaseBar();
+const switchover = new Switchover();
+let isDrawn = true;
+
+/** Redraws the page soon, so that events that arrive together cause one redraw. */
+function scheduleDraw() {
+  if (!isDrawn) return;
+  isDrawn = false;
+  setTimeout(draw);
+}
+
+function draw() {
+  isDrawn = true;
+  const atMs = performance.now();
+  const { cluster, link, lease } = shown;
+  const isDisconnected = link.kind === "disconnected";
+  byId("link").hidden = !byId("sign-in").hidden;
+  byId("link").dataset.kind = link.kind;
+  patchChildren(byId("link"), renderLink(shown, atMs));
+  document.body.classList.toggle("disconnected", isDisconnected);
+  if (cluster === undefined) return;
+  byId("plain").hidden = true;
+  byId("live").hidden = !byId("sign-in").hidden;
+  patchChildren(byId("cluster-id"), [new Text(cluster.value.clusterId)]);
+  // While the master is disconnected, the ages in its data do not increase.
+  const dataMs = link.kind === "disconnected" ? link.sinceMs : atMs;
+  const view = { atMs, dataMs, isDisconnected, isCurrent: isUpToDate(cluster.value, link) };
+  drawCluster(cluster, view);
+  leaseBar.show(lease, atMs);
+  switchover.show(cluster.value, view);
+  document.title = titleOf(cluster.value, view);
+}
+
+/**
+ * @param {Received<Cluster>} cluster
+ * @param {View} view
+ */
+function drawCluster(cluster, { atMs, dataMs, isDisconnected, isCurrent }) {
+  const { value } = cluster;
+  const nowMs = masterNow(cluster, atMs);
+  patchChildren(byId("verdict"), renderVerdict(value, { nowMs, isDisconnected }));
+  patchChildren(
+    byId("masters"),
+    renderMasters(value, { lease: shown.lease, nowMs, atMs, isCurrent }),
+  );
+  patchChildren(byId("history"), renderHistory(value, { nowMs, isCurrent }));
+  byId("zookeeper").hidden = value.servers === undefined;
+  patchChildren(byId("servers"), renderServers(value));
+  patchChildren(byId("state"), renderState(value));
+  patchChildren(byId("workers"), renderWorkers(cluster, dataMs));
+  patchChildren(byId("journal"), renderJournal(shown.journal, nowMs));
+}
+
+/**
+ * The title of the tab.
+ * @param {Cluster} cluster
+ * @param {View} view
+ */
+function titleOf(
+  { leader, masters, verdict, answeredBy, clusterId },
+  { isDisconnected, isCurrent },
+) {
+  if (isDisconnected) return `Disconnected from ${addressText(answeredBy)}`;
+  const sign = verdict.severity === "ok" ? "" : "! ";
+  const own = masters.find(({ host, port }) => leader?.host === host && leader.port === port);
+  const name = own === undefined ? leader?.address : addressText(own);
+  const noLeader = isCurrent ? "No leader" : "Leader unknown";
+  const known = isCurrent ? `${name} leads` : `Last known leader: ${name}`;
+  const text = name === undefined ? noLeader : known;
+  return `${sign}${text} - ${clusterId}`;
+}
+
+/**
+ * @param {LeaseStatus | null} lease
+ * @param {number} atMs
+ */
+function received(lease, atMs) {
+  return lease === null ? undefined : { value: lease, atMs };
+}
+
+const feed = new ClusterFeed({
+  link(link) {
+    shown.link = link;
+    scheduleDraw();
+  },
+  cluster(value) {
+    const atMs = performance.now();
+    shown.cluster = { value, atMs };
+    shown.lease = received(value.lease, atMs);
+    scheduleDraw();
+  },
+  lease(value) {
+    shown.lease = received(value, performance.now());
+    scheduleDraw();
+  },
+  journal(event, id) {
+    shown.journal = [...shown.journal, { ...event, id }].slice(-KEPT_EVENTS);
+    scheduleDraw();
+  },
+});
+
+byId("zone").textContent = `Time zone: ${Intl.DateTimeFormat().resolvedOptions().timeZone}`;
+setInterval(draw, 1000);
+if (document.body.dataset.access === "token") askForToken();
+await feed.run();

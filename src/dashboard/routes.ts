@@ -1,0 +1,44 @@
+import { textResponse } from "../net/http/server/responses.ts";
+import type { Route } from "../net/http/server/router.ts";
+import type { NodeStatus } from "../api/status.ts";
+import { ASSETS } from "./assets.ts";
+import { renderPage } from "./page.ts";
+
+// The page loads only its own files, talks only to its own master, and no text can become a script.
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self'",
+  "connect-src 'self'",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "require-trusted-types-for 'script'",
+].join("; ");
+
+/** The web page at `/`, and the files that it loads. Without `status`, it contains no data and asks for a token. */
+export function dashboardRoutes(status: (() => NodeStatus) | undefined): Route[] {
+  const page: Route = {
+    method: "GET",
+    path: "/",
+    isHealthCheck: true,
+    access: "public",
+    answer: () => pageResponse(status?.()),
+  };
+  const files = ASSETS.map(({ path, type, text }): Route => ({
+    method: "GET",
+    path: `/${path}`,
+    access: "public",
+    answer: () => textResponse(200, text, `${type}; charset=utf-8`),
+  }));
+  return [page, ...files];
+}
+
+function pageResponse(status: NodeStatus | undefined): Response {
+  const code = status?.role === "stopping" ? 503 : 200;
+  const response = textResponse(code, renderPage(status), "text/html; charset=utf-8");
+  response.headers.set("content-security-policy", POLICY);
+  response.headers.set("referrer-policy", "no-referrer");
+  return response;
+}

@@ -1,0 +1,161 @@
+import {
+  connect,
+  isZkError,
+  joinPath,
+  parentPath,
+  RefusedError,
+  TransactionError,
+  untilAnswered,
+  type ZooKeeper,
+} from "zookeeper";
+import { withLimit } from "../../base/async/abortable.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { clientOptions } from "../../election/services/zookeeper_access.ts";
+import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
+import type { Clock, Refusal, StorageCheck } from "../snapshot.ts";
+import { checkStorage, type OpenStorage } from "./storage.ts";
+
+/** Results of the checks that `masterd doctor` makes with its own ZooKeeper session. */
+export interface ZooKeeperCheck {
+  refusals: readonly Refusal[];
+  /** Whether ZooKeeper refused the credentials. */
+  isRefused: boolean;
+  /** Why TLS, SASL or the version of the servers prevent a session. */
+  mismatch?: RefusedError;
+  clock?: Clock;
+  storage?: StorageCheck;
+}
+
+const CONNECT_LIMIT_MS = 5000;
+const READ_LIMIT_MS = 5000;
+const MAX_READ = 200;
+
+/** Checks permissions, clock and storage; checks the storage even if ZooKeeper is unreachable. */
+export async function checkZooKeeper(
+  configuration: Configuration,
+  { openStorage, signal }: { openStorage: OpenStorage; signal: AbortSignal },
+): Promise<ZooKeeperCheck> {
+  const { highAvailability: { mode }, zookeeper } = configuration;
+  if (mode.kind !== "zookeeper") return { refusals: [], isRefused: false };
+  const storageWith = (zk: ZooKeeper | undefined) =>
+    checkStorage(configuration, { zk, openStorage, signal });
+  try {
+    const open = (signal: AbortSignal) =>
+      connect(zookeeper.quorum, { ...clientOptions(zookeeper), signal });
+    const limit = { act: "Connecting", timeoutMs: CONNECT_LIMIT_MS, signal };
+    await using zk = await withLimit(open, limit);
+    const check = (signal: AbortSignal) => checkNodes(zk, configuration, signal);
+    const [nodes, storage] = await Promise.all([
+      withLimit(check, { act: "Checking permissions", timeoutMs: READ_LIMIT_MS, signal }),
+      storageWith(zk),
+    ]);
+    return { ...nodes, isRefused: false, ...(storage === undefined ? {} : { storage }) };
+  } catch (error) {
+    signal.throwIfAborted();
+    const storage = await storageWith(undefined);
+    const isRefused = isZkError(error, "AuthFailed");
+    const mismatch = isRefused && error.cause instanceof RefusedError && { mismatch: error.cause };
+    return { refusals: [], isRefused, ...mismatch, ...(storage === undefined ? {} : { storage }) };
+  }
+}
+
+async function checkNodes(
+  zk: ZooKeeper,
+  { zookeeper: { namespace, sessionTimeoutMs } }: Configuration,
+  signal: AbortSignal,
+): Promise<Pick<ZooKeeperCheck, "refusals" | "clock">> {
+  const layout = electionLayout(namespace);
+  const parents = [layout.latch, layout.masters, parentPath(layout.connectionInfo)];
+  const [refusals, stamps] = await Promise.all([
+    Promise.all(parents.map((path) => creationRefusal(zk, path, signal))),
+    readStamps(zk, layout, signal),
+  ]);
+  const hasLeader = await zk.exists(layout.connectionInfo, { signal }) !== undefined;
+  const clock = clockOf(stamps, { sessionTimeoutMs, hasHeartbeats: hasLeader });
+  return {
+    refusals: refusals.filter((refusal) => refusal !== undefined),
+    ...(clock === undefined ? {} : { clock }),
+  };
+}
+
+/**
+ * Finds out whether a child may be created below a node, or below its nearest ancestor, with a
+ * transaction that cannot succeed: its last step checks a node that does not exist.
+ */
+export async function creationRefusal(
+  zk: Pick<ZooKeeper, "multi">,
+  path: string,
+  signal: AbortSignal,
+): Promise<Refusal | undefined> {
+  const probe = joinPath(path, `doctor-${crypto.randomUUID()}`);
+  try {
+    await untilAnswered(() =>
+      zk.multi([
+        { kind: "create", path: probe, mode: "ephemeral" },
+        { kind: "check", path: `${probe}/none` },
+      ], { signal }), { signal });
+  } catch (error) {
+    if (!(error instanceof TransactionError)) throw error;
+    if (error.code === "NoAuth") return { act: "create in", path };
+    if (error.index === 0 && error.code === "NoNode" && path !== "/") {
+      return await creationRefusal(zk, parentPath(path), signal);
+    }
+  }
+}
+
+/** Wall clock time of a transaction, and its position in the order of transactions. */
+export interface Stamp {
+  zxid: bigint;
+  atMs: number;
+}
+
+async function readStamps(
+  zk: ZooKeeper,
+  { latch, masters, connectionInfo, details, pause }: ElectionLayout,
+  signal: AbortSignal,
+): Promise<Stamp[]> {
+  const childrenOf = async (path: string) => {
+    const names = await zk.getChildren(path, { signal }).catch((error) => {
+      if (!isZkError(error, "NoNode", "NoAuth")) throw error;
+    });
+    return names?.children.slice(0, MAX_READ).map((name) => joinPath(path, name)) ?? [];
+  };
+  const children = await Promise.all([latch, masters].map(childrenOf));
+  const paths = [...children.flat(), connectionInfo, details, pause];
+  const stats = await Promise.all(paths.map((path) => zk.exists(path, { signal })));
+  return stats.flatMap((stat) =>
+    stat === undefined ? [] : [
+      { zxid: stat.czxid, atMs: Number(stat.ctime) },
+      { zxid: stat.mzxid, atMs: Number(stat.mtime) },
+    ]
+  );
+}
+
+/**
+ * Estimates the wall clock of ZooKeeper's leader. A later transaction with an earlier time shows that the
+ * clock was set back. While masters send heartbeats, the newest timestamp is at most about one session
+ * timeout old. Returns undefined without timestamps.
+ */
+export function clockOf(
+  stamps: readonly Stamp[],
+  { sessionTimeoutMs, hasHeartbeats, now = Date.now() }: {
+    sessionTimeoutMs: number;
+    hasHeartbeats: boolean;
+    now?: number;
+  },
+): Clock | undefined {
+  const ordered = [...stamps].sort((one, other) => one.zxid < other.zxid ? -1 : 1);
+  const newest = ordered.at(-1);
+  if (newest === undefined) return undefined;
+  let latestMs = -Infinity;
+  let stepMs = 0;
+  for (const { atMs } of ordered) {
+    stepMs = Math.min(stepMs, atMs - latestMs);
+    latestMs = Math.max(latestMs, atMs);
+  }
+  const ms = newest.atMs - now;
+  // A past timestamp may be from an old transaction; a future one proves that the clock is ahead.
+  const isExact = ms > 0 || hasHeartbeats;
+  const offset = { ms, uncertaintyMs: ms > 0 ? 0 : sessionTimeoutMs };
+  return { of: "ZooKeeper's leader", stepMs, ...(isExact ? { offset } : {}) };
+}

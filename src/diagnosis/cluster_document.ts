@@ -1,0 +1,168 @@
+import type { WebClient } from "../api/client/web_client.ts";
+import type {
+  ClusterDocument,
+  ClusterLeader,
+  ClusterMaster,
+  ClusterVerdict,
+  LeaseStatus,
+  PastLeadership,
+} from "../api/cluster_document.ts";
+import { formatHostPort } from "../config/values/host_port.ts";
+import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
+import { serviceOf } from "../election/leadership.ts";
+import type { CommandStatus } from "../api/status.ts";
+import { diagnose } from "./rules/diagnosis.ts";
+import { stateName } from "./ensemble/server_state.ts";
+import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
+import type { MasterStatus } from "./collect/master_status.ts";
+import type { ClusterSnapshot, MasterSnapshot } from "./snapshot.ts";
+import { shortText } from "./text.ts";
+
+/** What the API adds to a snapshot. */
+export interface DocumentOptions {
+  /** The status of the master that answers. */
+  own: MasterStatus;
+  now: Date;
+  /** `now` on the clock of monotonicNow(). */
+  ticks: number;
+  /** Whether it accepts requests for a switchover. */
+  acceptsSwitchovers: boolean;
+  web?: Pick<WebClient, "link">;
+}
+
+/** How many workers a document lists. */
+export const MAX_WORKERS = 200;
+
+/** The snapshot as `/api/v1/cluster` and the web page show it. */
+export function clusterDocument(
+  snapshot: ClusterSnapshot,
+  { own, now, ticks, acceptsSwitchovers, web }: DocumentOptions,
+): ClusterDocument {
+  const { clusterId, election: { history = [], pause }, masters, servers } = snapshot;
+  const leader = leaderStatus(snapshot, own);
+  return {
+    clusterId,
+    answeredBy: { host: own.node.host, port: own.node.webuiPort },
+    now: now.toISOString(),
+    leader: leaderOf(snapshot),
+    masters: masters.map((master) => masterOf(master, snapshot, own))
+      .map((master) => web ? { ...master, url: web.link(master) } : master),
+    lease: leaseOf(snapshot, { own, ticks }),
+    workers: leader?.workers.slice(0, MAX_WORKERS) ?? [],
+    workersCount: leader?.workersCount ?? null,
+    state: leader?.state ?? null,
+    // A newer leader may report a state of its command that this version does not know.
+    command: (leader?.command ?? null) as CommandStatus | null,
+    ...(leader?.program && { program: leader.program }),
+    ...(leader?.virtualIps && { virtualIps: leader.virtualIps }),
+    hasLeaderAnswered: leader !== undefined,
+    history: history.map(pastLeadership),
+    paused: pause ?? null,
+    ...(servers &&
+      { servers: servers.map(({ name, state }) => ({ name, state: stateName(state) })) }),
+    verdict: verdictOf(snapshot, own),
+    switchover: acceptsSwitchovers,
+  };
+}
+
+/** A master that stops does not follow the cluster any more, so it cannot know of problems. */
+function verdictOf(snapshot: ClusterSnapshot, { role, node }: MasterStatus): ClusterVerdict {
+  if (role === "stopping") {
+    const name = shortText(formatHostPort({ host: node.host, port: node.webuiPort }));
+    const sentence = `${name} is stopping, and no longer observes the cluster`;
+    return { severity: "warning", sentence, advice: "Open the page of another master" };
+  }
+  const { name, severity, sentence, advice } = diagnose(snapshot)[0]!;
+  return { name, severity, sentence, advice };
+}
+
+/** The remaining lease of the leader, minus the time since another master reported it. */
+export function leaseOf(
+  snapshot: ClusterSnapshot,
+  { own, ticks }: Pick<DocumentOptions, "own" | "ticks">,
+): LeaseStatus | null {
+  const status = leaderStatus(snapshot, own);
+  const { leaseLeftMs = null } = status?.leader ?? {};
+  const { sessionTimeoutMs: lengthMs } = status?.connection ?? {};
+  if (leaseLeftMs === null || lengthMs === undefined) return null;
+  const answer = snapshot.masters.map(({ answer }) => answer)
+    .find((answer) => answer.kind === "master" && answer.status === status);
+  const askedAt = answer?.kind === "master" ? answer.askedAt ?? ticks : ticks;
+  const leftMs = Math.min(leaseLeftMs, lengthMs) - (ticks - askedAt);
+  return { leftMs: Math.max(0, Math.floor(leftMs)), lengthMs };
+}
+
+/** A leadership as the API shows it. */
+export function pastLeadership(recorded: RecordedLeadership): PastLeadership {
+  const { epoch, host, port, publishedAt, endedAt, gapMs, cause } = recorded;
+  return {
+    epoch,
+    host: shortText(host),
+    port,
+    publishedAt: shortText(publishedAt),
+    endedAt: endedAt === null ? null : shortText(endedAt),
+    gapMs,
+    cause,
+  };
+}
+
+/** A key that differs if a document has changed, except for values that change with time alone. */
+export function changeKey(document: ClusterDocument): string {
+  const { now: _now, lease, workers, ...rest } = document;
+  const names = workers.map(({ workerId, host, pid }) => [workerId, host, pid]);
+  return JSON.stringify([rest, lease?.lengthMs, names]);
+}
+
+/** The status of the leader: this master's own, or the answer of another. */
+function leaderStatus(
+  { masters, election }: ClusterSnapshot,
+  own: MasterStatus,
+): MasterStatus | undefined {
+  if (own.role === "leader") return own;
+  const answer = masters.find((master) => isLeader(master, election))?.answer;
+  return answer?.kind === "master" && answer.status !== own ? answer.status : undefined;
+}
+
+function leaderOf({ election: { leader, history } }: ClusterSnapshot): ClusterLeader | null {
+  if (leader === undefined) return null;
+  const { address, leaderSessionId, details } = leader;
+  const epoch = details === undefined ? null : String(details.epoch);
+  const past = history?.find((one) => one.epoch === epoch);
+  return {
+    address,
+    host: details?.host ?? null,
+    port: details?.webuiPort ?? null,
+    epoch,
+    leaderSessionId,
+    since: past === undefined ? null : shortText(past.publishedAt),
+    ...serviceOf(details),
+  };
+}
+
+function masterOf(
+  master: MasterSnapshot,
+  { election }: ClusterSnapshot,
+  own: MasterStatus,
+): ClusterMaster {
+  const { host, port = 0, isRegistered, registration, answer } = master;
+  const { queue = [] } = election;
+  const place = queuePlace(master, queue);
+  const status = answer.kind === "master" ? answer.status : undefined;
+  const isSelf = status === own;
+  const isPresent = isRegistered || place !== undefined;
+  const otherRole = isLeader(master, election) ? "leader" : isPresent ? "standby" : "unknown";
+  const { pid = null, version = null, startedAt = null } = status?.node ?? registration ?? {};
+  return {
+    host,
+    port,
+    role: isSelf ? own.role ?? "unknown" : otherRole,
+    place: place ?? null,
+    epoch: place === undefined ? null : String(queue[place]!.epoch),
+    isSelf,
+    isRegistered,
+    connection: status?.connection.kind ?? null,
+    pid,
+    version,
+    startedAt,
+  };
+}

@@ -1,0 +1,65 @@
+import { delay } from "../base/async/delay.ts";
+import { monotonicNow } from "../os/clock.ts";
+import type { ClusterCollector, CollectOptions } from "./collect/cluster_collector.ts";
+import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
+import type { ClusterSnapshot } from "./snapshot.ts";
+
+/** A snapshot and what is wrong with the cluster. */
+export interface ClusterStatus extends Diagnosis {
+  snapshot: ClusterSnapshot;
+}
+
+export type SnapshotSource = Pick<ClusterCollector, "collect">;
+
+const LIMIT_MS = 5000;
+/** Shorter while waiting, because a node may have started since the request. */
+const SHORT_LIMIT_MS = 2000;
+/** Enough for an answer, even when little time is left. */
+const LEAST_LIMIT_MS = 1000;
+const INTERVAL_MS = 400;
+/** Enough for a failover in progress to finish. */
+const SECOND_TRY_MS = 1000;
+
+/** Collects the status, a second time if leadership may have changed meanwhile. */
+export async function collectStatus(
+  cluster: SnapshotSource,
+  { signal }: { signal: AbortSignal },
+): Promise<ClusterStatus> {
+  const options = { limitMs: LIMIT_MS, signal };
+  const first = await collectOnce(cluster, options);
+  if (!first.mayBeTransient) return first;
+  await delay(SECOND_TRY_MS, { signal });
+  return await collectOnce(cluster, options);
+}
+
+/** Collects the status until there is no obstacle or `waitMs` has passed; returns the last status. */
+export async function waitUntilHealthy(
+  cluster: SnapshotSource,
+  { waitMs, onStatus, signal }: {
+    waitMs: number;
+    /** Called with each status that has obstacles. */
+    onStatus: (status: ClusterStatus) => void;
+    signal: AbortSignal;
+  },
+): Promise<ClusterStatus> {
+  const deadline = monotonicNow() + waitMs;
+  const leftMs = () => deadline - monotonicNow();
+  while (true) {
+    const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));
+    const status = await collectOnce(cluster, { limitMs, signal });
+    if (status.obstacles.length === 0 || leftMs() <= 0) return status;
+    onStatus(status);
+    await delay(Math.min(INTERVAL_MS, leftMs()), { signal });
+  }
+}
+
+async function collectOnce(
+  cluster: SnapshotSource,
+  options: CollectOptions,
+): Promise<ClusterStatus> {
+  return statusOf(await cluster.collect(options));
+}
+
+export function statusOf(snapshot: ClusterSnapshot): ClusterStatus {
+  return { snapshot, ...applyRules(snapshot) };
+}

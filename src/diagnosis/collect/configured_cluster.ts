@@ -1,0 +1,70 @@
+import { loadMasters, loadWorkers } from "../../config/syntax/conf_file.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import type { PortRange } from "../../config/values/port_range.ts";
+
+/** A master that the configuration lists. */
+export interface ConfiguredMaster {
+  host: string;
+  /** The port that `masterd masters` prints; 0 means any. */
+  linePort: number;
+  /** Possible ports of its web UI; empty if only its registration contains the port. */
+  ports: readonly number[];
+}
+
+/** The masters and workers of the configuration. */
+export interface ConfiguredCluster {
+  clusterId: string;
+  masters: readonly ConfiguredMaster[];
+  /** The host of each worker. */
+  workerHosts: readonly string[];
+}
+
+/** How many ports of `rest.bind-port` are tried if the port in use is not known. */
+const MAX_TRIED = 16;
+
+/** Reads conf/masters and conf/workers; without high availability there is one master. */
+export async function loadConfiguredCluster(
+  configuration: Configuration,
+): Promise<ConfiguredCluster> {
+  const { confDir, highAvailability: { mode, clusterId } } = configuration;
+  const masters = mode.kind === "none"
+    ? [singleMaster(configuration)]
+    : await electedMasters(configuration);
+  const workers = await loadWorkers(confDir);
+  return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
+}
+
+/** For a running master, which needs neither file: one that cannot be read lists nothing. */
+export async function reloadConfiguredCluster(
+  configuration: Configuration,
+): Promise<ConfiguredCluster> {
+  const { confDir, highAvailability: { mode, clusterId } } = configuration;
+  const masters = mode.kind === "none" ? [] : await electedMasters(configuration).catch(() => []);
+  const workers = await loadWorkers(confDir).catch(() => []);
+  return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
+}
+
+function singleMaster({ rest, jobmanager }: Configuration): ConfiguredMaster {
+  const { address: host = jobmanager.rpcAddress, port: linePort } = rest;
+  const range = rest.bindPort ?? rest.portRange;
+  const ports = range === undefined ? [linePort] : firstPorts(range);
+  return { host, linePort, ports: ports.filter((port) => port !== 0) };
+}
+
+async function electedMasters({ confDir, rest }: Configuration): Promise<ConfiguredMaster[]> {
+  const entries = await loadMasters(confDir, { defaultPort: rest.port });
+  return entries.map(({ host, webuiPort }) => {
+    const linePort = webuiPort ?? rest.port;
+    const range = rest.bindPort ?? (webuiPort === undefined ? rest.portRange : undefined);
+    const bound = range === undefined ? [linePort] : firstPorts(range);
+    // With several ports, only the registration contains the one in use.
+    const ports = bound.length === 1 ? bound : [];
+    return { host, linePort, ports: ports.filter((port) => port !== 0) };
+  });
+}
+
+function firstPorts(range: PortRange): number[] {
+  const ports: number[] = [];
+  for (const port of range.ports()) if (ports.push(port) === MAX_TRIED) break;
+  return ports;
+}

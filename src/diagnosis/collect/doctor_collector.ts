@@ -1,0 +1,61 @@
+import type { Configuration } from "../../config/configuration.ts";
+import type { LoadedConfiguration } from "../../config/read_configuration.ts";
+import { localHostTest } from "../../config/local_host.ts";
+import { collectStatus } from "../cluster_status.ts";
+import { ClusterCollector } from "./cluster_collector.ts";
+import { checkHost, type HostOptions } from "../checks/host.ts";
+import type { ClusterSnapshot, Election, Refusal } from "../snapshot.ts";
+import { failureText } from "../text.ts";
+import type { OpenStorage } from "../checks/storage.ts";
+import { checkZooKeeper, type ZooKeeperCheck } from "../checks/zookeeper.ts";
+
+export interface FullOptions extends Omit<HostOptions, "masters"> {
+  openStorage: OpenStorage;
+  signal: AbortSignal;
+}
+
+/** Collects everything for `masterd doctor`: also permissions, ZooKeeper's clock, the storage and this host. */
+export async function collectEverything(
+  loaded: LoadedConfiguration,
+  options: FullOptions,
+): Promise<ClusterSnapshot> {
+  const { signal } = options;
+  const { configuration } = loaded;
+  const [snapshot, check] = await Promise.all([
+    collectCluster(configuration, signal),
+    checkZooKeeper(configuration, options),
+  ]);
+  const isLocal = localHostTest();
+  const masters = snapshot.masters.map((master) => ({ ...master, isLocal: isLocal(master.host) }));
+  return {
+    ...snapshot,
+    election: withCheck(snapshot.election, check),
+    masters,
+    clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
+    ...(check.storage === undefined ? {} : { storage: check.storage }),
+    host: await checkHost(loaded, { ...options, masters }),
+  };
+}
+
+async function collectCluster(
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<ClusterSnapshot> {
+  await using cluster = await ClusterCollector.open(configuration, { signal });
+  return (await collectStatus(cluster, { signal })).snapshot;
+}
+
+function withCheck(
+  election: Election,
+  { refusals, isRefused, mismatch }: ZooKeeperCheck,
+): Election {
+  if (election.kind === "unreachable" && mismatch !== undefined) {
+    return { ...election, cause: failureText(mismatch), mismatch: mismatch.kind };
+  }
+  if (election.kind === "unreachable") return isRefused ? { ...election, isRefused } : election;
+  const all = new Map<string, Refusal>();
+  for (const refusal of [...election.refusals ?? [], ...refusals]) {
+    all.set(`${refusal.act} ${refusal.path}`, refusal);
+  }
+  return { ...election, refusals: [...all.values()] };
+}

@@ -1,0 +1,194 @@
+import {
+  isZkError,
+  joinPath,
+  type Stat,
+  untilAnswered,
+  WakeUp,
+  type Watcher,
+  type ZooKeeper,
+} from "zookeeper";
+import { inParallel } from "../../base/async/in_parallel.ts";
+import { isForeign } from "../../election/candidates.ts";
+import { readHistory } from "../../election/history_node.ts";
+import { parseObject } from "../../base/json_document.ts";
+import { latchQueue } from "../../election/latch_order.ts";
+import type { ElectionLayout } from "../../election/layout.ts";
+import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
+import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
+import { shortText } from "../text.ts";
+
+/** The candidates, registrations and past leaders of an election. */
+export type Candidates = Required<
+  Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
+>;
+
+/** More nodes than any cluster has; limits the reads if another program creates many nodes there. */
+const MAX_READ = 200;
+const PARALLEL_READS = 20;
+/** Bytes kept of each node; much more than a registration needs. */
+const MAX_DATA = 10_000;
+
+/**
+ * Reads the candidates of an election repeatedly with one session. The content of latch nodes and
+ * registrations never changes, so each node is read only once.
+ */
+export class ElectionReader implements Disposable {
+  readonly #zk: ZooKeeper;
+  readonly #layout: ElectionLayout;
+  // Shared by all reads: a new watcher for each read would stay registered until the next change.
+  readonly #wakeUp: WakeUp;
+  #latchNodes: Nodes = new Map();
+  #masterNodes: Nodes = new Map();
+
+  constructor(zk: ZooKeeper, layout: ElectionLayout) {
+    this.#zk = zk;
+    this.#layout = layout;
+    this.#wakeUp = new WakeUp(zk);
+  }
+
+  /** Reads all nodes and sets the watches for `changed()`. */
+  async read(signal: AbortSignal): Promise<Candidates> {
+    return await untilAnswered(() => this.#read(signal), { signal });
+  }
+
+  /** Resolves when something has changed since the start of the last read. */
+  changed(signal: AbortSignal): Promise<void> {
+    return this.#wakeUp.next(signal);
+  }
+
+  [Symbol.dispose](): void {
+    this.#wakeUp[Symbol.dispose]();
+  }
+
+  async #read(signal: AbortSignal): Promise<Candidates> {
+    this.#wakeUp.reset();
+    const { latch, masters, connectionInfo, history: historyPath } = this.#layout;
+    const options = { watch: this.#wakeUp.wake, signal };
+    const refusals: Refusal[] = [];
+    const [latchNames, masterNames, information, history] = await Promise.all([
+      this.#children(latch, refusals, options),
+      this.#children(masters, refusals, options),
+      this.#zk.exists(connectionInfo, options),
+      permitted("read", historyPath, refusals, () => readHistory(this.#zk, historyPath, options)),
+    ]);
+    const places = latchQueue(latchNames).candidates.slice(0, MAX_READ);
+    this.#latchNodes = await this.#readNew(latch, places, this.#latchNodes, refusals, signal);
+    const known = masterNames.slice(0, MAX_READ);
+    this.#masterNodes = await this.#readNew(masters, known, this.#masterNodes, refusals, signal);
+    const sessions = new Set(this.#masterNodes.values().map((node) => node?.stat.ephemeralOwner));
+    const queue = places.flatMap((name) => {
+      const node = this.#latchNodes.get(name);
+      if (node === undefined) return [];
+      const { data, stat: { czxid: epoch, ephemeralOwner: owner } } = node;
+      const path = joinPath(latch, name);
+      const text = data && new TextDecoder().decode(data);
+      return [{
+        participant: shortText(text ?? "") || path,
+        path,
+        epoch,
+        ...(owner === 0n ? {} : { session: formatSessionId(owner) }),
+        isMaster: owner !== 0n && sessions.has(owner),
+        isPublished: owner !== 0n && owner === information?.ephemeralOwner,
+        ...(owner !== 0n && text !== undefined && isForeign(text) ? { isForeign: true } : {}),
+      }];
+    });
+    const registrations = newestRegistrations([...this.#masterNodes.values()]);
+    return { queue, registrations, history: history ?? [], refusals };
+  }
+
+  async #children(
+    path: string,
+    refusals: Refusal[],
+    options: { watch: Watcher; signal: AbortSignal },
+  ): Promise<readonly string[]> {
+    // exists() also watches for the creation of the node; getChildren() fails without it.
+    if (await this.#zk.exists(path, options) === undefined) return [];
+    const list = () => this.#zk.getChildren(path, options);
+    return (await permitted("list", path, refusals, list))?.children ?? [];
+  }
+
+  async #readNew(
+    parent: string,
+    names: readonly string[],
+    known: Nodes,
+    refusals: Refusal[],
+    signal: AbortSignal,
+  ): Promise<Nodes> {
+    const found = new Map<string, Node | undefined>();
+    await inParallel(names, PARALLEL_READS, async (name) => {
+      const path = joinPath(parent, name);
+      found.set(name, known.get(name) ?? await this.#readNode(path, refusals, signal));
+    });
+    return found;
+  }
+
+  async #readNode(
+    path: string,
+    refusals: Refusal[],
+    signal: AbortSignal,
+  ): Promise<Node | undefined> {
+    const count = refusals.length;
+    const node = await permitted("read", path, refusals, () => this.#zk.getData(path, { signal }));
+    if (node !== undefined) return { data: node.data.slice(0, MAX_DATA), stat: node.stat };
+    if (refusals.length === count) return undefined;
+    const stat = await this.#zk.exists(path, { signal });
+    return stat && { data: undefined, stat };
+  }
+}
+
+/** Without permission to read it, `data` is undefined. */
+type Node = { data: Uint8Array | undefined; stat: Stat };
+/** Nodes by name; undefined if the node has disappeared. */
+type Nodes = ReadonlyMap<string, Node | undefined>;
+
+/** Returns undefined if the node does not exist, or without permission; then adds a refusal. */
+async function permitted<T>(
+  act: string,
+  path: string,
+  refusals: Refusal[],
+  read: () => Promise<T>,
+): Promise<T | undefined> {
+  try {
+    return await read();
+  } catch (error) {
+    if (isZkError(error, "NoAuth")) refusals.push({ act, path });
+    else if (!isZkError(error, "NoNode")) throw error;
+  }
+}
+
+// A restarted master is registered twice until its former session ends.
+function newestRegistrations(nodes: readonly (Node | undefined)[]): Registration[] {
+  const newest = new Map<string, { czxid: bigint; registration: Registration }>();
+  for (const node of nodes) {
+    const registration = node && parseRegistration(node);
+    if (registration === undefined) continue;
+    const { stat: { czxid } } = node!;
+    const other = newest.get(registration.participant);
+    if (other === undefined || other.czxid < czxid) {
+      newest.set(registration.participant, { czxid, registration });
+    }
+  }
+  return [...newest.values()].map(({ registration }) => registration).sort(byParticipant);
+}
+
+function parseRegistration({ data, stat }: Node): Registration | undefined {
+  const { participant, version, pid, startedAt } = parseObject(data ?? new Uint8Array());
+  const name = textOf(participant);
+  // No master creates a persistent node.
+  if (stat.ephemeralOwner === 0n || name === null) return undefined;
+  return {
+    participant: name,
+    session: formatSessionId(stat.ephemeralOwner),
+    version: textOf(version),
+    pid: typeof pid === "number" && Number.isSafeInteger(pid) ? pid : null,
+    startedAt: textOf(startedAt),
+  };
+}
+
+function byParticipant(one: Registration, other: Registration): number {
+  return one.participant < other.participant ? -1 : 1;
+}
+
+function textOf(value: unknown): string | null {
+  return typeof value === "string" && value !== "" ? shortText(value) : null;
+}

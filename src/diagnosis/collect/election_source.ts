@@ -1,0 +1,178 @@
+import { isZkError, untilAnswered, WakeUp, type ZooKeeper } from "zookeeper";
+import { withLimit } from "../../base/async/abortable.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { openHighAvailabilityServices } from "../../election/services/open.ts";
+import type { HighAvailabilityServices } from "../../election/services/services.ts";
+import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
+import type { LeaderInformation } from "../../election/leadership.ts";
+import { readPause } from "../../election/pause.ts";
+import { readLeader } from "../../election/leader_retrieval.ts";
+import { createLogger } from "../../base/log/logger.ts";
+import { ElectionReader } from "./election_reader.ts";
+import type { Election, ElectionFacts } from "../snapshot.ts";
+import { failureText, shortText } from "../text.ts";
+
+/** Leaves time to try another server if one does not answer. */
+const MAX_CONNECT_MS = 2000;
+
+/** Reads the election from ZooKeeper, or the leader from a factory module. */
+export class ElectionSource implements AsyncDisposable {
+  readonly #services: HighAvailabilityServices | undefined;
+  readonly #layout: ElectionLayout;
+  /** Reads with the current session. */
+  #reading: Reading | undefined;
+
+  static async open(
+    configuration: Configuration,
+    { signal }: { signal: AbortSignal },
+  ): Promise<ElectionSource> {
+    const { highAvailability: { mode }, zookeeper } = configuration;
+    const layout = electionLayout(zookeeper.namespace);
+    if (mode.kind === "none") return new ElectionSource(undefined, layout);
+    const connectionTimeoutMs = Math.min(zookeeper.connectionTimeoutMs, MAX_CONNECT_MS);
+    const services = await openHighAvailabilityServices(
+      { ...configuration, zookeeper: { ...zookeeper, connectionTimeoutMs } },
+      // Errors are part of the snapshot.
+      { logger: createLogger("status", { write: () => {} }), signal },
+    );
+    return new ElectionSource(services, layout);
+  }
+
+  private constructor(services: HighAvailabilityServices | undefined, layout: ElectionLayout) {
+    this.#services = services;
+    this.#layout = layout;
+  }
+
+  /** Rejects only with the signal's reason. */
+  async read(options: { limitMs: number; signal: AbortSignal }): Promise<Election> {
+    const services = this.#services;
+    if (services === undefined) return { kind: "none" };
+    const { limitMs: timeoutMs, signal } = options;
+    try {
+      const read = (limited: AbortSignal) => this.#read(services, limited);
+      const facts = await withLimit(read, { act: "Reading the election", timeoutMs, signal });
+      return { kind: "seen", ...facts };
+    } catch (error) {
+      if (signal.aborted) throw signal.reason;
+      return { kind: "unreachable", cause: causeOf(services, error) };
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#reading?.[Symbol.dispose]();
+    await this.#services?.[Symbol.asyncDispose]();
+  }
+
+  async #read(services: HighAvailabilityServices, signal: AbortSignal): Promise<ElectionFacts> {
+    if (services.zookeeper === undefined) {
+      const leader = await firstLeader(services, signal);
+      return leader === undefined ? {} : { leader };
+    }
+    const zk = await services.zookeeper.connected(signal);
+    // The server of this session may lag behind the others.
+    await untilAnswered(() => zk.sync(this.#layout.latch, { signal }), { signal });
+    if (this.#reading?.zk !== zk) {
+      this.#reading?.[Symbol.dispose]();
+      this.#reading = new Reading(zk, this.#layout);
+    }
+    return await this.#reading.read(signal);
+  }
+}
+
+/** Reads everything about an election with one session. */
+class Reading implements Disposable {
+  readonly zk: ZooKeeper;
+  readonly #layout: ElectionLayout;
+  readonly #candidates: ElectionReader;
+  // Shared by all reads: a new watcher for each read would stay registered until the next change.
+  readonly #leaderChange: WakeUp;
+
+  constructor(zk: ZooKeeper, layout: ElectionLayout) {
+    this.zk = zk;
+    this.#layout = layout;
+    this.#candidates = new ElectionReader(zk, layout);
+    this.#leaderChange = new WakeUp(zk);
+  }
+
+  async read(signal: AbortSignal): Promise<ElectionFacts> {
+    const { pause: path } = this.#layout;
+    const [candidates, published, pause] = await Promise.all([
+      this.#candidates.read(signal),
+      this.#readLeader(signal),
+      untilAnswered(() => readPause(this.zk, path, { watch: () => {}, signal }), { signal }),
+    ]);
+    const { since, by, reason } = pause ?? {};
+    return {
+      ...candidates,
+      ...published,
+      refusals: [...candidates.refusals, ...published.refusals ?? []],
+      ...(pause === undefined ? {} : {
+        pause: {
+          since: shortText(since!),
+          by: shortText(by!),
+          reason: reason ? shortText(reason) : null,
+        },
+      }),
+    };
+  }
+
+  [Symbol.dispose](): void {
+    this.#candidates[Symbol.dispose]();
+    this.#leaderChange[Symbol.dispose]();
+  }
+
+  async #readLeader(
+    signal: AbortSignal,
+  ): Promise<Pick<ElectionFacts, "leader" | "damage" | "refusals">> {
+    const change = this.#leaderChange;
+    while (true) {
+      change.reset();
+      let damage: string | undefined;
+      const onCorrupt = (error: Error) => damage = shortText(error.message);
+      const options = { layout: this.#layout, watch: change.wake, onCorrupt, signal };
+      let leader: LeaderInformation | undefined;
+      try {
+        leader = await readLeader(this.zk, options);
+      } catch (error) {
+        if (!isZkError(error, "NoAuth")) throw error;
+        return { refusals: [{ act: "read", path: this.#layout.connectionInfo }] };
+      }
+      signal.throwIfAborted();
+      // After a change or a lost connection, this may be neither the old nor the new leader.
+      const isDisturbed = change.isWoken || this.zk.state.kind !== "connected";
+      if (leader?.details !== undefined || !isDisturbed) {
+        return {
+          ...(leader === undefined ? {} : { leader: printableLeader(leader) }),
+          ...(damage === undefined ? {} : { damage }),
+        };
+      }
+      await this.zk.connected({ signal });
+    }
+  }
+}
+
+/** Makes the published information safe to print: any ZooKeeper client may have written it. */
+export function printableLeader(leader: LeaderInformation): LeaderInformation {
+  const { address, leaderSessionId, details } = leader;
+  return {
+    address: shortText(address),
+    leaderSessionId: shortText(leaderSessionId),
+    ...(details === undefined ? {} : { details: { ...details, host: shortText(details.host) } }),
+  };
+}
+
+async function firstLeader(
+  services: HighAvailabilityServices,
+  signal: AbortSignal,
+): Promise<LeaderInformation | undefined> {
+  for await (const leader of services.followLeader({ signal })) {
+    return leader && printableLeader(leader);
+  }
+  return undefined;
+}
+
+function causeOf({ connection }: HighAvailabilityServices, error: unknown): string {
+  const { value } = connection;
+  const lastError = "lastError" in value ? value.lastError : undefined;
+  return failureText(lastError ?? error);
+}

@@ -1,0 +1,141 @@
+import { resolveHost } from "zookeeper";
+import { inParallel } from "../../base/async/in_parallel.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import type { WebClient } from "../../api/client/web_client.ts";
+import { stateOf } from "../ensemble/server_state.ts";
+import { askMaster } from "./ask_master.ts";
+import type { ConfiguredCluster } from "./configured_cluster.ts";
+import { HostNames } from "./host_names.ts";
+import {
+  assignPlaces,
+  leaderPlace,
+  type MasterPlace,
+  masterPlaces,
+  parsePlaces,
+} from "./master_places.ts";
+import {
+  actingLeader,
+  type ClusterSnapshot,
+  type Election,
+  type MasterAnswer,
+  type MasterSnapshot,
+  nameOf,
+  type ServerSnapshot,
+} from "../snapshot.ts";
+import { countWorkers, type WorkerCount } from "./worker_count.ts";
+
+export interface CollectOptions {
+  /** How long ZooKeeper and each master may take to answer. */
+  limitMs: number;
+  signal: AbortSignal;
+}
+
+const PARALLEL_CALLS = 16;
+/** Shorter than for ZooKeeper, where finding a server may take time. */
+export const NODE_LIMIT_MS = 3000;
+
+type Settings = Pick<Configuration, "highAvailability" | "zookeeper">;
+
+/** Asks all masters and ZooKeeper servers. The CLI and the masters use it, so that they judge the same facts. */
+export class NodeSurvey {
+  readonly #settings: Settings;
+  readonly #web: WebClient | undefined;
+  readonly #names = new HostNames();
+
+  constructor(settings: Settings, web: WebClient | undefined) {
+    this.#settings = settings;
+    this.#web = web;
+  }
+
+  /** Rejects only with the signal's reason. */
+  async collect(
+    election: Election,
+    expected: ConfiguredCluster,
+    { signal, limitMs }: CollectOptions,
+  ): Promise<ClusterSnapshot> {
+    const options = { signal, limitMs: Math.min(limitMs, NODE_LIMIT_MS) };
+    const [masters, servers] = await Promise.all([
+      this.#askMasters(election, expected, options),
+      this.#askServers(options),
+    ]);
+    const { clusterId, mode } = this.#settings.highAvailability;
+    const seen = { clusterId, mode: mode.kind, election, masters, servers };
+    return {
+      ...seen,
+      clocks: masters.flatMap(({ answer }) => answer.kind === "master" && answer.clock || []),
+      expectedWorkers: expected.workerHosts.length,
+      workers: await this.#countWorkers(seen, expected.workerHosts, options),
+    };
+  }
+
+  async #askServers(options: CollectOptions): Promise<ServerSnapshot[] | undefined> {
+    const { highAvailability: { mode }, zookeeper: { servers, tls } } = this.#settings;
+    if (mode.kind !== "zookeeper") return undefined;
+    return await Promise.all(servers.map(async (server) => (
+      { name: formatHostPort(server), state: await stateOf(server, { ...options, tls }) }
+    )));
+  }
+
+  async #askMasters(
+    { leader, registrations = [] }: Election,
+    expected: ConfiguredCluster,
+    options: CollectOptions,
+  ): Promise<readonly MasterSnapshot[]> {
+    const places = masterPlaces(expected.masters, {
+      registered: parsePlaces(registrations.map(({ participant }) => participant)),
+      leader: leaderPlace(leader?.details),
+    });
+    const masters = new Map<MasterPlace, MasterSnapshot>();
+    await inParallel(places, PARALLEL_CALLS, async (place) => {
+      masters.set(place, await this.#ask(place, options));
+    });
+    return assignPlaces(places.map((place) => masters.get(place)!));
+  }
+
+  /** Asks all possible ports; prefers the answer of a master to that of another program. */
+  async #ask(
+    { expected, host, ports, isRegistered }: MasterPlace,
+    { signal, limitMs }: CollectOptions,
+  ): Promise<MasterSnapshot> {
+    const { clusterId } = this.#settings.highAvailability;
+    const answers = await Promise.all(ports.map(async (port) => ({
+      port,
+      answer: await askMaster({ host, port }, {
+        signal,
+        limitMs,
+        clusterId,
+        web: this.#web,
+        resolve: resolveHost,
+      }),
+    })));
+    const { port, answer }: { port?: number; answer: MasterAnswer } =
+      answers.find(({ answer }) => answer.kind === "master") ??
+        answers.find(({ answer }) => answer.kind === "foreign") ?? answers[0] ??
+        { answer: { kind: "unreachable", cause: "its port is not known" } };
+    const isListed = expected !== undefined;
+    const name = nameOf({ host, port });
+    return { name, host, port, isListed, isRegistered, answer, ...(isListed ? { expected } : {}) };
+  }
+
+  async #countWorkers(
+    seen: ClusterSnapshot,
+    expected: readonly string[],
+    options: CollectOptions,
+  ): Promise<WorkerCount | undefined> {
+    const leader = actingLeader(seen);
+    if (leader === undefined) return undefined;
+    const registered = leader.status.workers.map(({ host }) => host);
+    for (const { host, address } of leader.status.workers) {
+      if (address !== undefined) this.#names.connectedFrom(host, address);
+    }
+    const count = () => countWorkers(expected, registered, (host) => this.#names.identify(host));
+    const first = count();
+    const isUncertain = first.hosts.some((row) =>
+      row.registered < row.expected || row.assumed.length > 0
+    );
+    if (!isUncertain || registered.length === 0) return first;
+    await this.#names.lookUp([...expected, ...registered], { signal: options.signal });
+    return count();
+  }
+}

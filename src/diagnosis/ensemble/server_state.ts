@@ -1,0 +1,151 @@
+import { openServer, type OpenSocket, RefusedError } from "zookeeper";
+import { withLimit } from "../../base/async/abortable.ts";
+import type { HostPort } from "../../config/values/host_port.ts";
+import { describeError } from "../../base/log/logger.ts";
+import { connect } from "../../net/connect.ts";
+import { TlsError } from "../../net/tls/errors.ts";
+import type { AccessSettings } from "../../zookeeper/access/settings.ts";
+import { ask, transport } from "../../zookeeper/access/sockets.ts";
+
+/** The state of one ZooKeeper server. */
+export type ServerState =
+  | { kind: "serving"; mode: ServerMode; zxid?: string; version?: string }
+  /** It is running without a majority. */
+  | { kind: "not-serving" }
+  | { kind: "unreachable"; reason: string }
+  /** It closes new connections from this host, but may serve other hosts. */
+  | { kind: "at-limit"; reason: string }
+  /** Its answer is not that of a ZooKeeper server, or TLS failed. */
+  | { kind: "unknown"; reason: string }
+  /** It accepts no unencrypted requests from this host. */
+  | { kind: "not-asked"; reason: string };
+
+export type ServerMode = typeof MODES[number];
+
+const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
+
+/** The mode of a server; undefined unless it serves clients. */
+export function modeOf({ state }: { state: ServerState }): ServerMode | undefined {
+  return state.kind === "serving" ? state.mode : undefined;
+}
+
+export function isAtLimit({ state }: { state: ServerState }): boolean {
+  return state.kind === "at-limit";
+}
+const MAX_SHOWN = 60;
+
+/** Reads the answer to `srvr`. */
+export function parseServerAnswer(text: string): ServerState {
+  const fields = new Map(
+    text.split("\n").map((line): [string, string] => {
+      const colon = line.indexOf(":");
+      return [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+    }),
+  );
+  const mode = MODES.find((each) => each === fields.get("Mode"));
+  if (mode !== undefined && fields.has("Zookeeper version")) {
+    const zxid = /^0x[0-9a-f]{1,16}$/.exec(fields.get("Zxid") ?? "")?.[0];
+    const version = /^[\d.]{1,40}/.exec(fields.get("Zookeeper version") ?? "")?.[0];
+    return { kind: "serving", mode, zxid, version };
+  }
+  if (/^This ZooKeeper instance is not currently serving requests/.test(text)) {
+    return { kind: "not-serving" };
+  }
+  return { kind: "unknown", reason: unknownReason(text) };
+}
+
+function unknownReason(text: string): string {
+  if (/^srvr is not executed/.test(text)) return "srvr is not in its 4lw.commands.whitelist";
+  if (text.trim() === "") return "it closed the connection without an answer";
+  const shown = text.trim().slice(0, MAX_SHOWN).replace(/[^\x20-\x7e]/g, "?");
+  return `its answer is not that of ZooKeeper: ${JSON.stringify(shown)}`;
+}
+
+/** Asks one server for its state; `serverName` is the name in its certificate. Rejects only if the signal aborts. */
+export async function stateOf(
+  { host, port }: HostPort,
+  options: {
+    limitMs: number;
+    tls?: AccessSettings["tls"];
+    serverName?: string;
+    signal: AbortSignal;
+  },
+): Promise<ServerState> {
+  const { limitMs: timeoutMs, tls, serverName = host, signal } = options;
+  const server = { hostname: host, port };
+  const { openSocket: open, explainClose } = transport(tls);
+  const openSocket: OpenSocket = (address, { signal }) => open(address, { serverName, signal });
+  let state: ServerState;
+  let isClosed: boolean;
+  try {
+    const askState = async (signal: AbortSignal) => {
+      if (tls === undefined) return await askServer(server, "srvr", { signal });
+      return await ask(await openServer(server, { openSocket, timeoutMs, signal }), "srvr", signal);
+    };
+    const answer = await withLimit(askState, { act: "Asking", timeoutMs, signal });
+    state = parseServerAnswer(answer);
+    isClosed = answer === "";
+  } catch (error) {
+    signal.throwIfAborted();
+    if (error instanceof RefusedError) return { kind: "unknown", reason: error.message };
+    const isLate = error instanceof DOMException && error.name === "TimeoutError";
+    const reason = isLate ? `no answer within ${timeoutMs / 1000} s` : describeError(error);
+    state = { kind: "unreachable", reason };
+    isClosed = isClosedByPeer(error) || error instanceof TlsError;
+  }
+  const mismatch = isClosed && await explainClose(server, { serverName, signal });
+  if (mismatch) return { kind: "unknown", reason: mismatch.message };
+  return isClosed && await closesNewConnections(server, { signal }) ? AT_LIMIT : state;
+}
+
+const AT_LIMIT: ServerState = {
+  kind: "at-limit",
+  reason:
+    "it closes new connections from this host, as ZooKeeper does when maxClientCnxns is reached",
+};
+
+/** Every server that accepts connections waits longer than this for the first request. */
+const CLOSE_LIMIT_MS = 1000;
+
+/**
+ * Sends a four-letter word to a ZooKeeper server, for example `srvr`, and returns what it sends until it
+ * closes the connection. An empty word sends nothing.
+ */
+export async function askServer(
+  server: { hostname: string; port: number },
+  word: string,
+  { signal }: { signal: AbortSignal },
+): Promise<string> {
+  return await ask(await connect(server, { signal }), word, signal);
+}
+
+/**
+ * Whether a server accepts a connection and closes it immediately. ZooKeeper does so when the
+ * limit for connections is reached; a server without a quorum waits for a request and answers it.
+ */
+export async function closesNewConnections(
+  server: { hostname: string; port: number },
+  { signal }: { signal: AbortSignal },
+): Promise<boolean> {
+  try {
+    const closed = (signal: AbortSignal) => askServer(server, "", { signal });
+    const limit = { act: "Waiting for the end of a connection", timeoutMs: CLOSE_LIMIT_MS, signal };
+    return await withLimit(closed, limit) === "";
+  } catch (error) {
+    signal.throwIfAborted();
+    return isClosedByPeer(error);
+  }
+}
+
+/** Whether the peer closed an open connection, instead of refusing it. */
+export function isClosedByPeer(error: unknown): boolean {
+  // Deno reports NotConnected if the peer resets the connection before `Deno.connect` returns.
+  const { BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected } = Deno.errors;
+  return [BrokenPipe, ConnectionAborted, ConnectionReset, NotConnected]
+    .some((kind) => error instanceof kind);
+}
+
+/** `leader`, `follower`, `not serving`, `unreachable` and so on. */
+export function stateName(state: ServerState): string {
+  return state.kind === "serving" ? state.mode : state.kind.replace("-", " ");
+}

@@ -1,0 +1,159 @@
+/**
+ * Timing with which the leader's command keeps running while the ZooKeeper servers replace their own leader. These are
+ * estimates that only affect availability: safety depends on the lease alone.
+ * @module
+ */
+import type { Problem } from "../../config/config_error.ts";
+import { KEYS } from "../../config/keys.ts";
+import { hostKey } from "../../config/values/locality.ts";
+import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
+import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
+import { UNUSABLE_LEASE_MS } from "../../supervisor/virtual_ip/addresses.ts";
+import { longestStopGrace, summarizeLease } from "./lease_check.ts";
+import type { Installation } from "./installation.ts";
+
+/** The limits are numbers of ticks, as in zoo.cfg. */
+export interface Timing extends LeaseTerms {
+  readonly syncLimit: number;
+  readonly initLimit: number;
+  readonly maxSessionTimeoutMs?: number;
+}
+
+/** What a leader needs the end of its lease for. */
+export interface StopNeeds {
+  /** A quarter of the session timeout by default. */
+  readonly stopGraceMs?: number;
+  readonly afterStopMs: number;
+  readonly hasVirtualIp: boolean;
+}
+
+/** ZooKeeper's usual values: assumed for existing servers, and written by earlier versions of init. */
+export const USUAL_TIMING: Timing = {
+  sessionTimeoutMs: 10_000,
+  tickTimeMs: 2000,
+  initLimit: 10,
+  syncLimit: 5,
+};
+export const MIN_FAILOVER_MS = 2000;
+const TICKS_MS = [2000, 1000, 500, 250, 125];
+/** Shorter ticks let a busy server lose its place in the ensemble, so only a short session gets them. */
+const ROBUST_TICK_MS = 250;
+const SYNC_LIMIT = 4;
+/** As with the usual ticks: the time to copy a snapshot, and the longest session of other clients. */
+const INIT_MS = 20_000;
+const MAX_SESSION_MS = 40_000;
+/** Servers wait 200 ms for late votes, and then synchronize. */
+const ELECTION_MS = 500;
+const RECONNECT_MS = 200;
+
+/** Whether stopping fits into the lease while ZooKeeper works. */
+export function leavesTimeToStop(terms: LeaseTerms, needs: StopNeeds): boolean {
+  return terms.sessionTimeoutMs >= 2 * terms.tickTimeMs &&
+    reservedMs(terms, needs) <= longestStopGrace(terms);
+}
+
+/**
+ * The timing with the shortest session from `minSessionMs` on that survives the loss of ZooKeeper's leader. It has the
+ * longest ticks that fit, which cause the fewest writes and tolerate the longest delays.
+ */
+export function deriveTiming(
+  minSessionMs: number,
+  needs: StopNeeds,
+  limits: { minTickMs?: number; maxTickMs?: number; minSyncMs?: number } = {},
+): Timing {
+  const { minTickMs = 0, maxTickMs = Infinity, minSyncMs = 0 } = limits;
+  for (let sessionTimeoutMs = minSessionMs;; sessionTimeoutMs = nextSecond(sessionTimeoutMs)) {
+    const timing = ticksFor(sessionTimeoutMs)
+      .map((tickMs) => Math.max(minTickMs, Math.min(tickMs, maxTickMs)))
+      .map((tickTimeMs): Timing => ({
+        sessionTimeoutMs,
+        tickTimeMs,
+        syncLimit: Math.max(SYNC_LIMIT, Math.ceil(minSyncMs / tickTimeMs)),
+        initLimit: Math.max(USUAL_TIMING.initLimit, Math.ceil(INIT_MS / tickTimeMs)),
+        maxSessionTimeoutMs: Math.ceil(Math.max(MAX_SESSION_MS, sessionTimeoutMs)),
+      }))
+      .find((timing) => outageMs(timing) <= toleratedMs(timing, needs));
+    if (timing !== undefined) return timing;
+  }
+}
+
+export function nextSecond(ms: number): number {
+  return Math.floor(ms / 1000 + 1) * 1000;
+}
+
+export function zooCfgTiming(timing: Timing): string[] {
+  const { tickTimeMs, initLimit, syncLimit, maxSessionTimeoutMs } = timing;
+  return [
+    `tickTime=${tickTimeMs}`,
+    `initLimit=${initLimit}`,
+    `syncLimit=${syncLimit}`,
+    ...maxSessionTimeoutMs ? [`maxSessionTimeout=${maxSessionTimeoutMs}`] : [],
+  ];
+}
+
+/** Warns if the silent loss of the host of ZooKeeper's leader would stop the command on another host. */
+export function checkFailoverTiming({ loaded, masters, zooCfg }: Installation): Problem[] {
+  const { zookeeper, service, jobmanager: { command } } = loaded.configuration;
+  const lease = summarizeLease(loaded, zooCfg);
+  const serverHosts = new Set(zooCfg?.servers.map(({ host }) => hostKey(host)));
+  if (!command || !lease || !zooCfg || serverHosts.size < 3) return [];
+  // Failsafe mode bridges the election, unless a master is lost, too.
+  if (zookeeper.isFailsafe && !masters.some(({ host }) => serverHosts.has(hostKey(host)))) {
+    return [];
+  }
+  const terms = { sessionTimeoutMs: lease.sessionTimeoutMs, tickTimeMs: zookeeper.tickTimeMs };
+  const needs: StopNeeds = {
+    stopGraceMs: command.stopGraceMs,
+    afterStopMs: command.afterStop?.timeoutMs ?? 0,
+    hasVirtualIp: service.virtualIps !== undefined,
+  };
+  const syncLimit = Number(zooCfg.settings.get("syncLimit") ?? USUAL_TIMING.syncLimit);
+  const neededMs = Math.round(outageMs({ ...terms, tickTimeMs: zooCfg.tickTimeMs, syncLimit }));
+  const leftMs = Math.round(Math.max(0, toleratedMs(terms, needs)));
+  if (neededMs <= leftMs) return [];
+  const hasOwnGrace = loaded.places.has(KEYS.jobmanagerStopGrace.name);
+  const message =
+    "if the host of ZooKeeper's leader fails, a healthy command on another host can be stopped: " +
+    `ZooKeeper is unavailable for up to ${neededMs} ms, and the lease allows ${leftMs} ms; ` +
+    advice(terms, hasOwnGrace ? needs : { ...needs, stopGraceMs: undefined }, zooCfg);
+  return [{ file: zooCfg.file, key: "syncLimit", message }];
+}
+
+/** Ticks only get shorter, and first on the servers: masters must never count on shorter ones than the servers have. */
+function advice(terms: LeaseTerms, needs: StopNeeds, { tickTimeMs, settings }: ZooCfg): string {
+  const timing = deriveTiming(terms.sessionTimeoutMs, needs, {
+    maxTickMs: Math.min(tickTimeMs, terms.tickTimeMs),
+    // During the change, restarted servers follow a leader that still pings every half of an old tick.
+    minSyncMs: tickTimeMs,
+  });
+  const oldMaxMs = Number(settings.get("maxSessionTimeout")) || 20 * tickTimeMs;
+  const maxSessionTimeoutMs = Math.max(timing.maxSessionTimeoutMs!, oldMaxMs);
+  const lines = zooCfgTiming({ ...timing, maxSessionTimeoutMs });
+  return `first write ${lines.join(", ")} into zoo.cfg on all hosts and run ` +
+    `masterd rolling-restart --zookeeper; only then write ${KEYS.tickTime.name}: ${timing.tickTimeMs} ms and ` +
+    `${KEYS.sessionTimeout.name}: ${timing.sessionTimeoutMs} ms on all hosts and run masterd rolling-restart`;
+}
+
+function ticksFor(sessionTimeoutMs: number): number[] {
+  const ticks = TICKS_MS.filter((tickMs) => SYNC_LIMIT * tickMs <= sessionTimeoutMs / 4);
+  return ticks.filter((tickMs, index) => index === 0 || tickMs >= ROBUST_TICK_MS);
+}
+
+/**
+ * Followers notice a silent leader after `syncLimit` ticks. While they elect another, a client may wait for the lost
+ * server once, for a quarter of its session timeout.
+ */
+function outageMs(timing: Omit<Timing, "initLimit">): number {
+  const { sessionTimeoutMs, tickTimeMs, syncLimit } = timing;
+  return syncLimit * tickTimeMs + Math.max(ELECTION_MS, sessionTimeoutMs / 4) + RECONNECT_MS;
+}
+
+/** How long a leader serves without ZooKeeper. */
+function toleratedMs(terms: LeaseTerms, needs: StopNeeds): number {
+  return leaseBudget(terms).heldMs - reservedMs(terms, needs);
+}
+
+function reservedMs({ sessionTimeoutMs }: LeaseTerms, needs: StopNeeds): number {
+  const { stopGraceMs = sessionTimeoutMs / 4, afterStopMs, hasVirtualIp } = needs;
+  return Math.max(stopGraceMs + afterStopMs, hasVirtualIp ? UNUSABLE_LEASE_MS : 0);
+}

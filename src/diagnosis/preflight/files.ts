@@ -1,0 +1,163 @@
+import { fileURLToPath } from "node:url";
+import type { Argv, Hook } from "../../supervisor/command_options.ts";
+import type { Problem } from "../../config/config_error.ts";
+import type { Key } from "../../config/key.ts";
+import { KEYS } from "../../config/keys.ts";
+import {
+  type CommandUser,
+  findUser,
+  requirePrivileges,
+} from "../../supervisor/launch/command_user.ts";
+import { findProgramProblem } from "../../supervisor/launch/program_check.ts";
+import { readCredentials } from "../../net/tls/files.ts";
+import type { TokenRole } from "../../auth/tokens.ts";
+import { readTokens } from "../../api/access/token_file.ts";
+import { StartError } from "../../base/start_error.ts";
+import type { LocalHostTest } from "./hosts.ts";
+import type { Installation } from "./installation.ts";
+
+/** Something that a daemon needs, and the reason if it cannot be used. */
+interface Need {
+  readonly key: Key<unknown>;
+  readonly value: string;
+  readonly problem: Promise<string | undefined>;
+}
+
+/**
+ * Finds files, directories and programs that the daemons of this host need and cannot use. Another host may
+ * have what is missing here, so nothing is checked if no daemon runs on this one.
+ */
+export async function checkFiles(
+  installation: Installation,
+  options: { isLocal: LocalHostTest; signal?: AbortSignal },
+): Promise<Problem[]> {
+  const { loaded: { configuration, places }, masters, workers } = installation;
+  const { isLocal } = options;
+  const hasMaster = configuration.highAvailability.mode.kind === "none" ||
+    masters.some(({ host }) => isLocal(host));
+  const hasWorker = workers.some(({ host }) => isLocal(host));
+  const roles: TokenRole[] = [];
+  if (workers.length > 0) roles.push("worker");
+  if (hasMaster && configuration.isReadProtected) roles.push("read");
+  const needs = [
+    ...(hasMaster ? masterNeeds(installation, options) : []),
+    ...(hasWorker ? workerNeeds(installation, options) : []),
+    ...(hasMaster || hasWorker ? commonNeeds(installation, roles) : []),
+  ];
+  const problems = await Promise.all(needs.map(async ({ key: { name: key }, value, problem }) => {
+    const message = await problem;
+    return message === undefined ? [] : [{ ...places.get(key), key, value, message }];
+  }));
+  return problems.flat();
+}
+
+function masterNeeds(installation: Installation, options: { signal?: AbortSignal }): Need[] {
+  const { highAvailability: { mode }, jobmanager: { command } } = installation.loaded.configuration;
+  const needs: Need[] = [];
+  const addProgram = (key: Key<unknown>, argv: Argv) => {
+    needs.push(programNeed(key, argv, { installation, userName: command?.user, ...options }));
+  };
+  const addHook = (key: Key<unknown>, hook: Hook | undefined) => {
+    if (hook !== undefined) needs.push(programNeed(key, hook.argv, { installation, ...options }));
+  };
+  addHook(KEYS.jobmanagerBeforeStart, command?.beforeStart);
+  addHook(KEYS.jobmanagerAfterStop, command?.afterStop);
+  // A before-start hook may mount these programs.
+  if (command !== undefined && command.beforeStart === undefined) {
+    addProgram(KEYS.jobmanagerCommand, command.argv);
+    if (command.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
+  }
+  if (command?.ready?.kind === "http" && command.ready.caFile !== undefined) {
+    const { caFile } = command.ready;
+    const problem = Promise.try(() => void readCredentials({ caFile }))
+      .catch((error: Error) => error.message);
+    needs.push({ key: KEYS.jobmanagerReadyCaFile, value: caFile, problem });
+  }
+  if (command?.user !== undefined) {
+    const problem = findUser(command.user).then(() => undefined, (error: Error) => error.message);
+    needs.push({ key: KEYS.jobmanagerUser, value: command.user, problem });
+  }
+  if (mode.kind === "module" && mode.specifier.startsWith("file:")) {
+    const path = fileURLToPath(mode.specifier);
+    needs.push({ key: KEYS.highAvailability, value: path, problem: fileProblem(path) });
+  }
+  return needs;
+}
+
+function workerNeeds(installation: Installation, options: { signal?: AbortSignal }): Need[] {
+  const { command } = installation.loaded.configuration.taskmanager;
+  if (command === undefined) return [];
+  return [programNeed(KEYS.taskmanagerCommand, command.argv, { installation, ...options })];
+}
+
+function commonNeeds(
+  { loaded: { configuration } }: Installation,
+  roles: readonly TokenRole[],
+): Need[] {
+  const { tokenFile, env: { pidDir, logDir } } = configuration;
+  return [
+    { key: KEYS.pidDir, value: pidDir, problem: directoryProblem(pidDir) },
+    { key: KEYS.logDir, value: logDir, problem: directoryProblem(logDir) },
+    ...(tokenFile === undefined
+      ? []
+      : [{ key: KEYS.tokenFile, value: tokenFile, problem: tokenProblem(tokenFile, roles) }]),
+  ];
+}
+
+function programNeed(
+  key: Key<unknown>,
+  [program]: Argv,
+  { installation: { homeDir }, userName, signal }: {
+    installation: Installation;
+    userName?: string;
+    signal?: AbortSignal;
+  },
+): Need {
+  const problem = usableUser(userName)
+    .then((user) => findProgramProblem(program, { cwd: homeDir, user, signal }))
+    .then((fact) =>
+      fact && `cannot run ${program}: ${fact}; install it, or write the absolute path of a program`
+    );
+  return { key, value: program, problem };
+}
+
+/** Undefined unless this process can act as the user; other checks say why. */
+async function usableUser(name: string | undefined): Promise<CommandUser | undefined> {
+  const user = name === undefined ? undefined : await findUser(name).catch(() => undefined);
+  return user && await requirePrivileges(user).then(() => user, () => undefined);
+}
+
+async function tokenProblem(
+  path: string,
+  roles: readonly TokenRole[],
+): Promise<string | undefined> {
+  try {
+    for (const role of [undefined, ...roles]) await readTokens(path, role);
+  } catch (error) {
+    if (!(error instanceof StartError)) throw error;
+    return error.message;
+  }
+}
+
+async function fileProblem(path: string): Promise<string | undefined> {
+  const info = await statOf(path);
+  if (info === undefined) return `${path} does not exist; write the path of a module`;
+  return info.isFile ? undefined : `${path} is not a file; write the path of a module`;
+}
+
+/** A directory that does not exist yet is created at the start. */
+async function directoryProblem(path: string): Promise<string | undefined> {
+  const info = await statOf(path);
+  if (info === undefined || info.isDirectory) return undefined;
+  return `${path} is not a directory; write the path of a directory`;
+}
+
+async function statOf(path: string): Promise<Deno.FileInfo | undefined> {
+  try {
+    return await Deno.stat(path);
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    // For example, a parent is a file, or this user has no permission: the daemon would fail in the same way.
+    throw error;
+  }
+}

@@ -1,0 +1,181 @@
+import { ConfigError, type Place, type Problem } from "../../config/config_error.ts";
+import type { LoadedConfiguration } from "../../config/read_configuration.ts";
+import { KEYS } from "../../config/keys.ts";
+import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
+import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
+import { UNUSABLE_LEASE_MS } from "../../supervisor/virtual_ip/addresses.ts";
+import type { Findings } from "./installation.ts";
+
+const SESSION_TIMEOUT = KEYS.sessionTimeout.name;
+const TICK_TIME = KEYS.tickTime.name;
+const STOP_GRACE = KEYS.jobmanagerStopGrace.name;
+
+type Loaded = Pick<LoadedConfiguration, "configuration" | "places">;
+
+/**
+ * The longest stop grace period that fits into a lease. The command gets SIGTERM this long before the lease ends,
+ * and in normal operation the lease falls to `heldMs` before each renewal: a longer grace period would stop a
+ * healthy command. A sixth is reserved for the response time of ZooKeeper. With that, the default, a quarter of
+ * the session timeout, fits for every tick time.
+ */
+export function longestStopGrace(terms: LeaseTerms): number {
+  return Math.max(0, leaseBudget(terms).heldMs * 5 / 6);
+}
+
+/** Checks the durations that determine the lease; without ZooKeeper there is no lease. */
+export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
+  const report = { problems: [] as Problem[], warnings: [] as Problem[] };
+  if (!isZooKeeper(loaded)) return report;
+  const granted = grantedTerms(loaded.configuration.zookeeper, zooCfg);
+  checkTicks(loaded, granted, report);
+  checkStopGrace(loaded, granted, report);
+  checkAfterStop(loaded, report);
+  checkVirtualIp(loaded, report);
+  return report;
+}
+
+/** The session that the servers grant, and the resulting lease. */
+export interface LeaseSummary {
+  readonly sessionTimeoutMs: number;
+  readonly marginMs: number;
+  readonly heldMs: number;
+  readonly longestStopGraceMs: number;
+}
+
+/** The lease that a leader of this configuration holds; undefined without ZooKeeper. */
+export function summarizeLease(loaded: Loaded, zooCfg?: ZooCfg): LeaseSummary | undefined {
+  if (!isZooKeeper(loaded)) return undefined;
+  const terms = grantedTerms(loaded.configuration.zookeeper, zooCfg);
+  const { marginMs, heldMs } = leaseBudget(terms);
+  return {
+    sessionTimeoutMs: terms.sessionTimeoutMs,
+    marginMs: Math.ceil(marginMs),
+    heldMs: Math.floor(heldMs),
+    longestStopGraceMs: Math.floor(longestStopGrace(terms)),
+  };
+}
+
+/** Servers grant sessions of 2 to 20 of their ticks, unless their zoo.cfg sets other limits. */
+function grantedTerms({ sessionTimeoutMs, tickTimeMs }: LeaseTerms, zooCfg?: ZooCfg): LeaseTerms {
+  const limit = (key: string) => {
+    const value = Number(zooCfg?.settings.get(key));
+    return value > 0 ? value : undefined;
+  };
+  const shortestMs = limit("minSessionTimeout") ?? 2 * tickTimeMs;
+  const longestMs = limit("maxSessionTimeout") ?? 20 * tickTimeMs;
+  const grantedMs = Math.max(shortestMs, Math.min(sessionTimeoutMs, longestMs));
+  return { sessionTimeoutMs: grantedMs, tickTimeMs };
+}
+
+/** Throws the problems of the lease durations, and returns the warnings. */
+export function requireLease(loaded: Loaded): readonly Problem[] {
+  const { problems, warnings } = checkLease(loaded);
+  if (problems.length > 0) throw new ConfigError(problems);
+  return warnings;
+}
+
+/** Compares the configured tick time with that of zoo.cfg. */
+export function checkServerTicks(loaded: Loaded, zooCfg: ZooCfg): Problem[] {
+  const { tickTimeMs } = loaded.configuration.zookeeper;
+  if (!isZooKeeper(loaded) || zooCfg.tickTimeMs <= tickTimeMs) return [];
+  const message = `ticks of ${zooCfg.tickTimeMs} ms are longer than ${TICK_TIME}, ` +
+    `${tickTimeMs} ms, with which leases are calculated: a leader could rely on its lease for ` +
+    `too long; set ${TICK_TIME} to ${zooCfg.tickTimeMs} ms`;
+  return [{ file: zooCfg.file, key: "tickTime", message }];
+}
+
+function isZooKeeper({ configuration }: Loaded): boolean {
+  return configuration.highAvailability.mode.kind === "zookeeper";
+}
+
+interface Collected {
+  readonly problems: Problem[];
+  readonly warnings: Problem[];
+}
+
+function checkTicks(
+  { configuration, places }: Loaded,
+  granted: LeaseTerms,
+  { problems, warnings }: Collected,
+): void {
+  const { sessionTimeoutMs, tickTimeMs } = configuration.zookeeper;
+  const tickPlace = places.get(TICK_TIME);
+  const facts = `servers with ticks of ${tickTimeMs} ms grant sessions of ${2 * tickTimeMs} ms ` +
+    `to ${20 * tickTimeMs} ms, and ${SESSION_TIMEOUT} is ${sessionTimeoutMs} ms`;
+  if (sessionTimeoutMs < 2 * tickTimeMs && tickPlace !== undefined) {
+    const advice = `write at most ${Math.floor(sessionTimeoutMs / 2)} ms, as in the servers' ` +
+      `zoo.cfg, or a session timeout of at least ${2 * tickTimeMs} ms`;
+    problems.push({ ...tickPlace, key: TICK_TIME, message: `${facts}; ${advice}` });
+  } else if (sessionTimeoutMs < 2 * tickTimeMs) {
+    const advice = `they will raise it to ${2 * tickTimeMs} ms; write that, or give the servers ` +
+      `a smaller tickTime and set ${TICK_TIME} to the same`;
+    const place = places.get(SESSION_TIMEOUT);
+    warnings.push({ ...place, key: SESSION_TIMEOUT, message: `${facts}: ${advice}` });
+  } else if (sessionTimeoutMs > granted.sessionTimeoutMs && tickPlace !== undefined) {
+    const advice = `they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
+      "maxSessionTimeout allows more";
+    warnings.push({ ...tickPlace, key: TICK_TIME, message: `${facts}: ${advice}` });
+  }
+}
+
+function checkStopGrace(loaded: Loaded, granted: LeaseTerms, findings: Collected): void {
+  const { zookeeper, jobmanager: { command } } = loaded.configuration;
+  if (command === undefined) return;
+  const { stopGraceMs } = command;
+  const place = placeOfGrace(loaded);
+  if (stopGraceMs > longestStopGrace(zookeeper)) {
+    const message = `${graceFacts(stopGraceMs, zookeeper)}, or a longer ${SESSION_TIMEOUT}`;
+    findings.problems.push({ ...place, key: STOP_GRACE, message });
+    return;
+  }
+  if (stopGraceMs <= longestStopGrace(granted)) return;
+  const message = "if the servers shorten the session timeout to 20 ticks: " +
+    `${graceFacts(stopGraceMs, granted)}, or set the servers' maxSessionTimeout`;
+  findings.warnings.push({ ...place, key: STOP_GRACE, message });
+}
+
+/** The hook runs after the grace period, and must end before the lease. */
+function checkAfterStop({ configuration, places }: Loaded, { problems }: Collected): void {
+  const { zookeeper, jobmanager: { command } } = configuration;
+  if (command?.afterStop === undefined) return;
+  const { stopGraceMs, afterStop: { timeoutMs } } = command;
+  const leftMs = Math.floor(longestStopGrace(zookeeper) - stopGraceMs);
+  // A grace period that is too long by itself has its own message.
+  if (leftMs < 0 || timeoutMs <= leftMs) return;
+  const { name: key } = KEYS.jobmanagerAfterStopTimeout;
+  const message =
+    `${timeoutMs} ms do not fit into a lease after a stop grace period of ${stopGraceMs} ms; ` +
+    `write at most ${leftMs} ms, a shorter ${STOP_GRACE}, or a longer ${SESSION_TIMEOUT}`;
+  problems.push({ ...places.get(key) ?? places.get(KEYS.jobmanagerAfterStop.name), key, message });
+}
+
+/** Like the grace period, the time in which the kernel removes the address must fit into the lease. */
+function checkVirtualIp({ configuration, places }: Loaded, { problems }: Collected): void {
+  const { zookeeper, service } = configuration;
+  const fits = (sessionTimeoutMs: number) =>
+    longestStopGrace({ ...zookeeper, sessionTimeoutMs }) >= UNUSABLE_LEASE_MS;
+  if (service.virtualIps === undefined || fits(zookeeper.sessionTimeoutMs)) return;
+  let seconds = Math.ceil(zookeeper.sessionTimeoutMs / 1000);
+  while (!fits(seconds * 1000)) seconds++;
+  const { name: key } = KEYS.virtualIp;
+  const message =
+    `the lease is too short: the kernel needs its last ${UNUSABLE_LEASE_MS} ms to remove the address; ` +
+    `set ${SESSION_TIMEOUT} to at least ${seconds} s`;
+  problems.push({ ...places.get(key), key, message });
+}
+
+// The default grace period depends on the session timeout, so that or the tick time is the cause then.
+function placeOfGrace({ places }: Loaded): Place | undefined {
+  return [STOP_GRACE, SESSION_TIMEOUT, TICK_TIME].map((key) => places.get(key))
+    .find((place) => place !== undefined);
+}
+
+function graceFacts(stopGraceMs: number, terms: LeaseTerms): string {
+  const { sessionTimeoutMs } = terms;
+  const { marginMs, heldMs } = leaseBudget(terms);
+  const tickTimeMs = Math.min(terms.tickTimeMs, sessionTimeoutMs / 2);
+  return `${stopGraceMs} ms do not fit into a lease: with a session timeout of ` +
+    `${sessionTimeoutMs} ms, ticks of ${tickTimeMs} ms and a margin of ${Math.ceil(marginMs)} ms ` +
+    `a lease has at least ${Math.floor(heldMs)} ms left, and a sixth of that is reserved for the ` +
+    `response time of ZooKeeper; write at most ${Math.floor(longestStopGrace(terms))} ms`;
+}

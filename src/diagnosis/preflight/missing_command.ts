@@ -1,0 +1,19 @@
+import type { Problem } from "../../config/config_error.ts";
+import type { LoadedConfiguration } from "../../config/read_configuration.ts";
+import { KEYS } from "../../config/keys.ts";
+
+const { name: key } = KEYS.jobmanagerCommand;
+
+/** The advice if no command is configured. */
+export const ADD_COMMAND =
+  `To run a program on the leader, set for example ${key}: /opt/app/bin/master`;
+
+/** Warns if no command is configured. That is valid, but rarely intended. */
+export function missingCommand(
+  { configuration: { jobmanager }, places }: Pick<LoadedConfiguration, "configuration" | "places">,
+): Problem[] {
+  if (jobmanager.command !== undefined) return [];
+  const message = `is not set, so the leader runs no program. ${ADD_COMMAND}`;
+  const file = [...places.values()].find((place) => place.file !== undefined)?.file;
+  return [{ file, key, message }];
+}

@@ -1,0 +1,135 @@
+import { connect, isZkError, joinPath, type ZooKeeper } from "zookeeper";
+import { withLimit } from "../../base/async/abortable.ts";
+import type { LoadedConfiguration } from "../../config/read_configuration.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { KEYS } from "../../config/keys.ts";
+import { isForeign, readCandidates } from "../../election/candidates.ts";
+import { electionLayout } from "../../election/layout.ts";
+import { clientOptions } from "../../election/services/zookeeper_access.ts";
+import type { Findings } from "./installation.ts";
+
+const LIMIT_MS = 10_000;
+/** Requesting extreme timeouts shows the longest and the shortest session that the servers grant. */
+const LONG_SESSION_MS = 2_000_000_000;
+const SHORT_SESSION_MS = 1000;
+
+/**
+ * Compares the configuration with the ZooKeeper servers: whether the chroot of the quorum exists, whether the
+ * servers use the configured tick time, and whether another program uses the same cluster ID.
+ * @throws if no server answers in time
+ */
+export async function checkQuorum(
+  { configuration, places }: Pick<LoadedConfiguration, "configuration" | "places">,
+  options: { signal: AbortSignal },
+): Promise<Findings> {
+  const { highAvailability: { mode }, zookeeper } = configuration;
+  if (mode.kind !== "zookeeper") return { problems: [], warnings: [] };
+  const { quorum, servers, tickTimeMs } = zookeeper;
+  const addresses = servers.map(formatHostPort).join(",");
+  const chroot = quorum.slice(addresses.length);
+  const { serverTickMs, isChrootMissing, foreign } = await withLimit(async (signal) => {
+    const open = (sessionTimeoutMs: number) =>
+      connect(addresses, { ...clientOptions(zookeeper), sessionTimeoutMs, signal }).catch(
+        (error) => {
+          throw isZkError(error, "AuthFailed") ? error.cause : error;
+        },
+      );
+    const shortestMs = await grantedMs(open(SHORT_SESSION_MS));
+    await using zk = await open(LONG_SESSION_MS);
+    return {
+      serverTickMs: tickTimeOf(shortestMs, timeoutOf(zk)),
+      isChrootMissing: chroot !== "" && await zk.exists(chroot, { signal }) === undefined,
+      foreign: await findForeign(zk, chroot + zookeeper.namespace, signal),
+    };
+  }, { act: `Connecting to ZooKeeper at ${addresses}`, timeoutMs: LIMIT_MS, ...options });
+  return {
+    problems: isChrootMissing ? [missingChroot(chroot, { addresses, places })] : [],
+    warnings: [
+      ...(serverTickMs === undefined || serverTickMs === tickTimeMs
+        ? []
+        : [otherTickTime(serverTickMs, { tickTimeMs, places })]),
+      ...(foreign === undefined ? [] : [sharedClusterId(foreign, { configuration, places })]),
+    ],
+  };
+}
+
+/**
+ * The tick time of a server that grants sessions of 2 to 20 ticks, from the shortest and the longest session that
+ * it grants; undefined if its zoo.cfg sets other limits.
+ */
+export function tickTimeOf(shortestMs: number, longestMs: number): number | undefined {
+  const tickTimeMs = longestMs / 20;
+  const isDefault = shortestMs === Math.max(2 * tickTimeMs, SHORT_SESSION_MS);
+  return isDefault && Number.isInteger(tickTimeMs) ? tickTimeMs : undefined;
+}
+
+/** Returns the timeout of a session, and closes it. */
+async function grantedMs(opening: Promise<ZooKeeper>): Promise<number> {
+  await using zk = await opening;
+  return timeoutOf(zk);
+}
+
+function timeoutOf({ state }: ZooKeeper): number {
+  return state.kind === "connected" ? state.negotiatedTimeoutMs : 0;
+}
+
+/** Returns the latch node of another program, if there is one. */
+async function findForeign(
+  zk: ZooKeeper,
+  namespace: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  try {
+    const layout = electionLayout(namespace);
+    const candidates = await readCandidates(zk, layout, { signal });
+    const foreign = candidates.find(({ participant, owner }) =>
+      owner !== 0n && isForeign(participant)
+    );
+    return foreign && joinPath(layout.latch, foreign.name);
+  } catch (error) {
+    if (!isZkError(error, "NoAuth")) throw error;
+  }
+}
+
+function sharedClusterId(
+  path: string,
+  { configuration, places }: Pick<LoadedConfiguration, "configuration" | "places">,
+) {
+  const { name: key } = KEYS.clusterId;
+  const value = configuration.highAvailability.clusterId;
+  const message =
+    `another program, for example Flink, uses the ID ${value}, too (its candidate for ` +
+    `leadership is ${path}): only one of the two can lead; set a unique ID for each cluster`;
+  return { ...places.get(key), key, value, message };
+}
+
+function missingChroot(
+  chroot: string,
+  { addresses, places }: { addresses: string } & Pick<LoadedConfiguration, "places">,
+) {
+  const { name: key } = KEYS.quorum;
+  // zkCli.sh creates one level at a time.
+  const levels = chroot.slice(1).split("/").map((_, index, names) =>
+    `create /${names.slice(0, index + 1).join("/")}`
+  );
+  const message =
+    `the path ${chroot} does not exist in ZooKeeper, so no leader can be elected; create it ` +
+    `(zkCli.sh -server ${addresses.split(",")[0]}, then ${
+      levels.join(", ")
+    }), or remove it from this value`;
+  return { ...places.get(key), key, value: chroot, message };
+}
+
+function otherTickTime(
+  serverTickMs: number,
+  { tickTimeMs, places }: { tickTimeMs: number } & Pick<LoadedConfiguration, "places">,
+) {
+  const { name: key } = KEYS.tickTime;
+  const effect = serverTickMs > tickTimeMs
+    ? "a former leader could rely on its lease for too long"
+    : "leases are shorter than necessary";
+  const message =
+    `the ZooKeeper servers use a tickTime of ${serverTickMs} ms, but leases are calculated ` +
+    `with ${tickTimeMs} ms: ${effect}; write ${key}: ${serverTickMs} ms`;
+  return { ...places.get(key), key, value: `${tickTimeMs} ms`, message };
+}

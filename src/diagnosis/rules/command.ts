@@ -1,0 +1,65 @@
+import { fields } from "../../base/json_document.ts";
+import type { MasterStatus } from "../collect/master_status.ts";
+import { counted } from "../text.ts";
+
+/** The part of the leader's command status that findings use. */
+export interface CommandCondition {
+  /** `running`, `waiting`, `cooling-down`, …. */
+  kind: string;
+  /** How often it was restarted during this leadership. */
+  restarts?: number;
+  /** How it ended: `exit code 1`. */
+  lastEnd?: string;
+  /** Why the master stopped restarting it. */
+  reason?: string;
+}
+
+/** The end of a command that did not fail by itself. */
+export const STOPPED_FOR_LEASE = "stopped because the lease was not renewed in time";
+
+/** Null if no command is configured; undefined if the master does not report it. */
+export function commandOf(
+  { command }: Pick<MasterStatus, "command">,
+): CommandCondition | null | undefined {
+  if (command === null || command === undefined) return command;
+  const { kind, restarts, lastEnd, reason } = command;
+  const end = endText(fields(lastEnd));
+  return {
+    kind,
+    ...(typeof restarts === "number" ? { restarts } : {}),
+    ...(end === undefined ? {} : { lastEnd: end }),
+    ...(typeof reason === "string" ? { reason } : {}),
+  };
+}
+
+/** Why the state that a master keeps is degraded; undefined if it is not. */
+export function stateProblem({ state }: Pick<MasterStatus, "state">): string | undefined {
+  if (state?.kind !== "degraded") return undefined;
+  if (state.lastError !== undefined) return state.lastError;
+  const { brokenCount: count } = state;
+  return count > 0
+    ? `${count} of its entries ${count === 1 ? "is" : "are"} broken`
+    : "it is degraded";
+}
+
+const REASONS: Readonly<Record<string, string>> = {
+  "crash-loop": "it exited repeatedly",
+  "cannot-start": "it cannot be started",
+  "not-ready": "it was not ready in time",
+  "unhealthy": "it is not healthy",
+};
+
+/** `it gave up: it exited repeatedly; last end: exit code 1`. */
+export function commandFailure({ kind, restarts = 0, lastEnd, reason }: CommandCondition): string {
+  const gaveUp = reason === undefined ? "it gave up" : `it gave up: ${REASONS[reason] ?? reason}`;
+  const state = kind === "cooling-down" ? gaveUp : `restarted ${counted(restarts, "time")}`;
+  return lastEnd === undefined ? state : `${state}; last end: ${lastEnd}`;
+}
+
+function endText({ cause, code, signal, error }: Record<string, unknown>): string | undefined {
+  if (cause === "deadline") return STOPPED_FOR_LEASE;
+  if (typeof error === "string") return error;
+  if (typeof signal === "string") return `killed by ${signal}`;
+  if (typeof code === "number") return `exit code ${code}`;
+  return typeof cause === "string" ? cause : undefined;
+}

@@ -1,0 +1,60 @@
+import type { StandbyFiles } from "../../api/status.ts";
+import type { MasterStatus } from "../collect/master_status.ts";
+import { answering } from "../snapshot.ts";
+import { type Rule, rule, type RuleSpec } from "./finding.ts";
+
+type Master = { name: string; status: MasterStatus };
+
+/** Above this, the storage `zookeeper:` also has little room for generations. */
+const WARNING_PERCENT = 75;
+
+/** Why a change of the leader would lose files of this master, or fail. Switchovers ask only this. */
+export function filesProblem({ name, status: { state, stateAccess } }: Master): string | undefined {
+  // Earlier releases report a failed save only like this.
+  const problem = state?.files && state.lastError?.startsWith("Cannot save the files")
+    ? state.lastError
+    : stateAccess?.files?.problem;
+  return problem && `${name}: ${problem}`;
+}
+
+function standbyRule(kind: StandbyFiles["kind"], advice: string): RuleSpec<Master> {
+  return {
+    name: `files-${kind}`,
+    severity: "warning",
+    when: (snapshot) =>
+      answering(snapshot).find(({ status }) => status.stateAccess?.files?.kind === kind),
+    sentence: (master) => filesProblem(master)!,
+    advice: () => advice,
+  };
+}
+
+/** Rules for the files that follow the leader. Failed saves are part of `state-degraded`. */
+export const FILES_RULES: readonly Rule[] = [
+  rule(standbyRule(
+    "originals",
+    "To use these files, stop the masters and run `masterd state save` on that host. Otherwise move them away",
+  )),
+  rule(
+    standbyRule(
+      "unrestorable",
+      "Fix this on that host: it could not restore the files, and so cannot take over",
+    ),
+  ),
+  rule(standbyRule(
+    "unlisted",
+    "List the same paths on all masters. To discard the saved files of this path, run `masterd switchover --force`",
+  )),
+  rule({
+    name: "files-near-limit",
+    severity: "warning",
+    // Raising the limit takes a rolling restart.
+    isTolerated: true,
+    when: (snapshot) =>
+      answering(snapshot).map(({ status }) => status.state?.files?.limitPercent ?? 0)
+        .find((percent) => percent >= WARNING_PERCENT),
+    sentence: (percent) => `The saved files have reached ${percent} % of their limit`,
+    advice: () =>
+      "Saves fail at 64 MiB, at 20,000 files, and at half of masterd.storage.zookeeper.max-size: " +
+      "reduce the files, or raise that key",
+  }),
+];

@@ -1,0 +1,174 @@
+import { ADD_COMMAND } from "../preflight/missing_command.ts";
+import {
+  answering,
+  type ClusterSnapshot,
+  leaderName,
+  publishedLeader,
+  standbys,
+  withEpoch,
+} from "../snapshot.ts";
+import { counted, listed } from "../text.ts";
+import { stateProblem } from "./command.ts";
+import { type Rule, rule, some } from "./finding.ts";
+import { blindStandbys, describeBlind, sharingNote } from "./standby_state.ts";
+
+/** Findings about the state storage, and about this host. */
+export const HOST_RULES: readonly Rule[] = [
+  rule({
+    name: "web-ui-port-taken",
+    severity: "critical",
+    kind: "master-foreign",
+    onlyWarns: hasLeader,
+    when: ({ host, masters }) => {
+      const here = host?.takenPorts ?? [];
+      const elsewhere = masters.flatMap(({ name, isListed, answer }) =>
+        isListed && answer.kind === "foreign" && !here.some(({ master }) => master === name)
+          ? [{ master: name, fact: answer.fact }]
+          : []
+      );
+      return some<TakenPort>([...here, ...elsewhere]);
+    },
+    sentence: (taken) => `Other programs use web UI ports: ${listed(taken.map(takenPort))}`,
+    advice: () =>
+      "Stop that program (`ss -ltnp` shows it), or give the master another port in " +
+      "conf/masters; then start the master",
+    explains: ["masters-missing"],
+  }),
+  rule({
+    name: "port-range-full",
+    severity: "critical",
+    onlyWarns: hasLeader,
+    when: ({ host }) => some(host?.fullRanges ?? []),
+    sentence: (full) =>
+      listed(
+        full.map(({ key, range, free, needed }) =>
+          `${key} (${range}) has ${
+            free === 0 ? "no free port" : `only ${free} free`
+          } on this host, ` +
+          `but ${counted(needed, "master")} must still start`
+        ),
+      ),
+    advice: () =>
+      "Widen the range, or stop the programs that use its ports (`ss -ltnp` shows them); " +
+      "then start the master",
+    explains: ["masters-missing"],
+  }),
+  rule({
+    name: "state-degraded",
+    severity: "critical",
+    when: (snapshot) =>
+      some(answering(snapshot).filter(({ status }) => stateProblem(status) !== undefined)),
+    // A storage that fails is critical, whether the leader or doctor finds that out.
+    onlyWarns: (masters) => masters.every(({ status }) => status.state?.lastError === undefined),
+    sentence: (masters) =>
+      listed(
+        masters.map(({ name, status }) =>
+          `${name} reports a problem with its state: ${stateProblem(status)}`
+        ),
+      ),
+    advice: (masters) =>
+      masters.some(({ status: { state } }) => state?.files && state.lastError)
+        ? "Fix this now: switchovers are refused, and a failover goes back to the last save"
+        : "Run `masterd state fsck` to list the broken entries",
+  }),
+  rule({
+    name: "storage-unreachable",
+    severity: "critical",
+    when: ({ storage }) => storage?.problem?.kind === "unreachable" ? storage : undefined,
+    sentence: ({ url, problem }) => `The storage ${url} is unreachable from here: ${problem!.text}`,
+    advice: () =>
+      "The leader keeps running, but cannot write state, and the next leader cannot read it: " +
+      "make the storage available, or correct high-availability.storageDir",
+  }),
+  rule({
+    name: "wrong-storage",
+    severity: "critical",
+    when: ({ storage }) => storage?.problem?.kind === "wrong" ? storage.problem.text : undefined,
+    sentence: (text) => text,
+    advice: () => "Compare high-availability.storageDir on all hosts, and check that it is mounted",
+  }),
+  rule({
+    name: "storage-failing",
+    severity: "critical",
+    when: ({ storage }) => storage?.problem?.kind === "failing" ? storage : undefined,
+    sentence: ({ url, problem }) => `The storage ${url} fails: ${problem!.text}`,
+    advice: () => "Free space, or correct the permissions; then check it with `masterd state fsck`",
+  }),
+  rule({
+    name: "state-unreadable",
+    severity: "warning",
+    when: (snapshot) => blindStandbys(snapshot, { isNeeded: true }),
+    sentence: describeBlind,
+    advice: () =>
+      "Fix this before the leader fails: its successor could not use the state, and would not lead at all if " +
+      "masterd.state.required names an entry",
+  }),
+];
+
+/** What only doctor knows comes last, so that it does not displace the verdict of the other views. */
+export const LAST_RULES: readonly Rule[] = [
+  rule({
+    name: "disk-full",
+    severity: "warning",
+    when: ({ host }) => some(host?.fullDisks ?? []),
+    sentence: (disks) =>
+      "This host is running out of disk space: " +
+      listed(disks.map(({ path, freeMiB }) => `${freeMiB} MiB free at ${path}`)),
+    advice: () => "Free space: a master that cannot write its session file does not start",
+  }),
+  rule({
+    name: "doubtful-configuration",
+    severity: "warning",
+    when: ({ host }) => some(host?.warnings ?? []),
+    sentence: (warnings) =>
+      `The configuration of this host has ${counted(warnings.length, "warning")}: ` +
+      listed(warnings),
+    advice: () => "Run `masterd check-config` to see all of them",
+  }),
+  rule({
+    name: "missing-protection",
+    severity: "warning",
+    when: ({ host }) => some(host?.unprotected ?? []),
+    sentence: (settings) =>
+      `The configuration enables protection that masterd does not provide: ${listed(settings)}`,
+    advice: () => "Protect the cluster by other means, then remove these lines",
+  }),
+  rule({
+    name: "well",
+    severity: "ok",
+    when: (snapshot) => snapshot,
+    sentence: (snapshot) => {
+      const leader = { name: leaderName(snapshot) ?? "nobody", ...publishedLeader(snapshot) };
+      const command = runsNoCommand(snapshot) ? " but runs no command" : "";
+      const { length: count } = standbys(snapshot);
+      const others = count === 0
+        ? "there is no standby"
+        : `${count === 1 ? "one standby" : `${count} standbys`} can take over`;
+      return `All is well: ${withEpoch(leader)} leads${command}, and ${others}`;
+    },
+    advice: (snapshot) => runsNoCommand(snapshot) ? ADD_COMMAND : sharingNote(snapshot),
+  }),
+];
+
+/** `port` on this host, or `fact` about the program that answers on another host. */
+interface TakenPort {
+  master: string;
+  port?: number;
+  fact?: string;
+}
+
+function takenPort({ master, port, fact }: TakenPort): string {
+  return fact === undefined
+    ? `port ${port} of master ${master}, by a program on this host that is not a master or hangs`
+    : `that of master ${master} (${fact})`;
+}
+
+/** While another master leads, a master that cannot start is as severe as any missing one. */
+function hasLeader(_: unknown, snapshot: ClusterSnapshot): boolean {
+  return leaderName(snapshot) !== undefined;
+}
+
+function runsNoCommand(snapshot: ClusterSnapshot): boolean {
+  const leader = leaderName(snapshot);
+  return answering(snapshot).some(({ name, status }) => name === leader && status.command === null);
+}

@@ -1,0 +1,60 @@
+import type { ClientOptions, SessionCredentials, ZooKeeper } from "zookeeper";
+import type { LatestValue } from "../../base/async/latest_value.ts";
+import type { CampaignOptions } from "../campaign.ts";
+import type { FailsafeMember } from "../failsafe/member.ts";
+import type { Peers } from "../failsafe/messages.ts";
+import type { HeartbeatObserver } from "../heartbeat.ts";
+import type { LeaderInformation, Leadership } from "../leadership.ts";
+import type { Logger } from "../../base/log/logger.ts";
+
+/** The connection to ZooKeeper; `none` if ZooKeeper is not used. */
+export type ConnectionState =
+  | { kind: "none" }
+  | { kind: "connecting"; lastError?: string }
+  | { kind: "connected"; sessionId: string; server: string; sessionTimeoutMs: number }
+  | { kind: "suspended"; sessionId: string; lastError?: string; lastZxid?: string }
+  | { kind: "lost"; lastError?: string };
+
+/** Receives the events of a session; must not throw. */
+export interface SessionObserver extends HeartbeatObserver {
+  /** The connection was lost. The session may survive. */
+  connectionLost(): void;
+}
+
+/** Provides the current session as soon as it is connected. */
+export interface SessionSource {
+  connected(signal: AbortSignal): Promise<ZooKeeper>;
+}
+
+export type Candidacy = Pick<CampaignOptions, "participant" | "onQueued" | "signal">;
+
+/** Elects and finds the leader, with ZooKeeper, without high availability, or with a module. */
+export interface HighAvailabilityServices extends AsyncDisposable {
+  /** The connection to ZooKeeper, for status and logs. */
+  readonly connection: LatestValue<ConnectionState>;
+  /** The current session, for other data in ZooKeeper; absent if ZooKeeper is not used. */
+  readonly zookeeper?: SessionSource;
+  /** Why ZooKeeper rejects the heartbeats, without which there is no lease. */
+  readonly leaseProblem?: string;
+  /** Gives promises to a leader in failsafe mode; only masters with ZooKeeper have it. */
+  readonly member?: FailsafeMember;
+  /** Waits until this candidate is elected. `participant` is its public name, `host:port`. */
+  campaign(options: Candidacy): Promise<Leadership>;
+  /** The current leader and each change; undefined while there is none. */
+  followLeader(options: { signal: AbortSignal }): AsyncIterable<LeaderInformation | undefined>;
+}
+
+/** Options for opening the services. */
+export interface OpenOptions {
+  logger: Logger;
+  signal: AbortSignal;
+  /** Called with each new session, before it can take part in an election; must not throw. */
+  onSession?: (credentials: SessionCredentials) => void;
+  observer?: SessionObserver;
+  /** What a master needs for failsafe mode. */
+  master?: { participant: string; peers: Peers; masterCount: number };
+  /** Replaces the configured TCP or TLS connections to ZooKeeper. */
+  openSocket?: ClientOptions["openSocket"];
+  /** The start time that this process reports; now by default. */
+  startedAt?: Date;
+}

@@ -1,0 +1,50 @@
+import { lookup } from "node:dns";
+import { abortable } from "../base/async/abortable.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import { connectTcp } from "./tls/socket.ts";
+
+/**
+ * Connects to the first address of a host name that accepts. `Deno.connect` tries only one address, for
+ * example ::1 for `localhost`, while a service may listen on 127.0.0.1.
+ */
+export async function connect(
+  { hostname, port }: { hostname: string; port: number },
+  options: { signal: AbortSignal },
+): Promise<Deno.TcpConn> {
+  const { signal } = options;
+  const addresses = await abortable(resolve(hostname), signal);
+  const open = (hostname: string, signal: AbortSignal) => connectTcp({ hostname, port, signal });
+  return await connectFirst(addresses, open, { signal });
+}
+
+/** Connects to all addresses at the same time, and keeps the first connection. */
+export async function connectFirst<Connection extends { close(): void }>(
+  addresses: readonly string[],
+  open: (address: string, signal: AbortSignal) => Promise<Connection>,
+  { signal }: { signal: AbortSignal },
+): Promise<Connection> {
+  const done = new AbortController();
+  using either = new AnySignal([signal, done.signal]);
+  const attempts = addresses.map((address) => open(address, either.signal));
+  const first = await Promise.any(attempts).catch((error: AggregateError) => error);
+  done.abort();
+  const settled = await Promise.allSettled(attempts);
+  for (const attempt of settled) {
+    if (attempt.status === "fulfilled" && attempt.value !== first) attempt.value.close();
+  }
+  if (!(first instanceof AggregateError)) return first;
+  signal.throwIfAborted();
+  // Prefers other errors, because it is normal that one address of localhost refuses connections.
+  const isRefusal = (error: unknown) => error instanceof Deno.errors.ConnectionRefused;
+  throw first.errors.find((error) => !isRefusal(error)) ?? first.errors[0];
+}
+
+/** All IP addresses of a host name. */
+export function resolve(hostname: string): Promise<string[]> {
+  return new Promise((resolve, reject) => {
+    lookup(hostname, { all: true }, (error, addresses) => {
+      if (error !== null) reject(error);
+      else resolve(addresses.map(({ address }) => address));
+    });
+  });
+}

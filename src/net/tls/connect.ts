@@ -1,0 +1,107 @@
+import { isIP } from "node:net";
+import process from "node:process";
+import { abortable } from "../../base/async/abortable.ts";
+import { CHECKS_CLIENT_CERTIFICATES, closedInHandshake, explainTlsError } from "./errors.ts";
+import { readCredentials, type TlsFiles } from "./files.ts";
+import { type PeerRules, verifyPeer } from "./peer.ts";
+import { type ByteSocket, connectTcp, NodeSocket, plainSocket, TlsTransport } from "./socket.ts";
+
+export interface TlsServerAddress {
+  /** The IP address to connect to. */
+  address: string;
+  port: number;
+  /** The name that the certificate must have. */
+  serverName: string;
+}
+
+export interface TlsClientSettings extends TlsFiles, Pick<PeerRules, "fingerprint"> {
+  /** True by default. Otherwise, everyone with a certificate of the CA can pose as the server. */
+  readonly verifiesHostName?: boolean;
+}
+
+type ConnectOptions = TlsClientSettings & { signal: AbortSignal };
+
+/**
+ * Opens a TLS connection and verifies the server. With TLS 1.3, a server that refuses the certificate of
+ * the client does so afterwards: the first read fails or sees the end of the stream.
+ * @throws {TlsError} or the error of the network
+ */
+export async function connectTls(
+  server: TlsServerAddress,
+  options: ConnectOptions,
+): Promise<ByteSocket> {
+  const { caFile, certFile, fingerprint, verifiesHostName = true, signal } = options;
+  signal.throwIfAborted();
+  const isDefault = (caFile ?? certFile ?? fingerprint) === undefined && verifiesHostName;
+  try {
+    return await (isDefault ? connectWithDeno : connectWithNode)(server, options);
+  } catch (error) {
+    signal.throwIfAborted();
+    throw explainTlsError(error, { isHandshake: true });
+  }
+}
+
+/** Faster, and it follows DENO_CERT, but it supports none of the settings. */
+async function connectWithDeno(
+  { address, port, serverName }: TlsServerAddress,
+  { signal }: ConnectOptions,
+): Promise<ByteSocket> {
+  const caCerts = readCredentials({}).ca;
+  const tcp = await connectTcp({ hostname: address, port, signal });
+  const socket = await Deno.startTls(tcp, { hostname: serverName, caCerts });
+  try {
+    await abortable(socket.handshake(), signal);
+    return socket;
+  } catch (error) {
+    socket.close();
+    throw error;
+  }
+}
+
+// `rejectUnauthorized: false` with a comparison of fingerprints is no alternative for self-signed
+// certificates: Deno 2.6 then accepts a server that has only a copy of the certificate, without its key.
+async function connectWithNode(
+  { address, port, serverName }: TlsServerAddress,
+  options: ConnectOptions,
+): Promise<ByteSocket> {
+  const { fingerprint, verifiesHostName = true, signal } = options;
+  const credentials = readCredentials(options);
+  // Deno 2.6 supports only its own sockets.
+  const transport = CHECKS_CLIENT_CERTIFICATES
+    ? new TlsTransport(plainSocket(await connectTcp({ hostname: address, port, signal })))
+    : undefined;
+  const tls = process.getBuiltinModule("node:tls").connect({
+    socket: transport?.stream,
+    host: address,
+    port,
+    servername: isIP(serverName) ? undefined : serverName,
+    ...credentials,
+    rejectUnauthorized: true,
+    // verifyPeer checks the name.
+    checkServerIdentity: () => undefined,
+  });
+  if (transport === undefined) tls.prependOnceListener("connect", () => tls.setNoDelay(true));
+  const socket = new NodeSocket(tls, transport);
+  const handshake = new Promise<void>((resolve, reject) => {
+    // Deno 2.6 also announces a failed handshake, without a certificate. The error follows.
+    tls.once("secureConnect", () => tls.getPeerCertificate()?.raw !== undefined && resolve());
+    tls.once("error", reject);
+    for (const event of ["end", "close"]) tls.once(event, () => reject(closedInHandshake()));
+  });
+  try {
+    await abortable(transport?.during(handshake) ?? handshake, signal);
+    const hostName = verifiesHostName ? serverName : undefined;
+    verifyPeer(tls.getPeerCertificate(true), credentials, {
+      hostName,
+      fingerprint,
+      side: "server",
+    });
+    return socket;
+  } catch (error) {
+    // Deno 2.6 never closes a socket that is destroyed during its handshake.
+    if (transport === undefined) handshake.finally(() => socket.close()).catch(() => {});
+    else socket.close();
+    const isRefused = (error as { code?: string } | undefined)?.code === "ECONNREFUSED";
+    throw isRefused ? new Deno.errors.ConnectionRefused("Connection refused") : error;
+  }
+}

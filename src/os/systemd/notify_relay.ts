@@ -1,0 +1,74 @@
+/// <reference lib="deno.unstable" />
+import { dirname } from "node:path";
+import { withLimit } from "../../base/async/abortable.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import { type NotifySocket, openNotifySocket } from "./notify_socket.ts";
+
+const SEND_LIMIT_MS = 5000;
+/**
+ * These would make another process the main process of the unit, or need open files, which cannot be passed on.
+ */
+const DROPPED = /^(MAINPID|MAINPIDFD\w*|FDSTORE|FDSTOREREMOVE|FDNAME|FDPOLL|BARRIER)=/;
+
+/**
+ * Passes the notifications of a command on to the service manager. By default, systemd accepts them only from the main
+ * process of a unit, and that is masterd.
+ */
+export class NotifyRelay implements AsyncDisposable {
+  /** The value of NOTIFY_SOCKET for the command. */
+  readonly path: string;
+  readonly #address: string;
+  readonly #logger: Logger;
+  readonly #received: Deno.DatagramConn;
+  readonly #relaying: Promise<void>;
+  #socket: NotifySocket | undefined;
+
+  static async open(address: string, logger: Logger): Promise<NotifyRelay> {
+    const directory = await Deno.makeTempDir({ prefix: "masterd_notify_" });
+    const path = `${directory}/socket`;
+    const received = Deno.listenDatagram({ transport: "unixpacket", path });
+    // The command may run as another user.
+    await Deno.chmod(path, 0o666);
+    await Deno.chmod(directory, 0o711);
+    return new NotifyRelay(path, { address, received, logger });
+  }
+
+  private constructor(
+    path: string,
+    options: { address: string; received: Deno.DatagramConn; logger: Logger },
+  ) {
+    this.path = path;
+    this.#address = options.address;
+    this.#received = options.received;
+    this.#logger = options.logger;
+    this.#relaying = this.#relay();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#received.close();
+    await this.#relaying;
+    this.#socket?.[Symbol.dispose]();
+    await Deno.remove(dirname(this.path), { recursive: true });
+  }
+
+  async #relay(): Promise<void> {
+    for await (const [bytes] of this.#received) {
+      const lines = new TextDecoder().decode(bytes).split("\n");
+      const message = lines.filter((line) => !DROPPED.test(line)).join("\n").trim();
+      if (message !== "") await this.#send(message);
+    }
+  }
+
+  async #send(message: string): Promise<void> {
+    try {
+      await withLimit(async (signal) => {
+        this.#socket ??= await openNotifySocket(this.#address, { signal });
+        await this.#socket.send(message, { signal });
+      }, { act: "Notifying the service manager", timeoutMs: SEND_LIMIT_MS });
+    } catch (error) {
+      this.#socket?.[Symbol.dispose]();
+      this.#socket = undefined;
+      this.#logger.warn("cannot notify the service manager", { error: error as Error });
+    }
+  }
+}

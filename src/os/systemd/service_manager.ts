@@ -1,0 +1,190 @@
+import { aborted, withLimit } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import type { Environment } from "../../config/environment.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { HighAvailabilityServices } from "../../election/services/services.ts";
+import { type NotifySocket, openNotifySocket } from "./notify_socket.ts";
+
+const SEND_LIMIT_MS = 1000;
+const STATUS_INTERVAL_MS = 1000;
+/** Extends the timeout of the service manager beyond the daemon's own shutdown timeout. */
+const STOP_MARGIN_MS = 1000;
+const MAX_WATCHDOG_INTERVAL_MS = 60_000;
+/** systemd drops long messages, and the status contains addresses that other programs wrote. */
+const MAX_STATUS_LENGTH = 500;
+
+/**
+ * Notifies the service manager that started this daemon, with systemd's sd_notify protocol. Does nothing without
+ * a service manager. Only the first failure is logged.
+ */
+export class ServiceManager implements AsyncDisposable {
+  readonly #address: string | undefined;
+  readonly #watchdogIntervalMs: number | undefined;
+  readonly #logger: Logger;
+  /** The variables that must still be sent; a newer value replaces an older one. */
+  readonly #unsent = new Map<string, string>();
+  #sending: Promise<void> | undefined;
+  #socket: NotifySocket | undefined;
+  #status = "";
+  #hasFailed = false;
+
+  constructor(environment: Environment, logger: Logger) {
+    this.#address = environment.NOTIFY_SOCKET || undefined;
+    this.#watchdogIntervalMs = watchdogInterval(environment, logger);
+    this.#logger = logger;
+  }
+
+  /** Reports that the daemon is ready. Resolves when that was sent, or the first attempt failed. */
+  async ready(): Promise<void> {
+    await this.#notify({ READY: "1" });
+  }
+
+  /** Sets the status line, as `systemctl status` shows it. */
+  status(text: string): void {
+    const line = oneLine(text);
+    if (line !== this.#status) this.#unsent.set("STATUS", line);
+    this.#status = line;
+    if (this.#unsent.size > 0) this.#notify();
+  }
+
+  /** Reports a graceful shutdown, and extends the timeout of the service manager for it. */
+  stopping(options: { withinMs: number }): void {
+    const microseconds = String(Math.ceil((options.withinMs + STOP_MARGIN_MS) * 1000));
+    this.#notify({ STOPPING: "1", EXTEND_TIMEOUT_USEC: microseconds });
+    this.status("stopping");
+  }
+
+  /** Keeps the status line up to date until the signal aborts. */
+  async reportStatus(describe: () => string, signal: AbortSignal): Promise<void> {
+    if (this.#address === undefined) return await aborted(signal);
+    while (true) {
+      this.status(describe());
+      await delay(STATUS_INTERVAL_MS, { signal });
+    }
+  }
+
+  /**
+   * Sends watchdog notifications until the signal aborts, if the service manager requests them. They stop if the
+   * daemon is unhealthy or its event loop hangs; then the service manager kills it.
+   */
+  async watchdog(signal: AbortSignal, options: { isHealthy?: () => boolean } = {}): Promise<void> {
+    const { isHealthy = () => true } = options;
+    if (this.#address === undefined || this.#watchdogIntervalMs === undefined) {
+      return await aborted(signal);
+    }
+    let wasHealthy = true;
+    while (true) {
+      const healthy = isHealthy();
+      if (healthy) this.#notify({ WATCHDOG: "1" });
+      else this.#unsent.delete("WATCHDOG");
+      if (wasHealthy && !healthy) {
+        this.#logger.error("unhealthy: the service manager will kill this daemon");
+      }
+      wasHealthy = healthy;
+      await delay(this.#watchdogIntervalMs, { signal });
+    }
+  }
+
+  /** Waits for the current notification. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#sending;
+    this.#close();
+  }
+
+  #notify(variables: Readonly<Record<string, string>> = {}): Promise<void> {
+    if (this.#address === undefined) return Promise.resolve();
+    for (const [name, value] of Object.entries(variables)) this.#unsent.set(name, value);
+    return this.#sending ??= this.#sendAll(this.#address);
+  }
+
+  async #sendAll(address: string): Promise<void> {
+    let wasSent = true;
+    while (wasSent && this.#unsent.size > 0) {
+      const variables = new Map(this.#unsent);
+      this.#unsent.clear();
+      wasSent = await this.#send(variables, address);
+      if (!wasSent) this.#keep(variables);
+    }
+    this.#sending = undefined;
+  }
+
+  /** Keeps variables for the next message, unless there is a newer value. */
+  #keep(variables: ReadonlyMap<string, string>): void {
+    for (const [name, value] of variables) {
+      if (!this.#unsent.has(name)) this.#unsent.set(name, value);
+    }
+  }
+
+  async #send(variables: ReadonlyMap<string, string>, address: string): Promise<boolean> {
+    const message = [...variables].map(([name, value]) => `${name}=${value}`).join("\n");
+    try {
+      await withLimit(async (signal) => {
+        this.#socket ??= await openNotifySocket(address, { signal });
+        await this.#socket.send(message, { signal });
+      }, { act: "Notifying the service manager", timeoutMs: SEND_LIMIT_MS });
+      return true;
+    } catch (error) {
+      // A send that timed out still uses the socket.
+      this.#close();
+      this.#report(error);
+      return false;
+    }
+  }
+
+  #report(error: unknown): void {
+    if (this.#hasFailed) return;
+    this.#hasFailed = true;
+    this.#logger.warn("cannot notify the service manager", {
+      socket: this.#address,
+      error: error instanceof Error ? error : String(error),
+    });
+  }
+
+  #close(): void {
+    this.#socket?.[Symbol.dispose]();
+    this.#socket = undefined;
+  }
+}
+
+/** The interval of watchdog notifications; undefined if this process needs none. */
+function watchdogInterval(environment: Environment, logger: Logger): number | undefined {
+  const { WATCHDOG_USEC, WATCHDOG_PID } = environment;
+  if (!WATCHDOG_USEC || (WATCHDOG_PID && WATCHDOG_PID !== String(Deno.pid))) return undefined;
+  if (!/^[1-9]\d*$/.test(WATCHDOG_USEC)) {
+    logger.warn("WATCHDOG_USEC is not a number of microseconds", { value: WATCHDOG_USEC });
+    return undefined;
+  }
+  return Math.min(Number(WATCHDOG_USEC) / 1000 / 3, MAX_WATCHDOG_INTERVAL_MS);
+}
+
+/** Prevents text of other programs from adding a variable, for example `MAINPID=1` on a second line. */
+function oneLine(text: string): string {
+  return text.replace(/\p{Cc}+/gu, " ").slice(0, MAX_STATUS_LENGTH);
+}
+
+export interface ReportedDaemon {
+  services: Pick<HighAvailabilityServices, "connection">;
+  /** The status in one line. */
+  describe: () => string;
+  isHealthy?: () => boolean;
+}
+
+/** Reports readiness, status and health to the service manager. The daemon is ready when it is connected. */
+export async function reportToServiceManager(
+  manager: ServiceManager | undefined,
+  { services, describe, isHealthy }: ReportedDaemon,
+  signal: AbortSignal,
+): Promise<void> {
+  if (manager === undefined) return await aborted(signal);
+  await runTogether([
+    (signal) => manager.reportStatus(describe, signal),
+    (signal) => manager.watchdog(signal, { isHealthy }),
+    async (signal) => {
+      const isConnected = ({ kind }: { kind: string }) => kind === "connected" || kind === "none";
+      await services.connection.until(isConnected, { signal });
+      await manager.ready();
+      await aborted(signal);
+    },
+  ], signal);
+}

@@ -1,0 +1,173 @@
+import { FILE_PART_BYTES } from "../../config/sections/state_configuration.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import {
+  encodeArchive,
+  groupFiles,
+  type Manifest,
+  MAX_ARCHIVE_BYTES,
+  MAX_BYTES,
+  MAX_FILES,
+  partEntry,
+} from "./archive.ts";
+import {
+  type FileOptions,
+  fingerprint,
+  type LocalFile,
+  measure,
+  readFiles,
+} from "./local_files.ts";
+
+/** The files of one save, in memory. */
+export interface Packed {
+  manifest: Manifest;
+  /** The contents of the archives that were read, by entry name. */
+  parts: Map<string, Uint8Array>;
+  archives: Map<string, Archive>;
+}
+
+interface Archive {
+  parts: readonly string[];
+  length: number;
+  /**
+   * Two saves have read the files with the same fingerprint. After one, they may still change within
+   * the same tick of the file system's clock.
+   */
+  isSettled: boolean;
+}
+
+/** Smaller parts would cost more in the manifest than they save. */
+const MIN_PART_BYTES = 8 * 1024;
+const MAX_GROWING_FILES = 32;
+const GROWING_FOR_MS = 600_000;
+
+/** The limit of all files. In a limited storage, a save needs room next to the previous one. */
+export function maxFileBytes(maxTotalBytes = Infinity): number {
+  return Math.min(MAX_BYTES, Math.floor(maxTotalBytes / 2));
+}
+
+/**
+ * Reads files into the parts of a save, and skips those that have not changed. A file that grows gets its own
+ * archive, which is also cut where the file ended before, so that only the appended bytes are a new part.
+ */
+export class Packer {
+  readonly #maxBytes: number;
+  /** The archives of the last save, by path and fingerprint. */
+  #archives = new Map<string, Archive>();
+  #previous = new Map<string, Pick<Deno.FileInfo, "ino" | "size">>();
+  readonly #growing = new Map<string, { cuts: number[]; grownAt: number }>();
+
+  constructor(maxTotalBytes?: number) {
+    this.#maxBytes = maxFileBytes(maxTotalBytes);
+  }
+
+  /** Packs the files of each configured path as the successor of `last`. Beyond a limit, reads nothing. */
+  async pack(
+    found: ReadonlyMap<string, readonly LocalFile[]>,
+    { last, writer, ...options }: FileOptions & { last: Manifest | undefined; writer: string },
+  ): Promise<Packed> {
+    const all = [...found.values()].flat();
+    const size = measure(all);
+    if (all.length > MAX_FILES) throw new Error(`there are more than ${MAX_FILES}`);
+    if (size.bytes > this.#maxBytes) throw tooLarge(size.bytes);
+    this.#noteGrowth(all.filter(({ stat }) => stat.isFile));
+    const paths = new Map<string, (readonly string[])[]>();
+    const origins = new Map<string, string>();
+    const archives = new Map<string, Archive>();
+    const parts = new Map<string, Uint8Array>();
+    let length = 0;
+    for (const [path, files] of found) {
+      // A first leader without files must not make the next one delete the originals.
+      if (!last?.paths.has(path) && measure(files).count === 0) continue;
+      const origin = originOf(path, { last, writer });
+      if (origin !== undefined) origins.set(path, origin);
+      paths.set(path, []);
+      for (
+        const group of groupFiles(files.filter(isSupported), ({ path }) => this.#growing.has(path))
+      ) {
+        const key = `${path}\0${fingerprint(group)}`;
+        const known = this.#archives.get(key);
+        const archive = known?.isSettled
+          ? known
+          : { ...await this.#read(group, parts, options), isSettled: known !== undefined };
+        if ((length += archive.length) > MAX_ARCHIVE_BYTES) throw tooLarge(length);
+        archives.set(key, archive);
+        paths.get(path)!.push(archive.parts);
+      }
+    }
+    const manifest = {
+      paths,
+      writer,
+      origins,
+      adopted: last?.adopted,
+      savedAt: new Date().toISOString(),
+      ...size,
+    };
+    return { manifest, parts, archives };
+  }
+
+  /** Tells which archives are stored. Without any, the next save reads all files. */
+  stored(packed: Packed | undefined): void {
+    this.#archives = packed?.archives ?? new Map();
+  }
+
+  #noteGrowth(files: readonly LocalFile[]): void {
+    const now = monotonicNow();
+    for (const { path, stat: { ino, size } } of files) {
+      const before = this.#previous.get(path);
+      if (before?.ino !== ino || size <= before.size) continue;
+      const known = this.#growing.get(path);
+      if (known === undefined && this.#growing.size >= MAX_GROWING_FILES) continue;
+      // Small parts are merged once they fill a whole one.
+      const start = size - size % FILE_PART_BYTES;
+      const cuts = known?.cuts.filter((cut) => cut > start && cut <= size) ?? [];
+      if (size - (cuts.at(-1) ?? start) >= MIN_PART_BYTES) cuts.push(size);
+      this.#growing.set(path, { cuts, grownAt: now });
+    }
+    this.#previous = new Map(files.map(({ path, stat: { ino, size } }) => [path, { ino, size }]));
+    for (const [path, { grownAt }] of this.#growing) {
+      if (!this.#previous.has(path) || now - grownAt > GROWING_FOR_MS) this.#growing.delete(path);
+    }
+  }
+
+  /** Reads files into an archive, and adds its parts to `contents`. */
+  async #read(
+    files: readonly LocalFile[],
+    contents: Map<string, Uint8Array>,
+    options: FileOptions,
+  ): Promise<Omit<Archive, "isSettled">> {
+    const archive = encodeArchive(await readFiles(files, options));
+    const cuts = this.#growing.get(files[0]!.path)?.cuts ?? [];
+    const parts: string[] = [];
+    for (let start = 0; start < archive.length;) {
+      const wholeEnd = start - start % FILE_PART_BYTES + FILE_PART_BYTES;
+      const part = archive.subarray(
+        start,
+        Math.min(wholeEnd, ...cuts.filter((cut) => cut > start)),
+      );
+      const name = await partEntry(part);
+      contents.set(name, part);
+      parts.push(name);
+      start += part.length;
+    }
+    return { parts, length: archive.length };
+  }
+}
+
+/** The origin of a path in the successor of `last`; unknown if an earlier release has saved it. */
+export function originOf(
+  path: string,
+  { last, writer }: { last: Manifest | undefined; writer: string },
+): string | undefined {
+  return last?.paths.has(path) ? last.origins.get(path) : writer;
+}
+
+export function isSupported({ stat }: LocalFile): boolean {
+  return stat.isFile || stat.isDirectory;
+}
+
+function tooLarge(bytes: number): Error {
+  const limit = bytes > MAX_BYTES
+    ? `and the limit is ${MAX_BYTES / 2 ** 20} MiB`
+    : "more than half of masterd.storage.zookeeper.max-size";
+  return new Error(`they have ${Math.ceil(bytes / 2 ** 20)} MiB, ${limit}`);
+}

@@ -1,0 +1,139 @@
+import { dirname } from "node:path";
+import { withLimit } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import { findDisks } from "../../os/disk_space.ts";
+import type { StandbyFiles } from "../../api/status.ts";
+import { asError, type Logger } from "../../base/log/logger.ts";
+import { StateError } from "../errors.ts";
+import type { StateReader } from "../state_reader.ts";
+import type { Manifest } from "./archive.ts";
+import { readManifest, readSavedFiles } from "./archive_reader.ts";
+import { fingerprint, type LocalFile, measure } from "./local_files.ts";
+import { type LocalPath, nearestDirectory, wouldLoseContent } from "./local_path.ts";
+import { originalsText } from "./takeover.ts";
+
+export interface StandbyFilesOptions {
+  paths: readonly LocalPath[];
+  openReader: (signal: AbortSignal) => Promise<StateReader>;
+  isLeading: () => boolean;
+  onResult: (result: StandbyFiles | undefined) => void;
+  logger: Logger;
+}
+
+const INTERVAL_MS = 10_000;
+/** Before the first save, which may turn local files into originals, and while an operator fixes a problem. */
+const SHORT_INTERVAL_MS = 2000;
+const CHECK_LIMIT_MS = 120_000;
+const MAX_TESTED_FILES = 200;
+/** The shell asks the kernel, which also knows of read-only mounts, ACLs and capabilities. */
+const FIRST_DENIED =
+  'for p; do if [ -d "$p" ]; then [ -w "$p" ]; else [ -r "$p" ] || [ ! -e "$p" ]; fi || { printf %s "$p"; break; }; done';
+
+/** Checks regularly whether this standby could restore the last save, and what it would lose by that. */
+export async function watchStandbyFiles(
+  options: StandbyFilesOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { paths, openReader, isLeading, onResult, logger } = options;
+  const originals = new Map<LocalPath, string>();
+  let result: StandbyFiles | undefined;
+  let last: Manifest | undefined;
+  const check = async (signal: AbortSignal): Promise<StandbyFiles | undefined> => {
+    const reader = await openReader(signal);
+    last = await readManifest(reader, { signal });
+    try {
+      return last && await findProblem(paths, last, { reader, originals, signal });
+    } catch (error) {
+      if (error instanceof StateError || signal.aborted) throw error;
+      return { kind: "unrestorable", problem: asError(error).message };
+    }
+  };
+  while (true) {
+    const limit = { act: "Checking the files", timeoutMs: CHECK_LIMIT_MS, signal };
+    // Problems of ZooKeeper and of the storage have their own checks.
+    const next = isLeading() ? undefined : await withLimit(check, limit).catch(() => result);
+    const before = result;
+    result = isLeading() ? undefined : next;
+    if (result && result.problem !== before?.problem) {
+      logger.warn("the files of this standby need attention", { ...result });
+    }
+    onResult(result);
+    await delay(last && !result ? INTERVAL_MS : SHORT_INTERVAL_MS, { signal });
+  }
+}
+
+/** Throws what a restore would fail with. `originals` remembers fingerprints, so that the save is read once. */
+async function findProblem(
+  paths: readonly LocalPath[],
+  last: Manifest,
+  { reader, originals, signal }: {
+    reader: StateReader;
+    originals: Map<LocalPath, string>;
+    signal: AbortSignal;
+  },
+): Promise<StandbyFiles | undefined> {
+  const local = new Map<LocalPath, LocalFile[]>();
+  for (const path of paths) local.set(path, await path.scan({ signal }));
+  const restored = [...local].filter(([{ name }]) => last.paths.has(name));
+  for (const [{ path }, files] of restored) await checkAccess(path, files, signal);
+  const missingBytes = (last.bytes ?? 0) - measure([...local.values()].flat()).bytes;
+  if (missingBytes > 0) await checkSpace(restored.map(([{ path }]) => path), missingBytes, signal);
+
+  for (const [path, files] of restored) {
+    if (!path.isUnrelatedTo(last) || measure(files).bytes === 0) continue;
+    const isOriginal = originals.get(path) === fingerprint(files) ||
+      await wouldLoseContent(
+        files,
+        (await readSavedFiles(reader, last, { signal })).get(path.name)!,
+        { signal },
+      );
+    if (isOriginal) {
+      originals.set(path, fingerprint(files));
+      return { kind: "originals", problem: originalsText(path) };
+    }
+    path.remember({ origin: last.origins.get(path.name), backlog: undefined });
+  }
+  const unlisted = last.paths.keys().find((saved) => !paths.some(({ name }) => name === saved));
+  if (unlisted === undefined) return undefined;
+  return {
+    kind: "unlisted",
+    problem: `its masterd.jobmanager.files does not list ${unlisted}, which the leader saves`,
+  };
+}
+
+async function checkAccess(
+  path: string,
+  files: readonly LocalFile[],
+  signal: AbortSignal,
+): Promise<void> {
+  const [root] = files;
+  const isOwn = ({ stat }: LocalFile) => stat.uid === Deno.uid();
+  const foreign = files.filter((file) => !isOwn(file) && !file.stat.isSymlink).slice(
+    0,
+    MAX_TESTED_FILES,
+  );
+  // A restore changes the mode of its own directories as needed.
+  const isLocked = root?.stat.isDirectory && isOwn(root) && !(root.stat.mode! & 0o200);
+  const directory = isLocked ? [] : [nearestDirectory(root?.path ?? dirname(path))];
+  const args = ["-c", FIRST_DENIED, "sh", ...directory, ...foreign.map(({ path }) => path)];
+  const { stdout } = await new Deno.Command("sh", { args, signal }).output();
+  if (stdout.length === 0) return;
+  throw new Error(
+    `${new TextDecoder().decode(stdout)} is not writable for the user with the ID ${Deno.uid()}; ` +
+      "check its owner, and under systemd ReadWritePaths=",
+  );
+}
+
+async function checkSpace(
+  paths: string[],
+  neededBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const disks = await findDisks(paths, { signal });
+  const freeMiB = disks.reduce((sum, disk) => sum + disk.freeMiB, 0);
+  const neededMiB = Math.ceil(neededBytes / 2 ** 20);
+  if (disks.length === 0 || freeMiB >= neededMiB) return;
+  throw new Error(
+    `${disks[0]!.path} has ${freeMiB} MiB free, and the files need ${neededMiB} MiB more`,
+  );
+}

@@ -1,0 +1,153 @@
+import type { Logger } from "../../base/log/logger.ts";
+import type { StateReader } from "../state_reader.ts";
+import { idOf, type Manifest, partsOf, type SavedFile } from "./archive.ts";
+import { ignoreDamage, readManifest, readSavedFiles } from "./archive_reader.ts";
+import type { Handover, UnsavedFiles } from "./handover.ts";
+import { type FileOptions, type LocalFile, measure } from "./local_files.ts";
+import { isLatest, type Lineage, type LocalPath, wouldLoseContent } from "./local_path.ts";
+import { originOf } from "./packer.ts";
+import { Backup, restorePath } from "./restore.ts";
+
+export interface TakeoverOptions extends Pick<FileOptions, "owner"> {
+  paths: readonly LocalPath[];
+  reader: StateReader;
+  handover: Handover;
+  backupDir: string;
+  epoch: bigint;
+  logger: Logger;
+}
+
+/** The files with which a leadership starts. */
+export interface Takeover extends Lineage {
+  writer: string;
+  last: Manifest | undefined;
+  /** Parts that the next save must write again. */
+  damaged: Set<string>;
+  /** Why this host could not save at the end of its previous leadership. */
+  problem?: string;
+  backup: Backup;
+}
+
+/** Leading would replace files that were never saved, and no operator has agreed to that. */
+export class NewerFilesError extends Error {
+  override readonly name = "NewerFilesError";
+}
+
+type Local = ReadonlyMap<LocalPath, readonly LocalFile[]>;
+type Saved = ReadonlyMap<string, readonly SavedFile[]>;
+
+/**
+ * Gives a new leader the newest files: its own if nobody else has led since, and otherwise the last save. That is
+ * decided for all paths together, because they may refer to each other.
+ * @throws {NewerFilesError}
+ */
+export async function takeOver(options: TakeoverOptions, signal: AbortSignal): Promise<Takeover> {
+  const { paths, reader, handover, backupDir, epoch, logger } = options;
+  const [last, mark, identity] = await Promise.all([
+    readManifest(reader, { signal }),
+    handover.unsaved({ signal }),
+    reader.identity({ signal }),
+  ]);
+  const unsaved = mark && isLatest(mark, last) ? mark : undefined;
+  const own = ownWriter(paths, { last, unsaved, stateId: identity?.stateId });
+  const local = new Map<LocalPath, LocalFile[]>();
+  for (const path of paths) local.set(path, await path.scan({ signal }));
+
+  const hasOwn = own !== undefined && measure([...local.values()].flat()).count > 0 &&
+    [...local].every(([{ name }, files]) => !last?.paths.has(name) || files.length > 0);
+  const saved = await readSavedFiles(reader, last ?? { paths: new Map() }, { signal })
+    .catch((error) => hasOwn ? ignoreDamage(error) : Promise.reject(error));
+  const keeps = saved === undefined || hasOwn && unsaved !== undefined ||
+    own !== undefined && !await isBehind(local, saved, signal);
+  if (mark !== undefined) await handover.clear();
+  const backup = keeps
+    ? new Backup(backupDir, { epoch })
+    : await restore(local, saved, { ...options, last, signal });
+
+  const lineage = { base: last && idOf(last), writer: own ?? crypto.randomUUID() };
+  for (const [path, files] of local) {
+    const origin = originOf(path.name, { last, ...lineage });
+    const restored = keeps ? undefined : saved.get(path.name);
+    path.begin(
+      { ...lineage, origin, stateId: identity?.stateId },
+      restored ? sizeOf(restored) : measure(files),
+    );
+  }
+  const size = saved && sizeOf([...saved.values()].flat());
+  if (keeps) logger.info("files kept: no other master has led since");
+  else logger.info("files restored", size);
+  for (const path of last?.paths.keys() ?? []) {
+    if (paths.some(({ name }) => name === path)) continue;
+    logger.warn("discarding saved files whose path is no longer configured", { path });
+  }
+  const damaged = partsOf(saved ? undefined : last);
+  return {
+    ...lineage,
+    last: last && { ...last, ...size },
+    damaged,
+    problem: unsaved?.problem,
+    backup,
+  };
+}
+
+/** The writer of this host, if it has led last. */
+function ownWriter(
+  paths: readonly LocalPath[],
+  { last, unsaved, stateId }: { last?: Manifest; unsaved?: UnsavedFiles; stateId?: string },
+): string | undefined {
+  if (unsaved !== undefined) {
+    if (paths.some(({ record }) => record.writer === unsaved.writer)) return unsaved.writer;
+    throw new NewerFilesError(
+      `${unsaved.master} has newer files, which it could not save; start that master, or discard ` +
+        "them with `masterd state restore last`",
+    );
+  }
+  const records = paths.filter(({ name }) => last?.paths.has(name)).map(({ record }) => record);
+  const isOwn = records.every((record) =>
+    isLatest(record, last) && (record.stateId ?? stateId) === stateId
+  );
+  return isOwn ? records[0]?.writer : undefined;
+}
+
+async function isBehind(local: Local, saved: Saved, signal: AbortSignal): Promise<boolean> {
+  for (const [path, files] of local) {
+    const wanted = saved.get(path.name);
+    if (wanted && await path.isBehind(files, wanted, { signal })) return true;
+  }
+  return false;
+}
+
+async function restore(
+  local: Local,
+  saved: Saved,
+  options: TakeoverOptions & { last: Manifest | undefined; signal: AbortSignal },
+): Promise<Backup> {
+  const { last, handover, backupDir, epoch, logger } = options;
+  const restored = [...local].filter(([{ name }]) => saved.has(name));
+  let hasOriginals = false;
+  for (const [path, files] of restored) {
+    if (
+      !path.isUnrelatedTo(last) || !await wouldLoseContent(files, saved.get(path.name)!, options)
+    ) continue;
+    const switchover = await handover.switchover(options);
+    if (switchover && !switchover.isForced) throw new NewerFilesError(originalsText(path));
+    logger.warn("replacing files that were never saved", { path: path.path, backupDir });
+    hasOriginals = true;
+  }
+  const backup = new Backup(backupDir, { epoch, hasOriginals });
+  // The result of an interrupted restore must not be kept.
+  for (const [path] of restored) path.remember({ writer: undefined });
+  for (const [{ name, path }] of restored) {
+    await restorePath(path, saved.get(name)!, { ...options, backup });
+  }
+  return backup;
+}
+
+export function originalsText({ path }: LocalPath): string {
+  return `${path} has files that were never saved, and a restore would replace them`;
+}
+
+function sizeOf(files: readonly SavedFile[]): { count: number; bytes: number } {
+  const lengths = files.flatMap(({ content }) => content?.length ?? []);
+  return { count: lengths.length, bytes: lengths.reduce((sum, length) => sum + length, 0) };
+}

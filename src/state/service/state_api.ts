@@ -1,0 +1,257 @@
+import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import {
+  type LeaderPlace,
+  NotLeadingError,
+  type StateCall,
+  type StateCalls,
+} from "../../api/state_calls.ts";
+import type { Collection } from "../garbage_collector.ts";
+import type { Entry, EntryVersion, Expectation } from "../entry.ts";
+import { isStateError, StateError } from "../errors.ts";
+import type { EntryList, StateReader } from "../state_reader.ts";
+import type { Bytes } from "../storage/storage.ts";
+import type { LeaderState } from "./leader_state.ts";
+
+export interface StateApiOptions {
+  /** The state, while this master leads. */
+  leaderState: () => LeaderState | undefined;
+  /** Opens a reader on a master that does not lead. */
+  openReader: (
+    signal: AbortSignal,
+  ) => Promise<Pick<StateReader, "list" | "get" | "history" | "follow">>;
+  leader: () => LeaderPlace | null;
+  /** True for the entries of saved files. Changing one would prevent the next restore. */
+  isManaged?: (name: string) => boolean;
+  /** Aborts when this master stops. */
+  stopping: AbortSignal;
+}
+
+/** How long a read may wait for ZooKeeper and for the first bytes of a blob. */
+const READ_LIMIT_MS = 30_000;
+const FAILSAFE = "The leader is in failsafe mode, because ZooKeeper is unavailable";
+
+/** Implements the state API: every master can read the state, only the leader can write it. */
+export class StateApi implements StateCalls {
+  readonly #options: StateApiOptions;
+
+  constructor(options: StateApiOptions) {
+    this.#options = options;
+  }
+
+  list(call: StateCall): Promise<EntryList> {
+    return this.#read(call, (reader, signal) => reader.list({ signal }));
+  }
+
+  describe(name: string, call: StateCall & { version?: bigint }): Promise<Entry> {
+    return this.#read(call, async (reader, signal) => {
+      const versions = await reader.history(name, { signal });
+      const found = call.version === undefined
+        ? versions[0]
+        : versions.find(({ version }) => version === call.version);
+      if (found !== undefined) return { name, ...found };
+      throw new StateError("not-found", `Version ${call.version} of ${name} does not exist`);
+    });
+  }
+
+  async get(
+    name: string,
+    call: StateCall & { version?: bigint },
+  ): Promise<{ entry: Entry; content: Bytes }> {
+    const { version } = call;
+    const state = this.#stateOf(call);
+    const { entry, content } = await this.#read(call, async (reader, signal) => {
+      try {
+        return await reader.get(name, { version, signal });
+      } catch (error) {
+        const isNewest = version === undefined;
+        if (isNewest && isStateError(error, "broken")) {
+          state?.foundBroken({ name, problem: error.message });
+        }
+        throw error;
+      }
+    });
+    return { entry, content: this.#reportingDamage(content, entry, state) };
+  }
+
+  history(name: string, call: StateCall): Promise<EntryVersion[]> {
+    return this.#read(call, (reader, signal) => reader.history(name, { signal }));
+  }
+
+  async *follow(
+    name: string,
+    call: StateCall,
+  ): AsyncGenerator<Entry | undefined, void, void> {
+    const state = call.leaderSessionId === "current" ? undefined : this.#stateOf(call);
+    const ended = state === undefined ? [] : [state.ended];
+    using either = new AnySignal([call.signal, this.#options.stopping, ...ended]);
+    try {
+      const reader = await this.#reader(call, either.signal);
+      yield* reader.follow(name, { signal: either.signal });
+    } catch (error) {
+      throw either.signal.aborted ? error : this.#failure(error);
+    }
+  }
+
+  async put(
+    name: string,
+    content: Bytes,
+    call: StateCall & { expect?: Expectation },
+  ): Promise<{ entry: Entry; isNew: boolean }> {
+    this.#refuseManaged(name);
+    const source = new Source(content);
+    const { expect } = call;
+    return await this.#write(
+      call,
+      (state, signal) => state.put(name, source.pieces(), { expect, signal }),
+    ).catch((error) => {
+      throw source.failure?.error ?? error;
+    });
+  }
+
+  async delete(name: string, call: StateCall & { expect?: Expectation }): Promise<void> {
+    this.#refuseManaged(name);
+    const { expect } = call;
+    await this.#write(call, (state, signal) => state.delete(name, { expect, signal }));
+  }
+
+  collect(
+    { graceMs, isDryRun, ...call }: StateCall & { graceMs?: number; isDryRun: boolean },
+  ): Promise<Collection> {
+    return this.#write(call, (state) => state.collect({ graceMs, isDryRun }));
+  }
+
+  #refuseManaged(name: string): void {
+    if (!this.#options.isManaged?.(name)) return;
+    throw new StateError(
+      "invalid-name",
+      `${name} is reserved while masterd.jobmanager.files is set`,
+    );
+  }
+
+  async #read<T>(
+    call: StateCall,
+    read: (
+      reader: Pick<StateReader, "list" | "get" | "history">,
+      signal: AbortSignal,
+    ) => Promise<T>,
+  ): Promise<T> {
+    try {
+      return await withLimit(async (signal) => read(await this.#reader(call, signal), signal), {
+        act: "Reading the state",
+        timeoutMs: READ_LIMIT_MS,
+        signal: call.signal,
+      });
+    } catch (error) {
+      throw this.#failure(error);
+    }
+  }
+
+  async #write<T>(
+    call: StateCall,
+    write: (state: LeaderState, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const state = this.#stateOf(call);
+    if (state === undefined || !state.isHeld()) throw notLeading(this.#leaderAfter(state));
+    const { ended, unconfirmed = new AbortController().signal } = state;
+    if (unconfirmed.aborted) {
+      throw new StateError("unavailable", `${FAILSAFE}: nothing was written`);
+    }
+    using either = new AnySignal([ended, unconfirmed]);
+    try {
+      // A transaction that was sent is repeated until ZooKeeper is back; the client does not wait.
+      return await abortable(write(state, either.signal), unconfirmed);
+    } catch (error) {
+      if (unconfirmed.aborted) {
+        throw new StateError("unknown-outcome", `${FAILSAFE}: the write may still take effect`);
+      }
+      throw toCallError(error, { leader: this.#leaderAfter(state), ended: state.ended });
+    }
+  }
+
+  /** The leader, unless it is this master, whose address may be published briefly after its leadership. */
+  #leaderAfter(state: LeaderState | undefined): LeaderPlace | null {
+    const leader = this.#options.leader();
+    return leader?.leaderSessionId === state?.leaderSessionId ? null : leader;
+  }
+
+  async #reader(
+    call: StateCall,
+    signal: AbortSignal,
+  ): Promise<Pick<StateReader, "list" | "get" | "history" | "follow">> {
+    return this.#stateOf(call)?.reader ?? await this.#options.openReader(signal);
+  }
+
+  /** @throws {StateError} `not-leading` if this master does not hold the requested leadership */
+  #stateOf({ leaderSessionId }: StateCall): LeaderState | undefined {
+    const state = this.#options.leaderState();
+    if (leaderSessionId === "current") return state;
+    if (state !== undefined && leaderSessionId === state.leaderSessionId && state.isHeld()) {
+      return state;
+    }
+    throw notLeading(this.#options.leader());
+  }
+
+  #failure(error: unknown): unknown {
+    return toCallError(error, { leader: this.#options.leader() });
+  }
+
+  async *#reportingDamage(
+    content: Bytes,
+    entry: Entry,
+    state: LeaderState | undefined,
+  ): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* content;
+    } catch (error) {
+      if (isStateError(error, "broken")) await state?.reportIfCurrent(entry, error.message);
+      throw this.#failure(error);
+    }
+  }
+}
+
+/** The content that a client sends. Its errors must not be reported as failures of the storage. */
+class Source {
+  readonly #content: Bytes;
+  failure: { error: unknown } | undefined;
+
+  constructor(content: Bytes) {
+    this.#content = content;
+  }
+
+  async *pieces(): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* this.#content;
+    } catch (error) {
+      this.failure = { error };
+      throw error;
+    }
+  }
+}
+
+export interface FailureContext {
+  /** The address of the leader for the client; null if unknown. */
+  leader: LeaderPlace | null;
+  /** Aborts when the leadership ends that processed the call. */
+  ended?: AbortSignal;
+}
+
+/** Converts an error for clients of the state API, and adds the address of the leader. */
+export function toCallError(error: unknown, { leader, ended }: FailureContext): unknown {
+  if (error instanceof StateError) {
+    if (error.kind !== "not-leading") return error;
+    return new NotLeadingError(error.message, { leader, cause: error });
+  }
+  // An aborted call had no effect. A write with an unknown outcome fails with a different error.
+  if (ended?.aborted && error === ended.reason) return notLeading(leader, error);
+  if (error instanceof DOMException && error.name === "TimeoutError") {
+    return new StateError("unavailable", error.message, { cause: error });
+  }
+  return error;
+}
+
+/** The answer to a call for a leadership that this master does not hold. */
+export function notLeading(leader: LeaderPlace | null, cause?: unknown): NotLeadingError {
+  const message = "This master does not hold that leadership: nothing was done";
+  return new NotLeadingError(message, { leader, cause });
+}

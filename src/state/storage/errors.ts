@@ -1,0 +1,46 @@
+import { TlsError } from "../../net/tls/errors.ts";
+
+/** Why a storage operation failed. Callers handle each kind differently. */
+export type StorageErrorKind =
+  /** The blob does not exist. */
+  | "not-found"
+  /** A blob of this name already exists. */
+  | "exists"
+  /** No space is left, or a quota is exceeded. */
+  | "full"
+  | "read-only"
+  /** Permission denied, or invalid credentials. */
+  | "denied"
+  /** The configuration is invalid, or its directory or bucket does not exist. */
+  | "misconfigured"
+  /** No server is reachable and able to serve requests. */
+  | "unavailable"
+  /** No progress within the timeout. */
+  | "timeout"
+  /** Any other error of the device or server. */
+  | "failed";
+
+/** A failed storage operation. The message names the action, the blob or URL, and the cause. */
+export class StorageError extends Error {
+  override readonly name = "StorageError";
+  readonly kind: StorageErrorKind;
+
+  constructor(kind: StorageErrorKind, message: string, options: { cause?: unknown } = {}) {
+    super(message, options);
+    this.kind = kind;
+  }
+}
+
+/** True for a StorageError of one of these kinds. */
+export function isStorageError(
+  error: unknown,
+  ...kinds: StorageErrorKind[]
+): error is StorageError {
+  return error instanceof StorageError && kinds.includes(error.kind);
+}
+
+/** The message of a failed request, with the storage's keys in advice about certificates. */
+export function describeExchange({ message, cause }: Error): string {
+  if (!(cause instanceof TlsError)) return message;
+  return message.replace(/\b(?:the|a) ((?:ca|cert)-file)\b/g, "masterd.storage.tls.$1");
+}

@@ -1,0 +1,56 @@
+import type { AccessSettings } from "../zookeeper/access/settings.ts";
+
+/** A program and its arguments. They are not interpreted by a shell. */
+export type Argv = readonly [string, ...string[]];
+
+/** A ZooKeeper ensemble that a command uses through a relay, which remembers its sessions. */
+export interface RelayedEnsemble {
+  /** Connect string. */
+  quorum: string;
+  tls?: AccessSettings["tls"];
+  /** The port on the loopback addresses; 0 for a free one. */
+  port: number;
+}
+
+/** A program that runs before or after each run of a command. */
+export interface Hook {
+  argv: Argv;
+  timeoutMs: number;
+}
+
+/** A hook with all that another process needs to run it. */
+export interface HookCall extends Hook {
+  environment: Readonly<Record<string, string>>;
+  cwd: string;
+}
+
+/** A command, and how it is stopped and logged. */
+export interface CommandOptions {
+  argv: Argv;
+  /** Time between the stop signal and SIGKILL if the command has failed, or its deadline is near. */
+  stopGraceMs: number;
+  /** The same for a planned stop; `stopGraceMs` by default. */
+  stopTimeoutMs?: number;
+  /** SIGTERM by default. */
+  stopSignal?: Deno.Signal;
+  beforeStart?: Hook;
+  afterStop?: Hook;
+  /** A log file that reaches this size is rotated. */
+  logMaxBytes: number;
+  /** The working directory of the command; that of the daemon by default. */
+  cwd?: string;
+  relay?: RelayedEnsemble;
+}
+
+/** The environment of a command and its deadline. For a leader, both depend on the leadership. */
+export interface RunContext {
+  readonly environment: Readonly<Record<string, string>>;
+  /** The deadline of the command on the clock of monotonicNow(); Infinity without a limit. */
+  deadline(): number;
+  /** Calls the listener whenever the deadline has moved; returns the unsubscribe function. */
+  onRenewal(listener: () => void): () => void;
+  /** The longest stop grace period that fits before the deadline; a longer one is reduced to it. */
+  readonly maxStopGraceMs?: number;
+  /** The command waits on its standard input until it is activated with another context. */
+  readonly isStandby?: boolean;
+}

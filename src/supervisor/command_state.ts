@@ -1,0 +1,75 @@
+import type { EndCause } from "./guard/guard_protocol.ts";
+
+/** How a command that had started ended. */
+export interface CommandEnd {
+  /** The cause from the guard, or the failure of the guard after which the daemon killed the command. */
+  cause: EndCause | "guard-died" | "guard-frozen";
+  code: number | null;
+  signal: string | null;
+  /** The number of processes that survived SIGKILL. */
+  leftovers: number;
+  /** False if some of its processes are, or may be, alive, or if the after-stop hook failed. */
+  isGone: boolean;
+  /** It did not stop in time, and got SIGKILL. */
+  wasKilled?: boolean;
+  /** What went wrong, where the exit code does not show it. */
+  error?: string;
+}
+
+/** Logged with `wasKilled`. The stop scripts look for it, because the daemon has exited when they learn of the end. */
+export const KILLED_MESSAGE = "the command did not stop in time and was killed";
+
+/** A command that did not start. */
+export interface StartFailure {
+  cause: "not-started";
+  error: string;
+  /** False if some of its processes may be running. */
+  isGone: boolean;
+}
+
+/** How a run of the command ended, whether or not it had started. */
+export type RunEnd = CommandEnd | StartFailure;
+
+/** Why a command did not start: the command itself, its guard, or a deadline that had already passed. */
+export type StartProblem = "command" | "guard" | "deadline";
+
+/** The command was not started; none of its processes run unless `isGone` is false. */
+export class CommandStartError extends Error {
+  override readonly name = "CommandStartError";
+  readonly problem: StartProblem;
+  /** True if a retry cannot help: the program does not exist or is not executable. */
+  readonly isPermanent: boolean;
+  readonly isGone: boolean;
+
+  constructor(
+    message: string,
+    what: { problem: StartProblem; isPermanent?: boolean; isGone?: boolean; cause?: unknown },
+  ) {
+    super(message, { cause: what.cause });
+    this.problem = what.problem;
+    this.isPermanent = what.isPermanent ?? false;
+    this.isGone = what.isGone ?? true;
+  }
+}
+
+/** Why a master stopped restarting its command. */
+export type GiveUpReason = "crash-loop" | "cannot-start" | "not-ready" | "unhealthy";
+
+/** The state of a command, as the HTTP API shows it. `restarts` counts since this leadership began. */
+export type CommandState =
+  | { kind: "idle" }
+  | { kind: "starting"; restarts: number; lastEnd: RunEnd | undefined }
+  | {
+    kind: "running";
+    pid: number;
+    /** Wall clock time, for display only. */
+    startedAt: string;
+    isReady: boolean;
+    restarts: number;
+    lastEnd: RunEnd | undefined;
+  }
+  /** A hot standby that waits for its activation. */
+  | { kind: "standby"; pid: number; restarts: number; lastEnd: RunEnd | undefined }
+  | { kind: "stopping"; pid: number }
+  | { kind: "waiting"; pauseMs: number; restarts: number; lastEnd: RunEnd }
+  | { kind: "cooling-down"; coolDownMs: number; reason: GiveUpReason; lastEnd: RunEnd };

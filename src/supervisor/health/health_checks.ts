@@ -1,0 +1,103 @@
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { backoff } from "../../base/async/backoff.ts";
+import { delay } from "../../base/async/delay.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import { type Listener, listListeners } from "../../net/listeners.ts";
+import { portOf } from "./network_probe.ts";
+import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
+
+/** How the readiness and the health of a command are checked. */
+export interface HealthOptions {
+  target: ProbeTarget;
+  /** A command that is not ready this long after its start has failed. */
+  readyTimeoutMs: number;
+  /** Interval between health checks. */
+  intervalMs: number;
+  /** Timeout of one check. */
+  timeoutMs: number;
+  /** The command is unhealthy after this many failed checks in a row. */
+  failures: number;
+  /** The result of `findForeignListeners` for the current process. */
+  foreignListeners?: () => readonly Listener[];
+}
+
+export interface ProbeContext {
+  health: HealthOptions;
+  environment: Readonly<Record<string, string>>;
+  logger: Logger;
+}
+
+const READY_PAUSES = { initialMs: 20, maxMs: 500 };
+/** A local port accepts or refuses at once. That of another host must not delay the start. */
+const LOCAL_CONNECT_MS = 50;
+
+/**
+ * The sockets of this host that pass the check although the command has not started yet. A proxy in front of
+ * the command is not among them, because its URL fails without the command.
+ */
+export async function findForeignListeners(
+  target: ProbeTarget,
+  options: { timeoutMs: number; signal: AbortSignal },
+): Promise<Listener[]> {
+  if (target.kind === "command") return [];
+  const failureOf = (target: ProbeTarget, timeoutMs: number) =>
+    probe(target, { ...options, environment: {}, timeoutMs })
+      .then(() => undefined, (error: Error) => error);
+  const port = portOf(target);
+  // The usual case, and faster than listing the sockets.
+  const failure = await failureOf(port, LOCAL_CONNECT_MS);
+  if (failure?.cause instanceof Deno.errors.ConnectionRefused) return [];
+  const listeners = listListeners(port.port);
+  if (target.kind === "tcp" || listeners.length === 0) return listeners;
+  return await failureOf(target, options.timeoutMs) ? [] : listeners;
+}
+
+/** Checks until the command is ready or the timeout expires; returns whether it is ready. */
+export async function becomesReady(context: ProbeContext, signal: AbortSignal): Promise<boolean> {
+  const { health: { target, readyTimeoutMs }, logger } = context;
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), readyTimeoutMs);
+  using _ = { [Symbol.dispose]: () => clearTimeout(timer) };
+  using either = new AnySignal([signal, late.signal]);
+  const pauses = backoff(READY_PAUSES);
+  let error = new Error(`The first check of ${describeProbe(target)} has not finished`);
+  let lastCheckPendingMs: number | undefined;
+  while (!either.signal.aborted) {
+    const startedAt = monotonicNow();
+    try {
+      await check(context, either.signal);
+      return true;
+    } catch (failure) {
+      // A check that was interrupted does not know why the command is not ready.
+      if (either.signal.aborted) lastCheckPendingMs = Math.round(monotonicNow() - startedAt);
+      else error = failure as Error;
+    }
+    await delay(pauses.next().value, { signal: either.signal }).catch(() => {});
+  }
+  signal.throwIfAborted();
+  logger.error("the command was not ready in time", { readyTimeoutMs, error, lastCheckPendingMs });
+  return false;
+}
+
+/** Checks repeatedly: resolves when the command is unhealthy, rejects when the signal aborts. */
+export async function becomesUnhealthy(context: ProbeContext, signal: AbortSignal): Promise<void> {
+  const { health: { intervalMs, failures }, logger } = context;
+  let failed = 0;
+  while (failed < failures) {
+    await delay(intervalMs, { signal });
+    try {
+      await check(context, signal);
+      failed = 0;
+    } catch (error) {
+      signal.throwIfAborted();
+      failed++;
+      logger.warn("health check failed", { failed, error: error as Error });
+    }
+  }
+}
+
+function check({ health, environment }: ProbeContext, signal: AbortSignal): Promise<void> {
+  const { target, timeoutMs, foreignListeners } = health;
+  return probe(target, { environment, timeoutMs, foreignListeners: foreignListeners?.(), signal });
+}

@@ -1,0 +1,105 @@
+import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import type { Argv } from "../command_options.ts";
+import { confined, type Confinement } from "../launch/confinement.ts";
+import {
+  type NetworkProbeOptions,
+  type PortTarget,
+  probeHttp,
+  probeTcp,
+  type UrlTarget,
+} from "./network_probe.ts";
+
+/** The port, URL or command of a health check. */
+export type ProbeTarget =
+  | PortTarget
+  | UrlTarget
+  | { readonly kind: "command"; readonly argv: Argv; readonly confinement?: Confinement };
+
+export interface ProbeOptions extends NetworkProbeOptions {
+  /** The environment of the checked command; a check command gets it, too. */
+  environment: Readonly<Record<string, string>>;
+  timeoutMs: number;
+}
+
+/** Checks once: rejects with the problem, after the timeout, or with the signal's reason. */
+export async function probe(target: ProbeTarget, options: ProbeOptions): Promise<void> {
+  const { timeoutMs, signal } = options;
+  const late = new AbortController();
+  const limit = () => late.abort(new Error(`No answer within ${timeoutMs} ms`));
+  const timer = setTimeout(limit, timeoutMs);
+  using either = new AnySignal([signal, late.signal]);
+  try {
+    await ask(target, { ...options, signal: either.signal });
+  } catch (cause) {
+    signal.throwIfAborted();
+    throw new Error(`The check of ${describeProbe(target)} failed`, { cause });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** The target as messages name it. */
+export function describeProbe(target: ProbeTarget): string {
+  switch (target.kind) {
+    case "tcp":
+      return `${target.host.includes(":") ? `[${target.host}]` : target.host}:${target.port}`;
+    case "http":
+      return target.url;
+    case "command":
+      return target.argv.join(" ");
+  }
+}
+
+function ask(target: ProbeTarget, options: ProbeOptions): Promise<void> {
+  switch (target.kind) {
+    case "tcp":
+      return probeTcp(target, options);
+    case "http":
+      return probeHttp(target, options);
+    case "command":
+      return probeCommand(confined(target.argv, target.confinement ?? {}), options);
+  }
+}
+
+// A probe that survives SIGKILL for a while must not delay the end of the check.
+const KILL_LIMIT_MS = 1000;
+
+/** Succeeds if the command exits with code 0. When the signal aborts, its process group is killed. */
+async function probeCommand(
+  argv: Argv,
+  options: { environment: Readonly<Record<string, string>>; signal: AbortSignal },
+): Promise<void> {
+  const { environment, signal } = options;
+  signal.throwIfAborted();
+  const [program, ...args] = argv;
+  const child = new Deno.Command(program, {
+    args,
+    env: environment,
+    // In its own process group, so that the kill includes the processes that it started.
+    detached: true,
+    stdin: "null",
+    stdout: "null",
+    stderr: "null",
+  }).spawn();
+  try {
+    requireSuccess(await abortable(child.status, signal));
+  } catch (error) {
+    if (signal.aborted) await kill(child);
+    throw error;
+  }
+}
+
+function requireSuccess({ code, signal }: Deno.CommandStatus): void {
+  if (signal !== null) throw new Error(`It was killed by ${signal}`);
+  if (code !== 0) throw new Error(`Its exit code is ${code}`);
+}
+
+async function kill(child: Deno.ChildProcess): Promise<void> {
+  try {
+    Deno.kill(-child.pid, "SIGKILL");
+    await withLimit(() => child.status, { act: "Killing it", timeoutMs: KILL_LIMIT_MS });
+  } catch {
+    return; // It has exited or cannot be killed. The check has ended in either case.
+  }
+}

@@ -1,0 +1,37 @@
+import type { Argv } from "../command_options.ts";
+
+/** The optional programs with which a command is started. */
+export interface HostTools {
+  /** The kernel can kill the command when its guard dies. */
+  hasParentDeathSignal: boolean;
+  /** The path of bash, if installed. */
+  bash?: string;
+}
+
+export async function findHostTools(): Promise<HostTools> {
+  const { success, stdout } = await new Deno.Command("sh", {
+    args: ["-c", "command -v bash; exec setpriv --pdeathsig KILL -- true"],
+    stdin: "null",
+    stderr: "null",
+  }).output();
+  const bash = new TextDecoder().decode(stdout).trim() || undefined;
+  return { hasParentDeathSignal: success, bash };
+}
+
+/** Runs a script that replaces itself with a command. */
+export function shellArgv({ bash }: HostTools, script: string): Argv {
+  // Other shells than bash drop variables with names like `a.b`. With -p, bash does not run the file that
+  // BASH_ENV names.
+  const shell: Argv = bash === undefined ? ["sh"] : [bash, "-p"];
+  return [...shell, "-c", withoutComments(script)];
+}
+
+/** Lets the kernel kill a command when this process dies, where that is possible. */
+export function dyingWithParent({ hasParentDeathSignal }: HostTools, argv: Argv): Argv {
+  return hasParentDeathSignal ? ["setpriv", "--pdeathsig", "KILL", "--", ...argv] : argv;
+}
+
+/** A script that is an argument appears in the process list, where `pkill -f` would match its comments. */
+export function withoutComments(script: string): string {
+  return script.replace(/^ *#.*\n/gm, "");
+}

@@ -1,0 +1,234 @@
+import { type CloseOptions, closeSession, parseConnectString } from "zookeeper";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { delay } from "../../base/async/delay.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import { cleanUpWorkload } from "../workload/hooks.ts";
+import type { Unfinished } from "../supervisor.ts";
+import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
+import { killWorkload, type Remains, type Workload } from "../workload/workload.ts";
+import {
+  accessOptions,
+  PREFETCH_INTERVAL_MS,
+  prefetchTickets,
+} from "../../zookeeper/access/options.ts";
+import { preloadTls } from "../../zookeeper/access/sockets.ts";
+import { removeAddresses } from "../virtual_ip/addresses.ts";
+import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
+import { SessionFile } from "./session_file.ts";
+import { StartError } from "../../base/start_error.ts";
+import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_record.ts";
+
+const RECORD_WAIT_MS = 1000;
+
+export interface ReleaseOptions {
+  logger: Logger;
+  signal: AbortSignal;
+  /** How long to wait for the lock, because the process may not have exited completely. */
+  lockLimitMs?: number;
+  /** Timeout for closing the session. */
+  closeLimitMs?: number;
+  /** Kills the processes of a command. */
+  kill?: (workload: Workload, options: { signal: AbortSignal }) => Promise<{ left: number }>;
+  /** A guard cleans up its own workload, and only its result is awaited. */
+  guarded?: { id: string; remains: Promise<Remains | undefined> };
+}
+
+/** The outcome of a release. After the first three, no session exists any more. */
+export type ReleaseOutcome =
+  | { kind: "released" }
+  | { kind: "already-over" }
+  | { kind: "no-file" }
+  | { kind: "still-held" }
+  | Remains & { workload: Workload }
+  | { kind: "address-left"; error: Error }
+  | { kind: "unreachable"; error: Error }
+  | { kind: "unusable"; reason: string };
+
+/**
+ * Closes the ZooKeeper session of a dead daemon, so that another master can lead immediately. Only the lock of the
+ * session file proves that the daemon is dead. Its command is killed, its after-stop hook runs, and its virtual IP
+ * addresses are removed first.
+ * This never ends another leadership, however late and often it is called, because it closes the session by its id.
+ */
+export async function releaseSession(
+  path: string,
+  options: ReleaseOptions,
+): Promise<ReleaseOutcome> {
+  const outcome = await release(path, options);
+  const { logger } = options;
+  switch (outcome.kind) {
+    case "unusable":
+      logger.warn("session file cannot be used", { path, reason: outcome.reason });
+      break;
+    case "unreachable":
+      logger.warn("session could not be closed, it will expire", { error: outcome.error });
+      break;
+    case "processes-left":
+    case "hook-failed":
+    case "untracked":
+      logger.error("not releasing the session: its command may be alive", {
+        reason: outcome.reason,
+      });
+      break;
+    case "address-left":
+      logger.error("not releasing the session: cannot remove its virtual IP address", {
+        error: outcome.error,
+      });
+      break;
+    case "released":
+      logger.info("session released");
+      break;
+    default:
+      logger.info("no session to release", { path, reason: outcome.kind });
+  }
+  return outcome;
+}
+
+/**
+ * Opens a session file, after it has closed the sessions that a dead daemon recorded there.
+ * @throws {StartError} if processes of the dead daemon's command are still running
+ */
+export async function takeOverSessionFile(
+  path: string,
+  options: ReleaseOptions & { onHookFailed?: (unfinished: Unfinished) => void },
+): Promise<SessionFile> {
+  const outcome = await releaseSession(path, options);
+  // Opening the file would delete the record that is needed to find these processes.
+  if (outcome.kind === "processes-left") {
+    throw new StartError(
+      `Cannot take over the session file ${path}: ` +
+        `processes of a dead daemon's command are still running (${outcome.reason})`,
+    );
+  }
+  if (outcome.kind === "hook-failed") options.onHookFailed?.(outcome);
+  return await SessionFile.open(path);
+}
+
+/**
+ * Loads the code and keeps the tickets that a release of this file needs, so that a failover waits neither for
+ * them nor for a KDC. Returns when the signal aborts, or when there is nothing more to do.
+ */
+export async function prepareRelease(path: string, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const record = peekRecord(path);
+    if (record !== undefined) {
+      const { tls, sasl } = record.access ?? {};
+      if (tls !== undefined) await preloadTls(tls);
+      if (sasl === undefined) return;
+      await prefetchTickets(parseConnectString(record.quorum).servers, sasl, { signal });
+    }
+    await delay(record ? PREFETCH_INTERVAL_MS : RECORD_WAIT_MS, { signal }).catch(() => {});
+  }
+}
+
+/** Reads without the lock; undefined if the daemon has no session yet, or is just writing. */
+function peekRecord(path: string): SessionRecord | undefined {
+  try {
+    const found = openPrivateFile(path);
+    if (found.kind !== "opened") return undefined;
+    using file = found.file;
+    return decodeRecord(readAtMost(file, MAX_RECORD_BYTES + 1));
+  } catch {
+    return undefined;
+  }
+}
+
+async function release(path: string, options: ReleaseOptions): Promise<ReleaseOutcome> {
+  const { signal, lockLimitMs = 1000 } = options;
+  signal.throwIfAborted();
+  const found = openPrivateFile(path);
+  if (found.kind === "missing") return { kind: "no-file" };
+  if (found.kind === "refused") return { kind: "unusable", reason: found.reason };
+  using file = found.file;
+  if (!await lockWithin(file, lockLimitMs, signal)) return { kind: "still-held" };
+  // The file was deleted before the lock was released, by a graceful shutdown or another release.
+  if (!isAt(path, found.info)) return { kind: "no-file" };
+  const outcome = await releaseLocked(file, options);
+  if (outcome.kind !== "released" && outcome.kind !== "already-over") return outcome;
+  await file.truncate();
+  // If it cannot be deleted, it is at least empty.
+  await Deno.remove(path).catch(() => {});
+  return outcome;
+}
+
+async function releaseLocked(
+  file: Deno.FsFile,
+  options: ReleaseOptions,
+): Promise<ReleaseOutcome> {
+  const { logger } = options;
+  let record: SessionRecord | undefined;
+  try {
+    record = decodeRecord(readAtMost(file, MAX_RECORD_BYTES + 1));
+  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
+    return { kind: "unusable", reason: error.message };
+  }
+  if (record === undefined) return { kind: "already-over" };
+  logger.info("releasing session", {
+    session: record.sessions.map(({ id }) => formatSessionId(id)).join(","),
+    quorum: record.quorum,
+  });
+  const dead = Promise.withResolvers<void>();
+  const abandoned = new AbortController();
+  using either = new AnySignal([options.signal, abandoned.signal]);
+  const close = () =>
+    closeSessions(record, { ...options, after: dead.promise, signal: either.signal });
+  // Connects while the commands are being killed, because failover waits for this. A hook can take too long for that.
+  const closed = record.workloads.some(({ afterStop }) => afterStop) ? undefined : close();
+  closed?.catch(() => {});
+  try {
+    for (const workload of record.workloads) {
+      const remains = await cleanUp(workload, options);
+      options.signal.throwIfAborted();
+      if (remains !== undefined) return { ...remains, workload };
+    }
+    try {
+      // After the kill, so that clients still receive the end of their connections.
+      await removeAddresses(record.virtualIps ?? []);
+    } catch (error) {
+      return { kind: "address-left", error: error as Error };
+    }
+    dead.resolve();
+    return await (closed ?? close());
+  } finally {
+    abandoned.abort();
+  }
+}
+
+async function cleanUp(
+  workload: Workload,
+  { signal, logger, guarded, kill = killWorkload }: ReleaseOptions,
+): Promise<Remains | undefined> {
+  if (workload.id === guarded?.id) return await guarded.remains;
+  const options = { logger, kill: () => kill(workload, { signal }) };
+  return (await cleanUpWorkload(workload, options)).remains;
+}
+
+/** Closes all sessions in parallel. */
+async function closeSessions(
+  { quorum, access, sessions }: SessionRecord,
+  { after, signal, closeLimitMs: timeoutMs = 5000 }:
+    & ReleaseOptions
+    & Pick<CloseOptions, "after">,
+): Promise<ReleaseOutcome> {
+  const { servers } = parseConnectString(quorum);
+  try {
+    const options = { ...accessOptions(access), after, timeoutMs, signal };
+    const outcomes = await Promise.all(
+      sessions.map((session) => closeSession(servers, session, options)),
+    );
+    return { kind: outcomes.includes("closed") ? "released" : "already-over" };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { kind: "unreachable", error: error as Error };
+  }
+}
+
+function readAtMost(file: Deno.FsFile, limit: number): Uint8Array {
+  const bytes = new Uint8Array(limit);
+  let length = 0;
+  for (let count: number | null = 0; count !== null && length < limit; length += count ?? 0) {
+    count = file.readSync(bytes.subarray(length));
+  }
+  return bytes.subarray(0, length);
+}

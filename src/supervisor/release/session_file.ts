@@ -1,0 +1,114 @@
+import { dirname } from "node:path";
+import { fileError } from "../../base/file_error.ts";
+import { isAt, lockWithin, openPrivateFile, type PrivateFile } from "../../os/private_file.ts";
+import { encodeRecord, type SessionRecord } from "./session_record.ts";
+import { StartError } from "../../base/start_error.ts";
+
+export interface SessionFileOptions {
+  /** How long to wait for a daemon that is shutting down, or for another release. */
+  lockLimitMs?: number;
+}
+
+type OpenedFile = Extract<PrivateFile, { kind: "opened" }>;
+
+const ATTEMPTS = 5;
+
+/**
+ * The file in which a daemon records its ZooKeeper session. The daemon holds a lock on it while it is alive, so
+ * a process that gets the lock knows that the daemon is dead. The file must be on a local file system.
+ */
+export class SessionFile implements AsyncDisposable {
+  readonly #path: string;
+  readonly #file: Deno.FsFile;
+  readonly #info: Deno.FileInfo;
+
+  private constructor(path: string, { file, info }: OpenedFile) {
+    this.#path = path;
+    this.#file = file;
+    this.#info = info;
+  }
+
+  /**
+   * Creates an empty file, or takes over the file of a dead daemon.
+   * @throws {StartError} if it is in use, belongs to another user or cannot be written
+   */
+  static async open(path: string, options: SessionFileOptions = {}): Promise<SessionFile> {
+    const { lockLimitMs = 6000 } = options;
+    for (let attempt = 1; attempt <= ATTEMPTS; attempt++) {
+      const claimed = await claim(path, lockLimitMs);
+      if (claimed === undefined) continue;
+      return await acting(path, () => new SessionFile(path, claimed).#empty());
+    }
+    throw new StartError(
+      `Cannot use the session file ${path}: another process repeatedly deletes it`,
+    );
+  }
+
+  /** Replaces the record, synchronously. */
+  write(record: SessionRecord): void {
+    this.#overwrite(encodeRecord(record));
+  }
+
+  /** Deletes the file, because after a graceful shutdown there is no session to release. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    try {
+      // Only while the lock is held, because later the file may belong to another daemon.
+      if (isAt(this.#path, this.#info)) await Deno.remove(this.#path);
+    } finally {
+      this.#file.close();
+    }
+  }
+
+  async #empty(): Promise<SessionFile> {
+    try {
+      // Detects a full disk now; later records fit into the same block.
+      this.#overwrite(new Uint8Array([0x0a]));
+      return this;
+    } catch (error) {
+      await this[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  #overwrite(bytes: Uint8Array): void {
+    this.#file.seekSync(0, Deno.SeekMode.Start);
+    for (let rest = bytes; rest.length > 0;) rest = rest.subarray(this.#file.writeSync(rest));
+    this.#file.truncateSync(bytes.length);
+  }
+}
+
+/** The locked file, or undefined if it was deleted meanwhile. */
+async function claim(path: string, lockLimitMs: number): Promise<OpenedFile | undefined> {
+  const found = await acting(path, () => createOrOpen(path));
+  if (found.kind === "missing") return undefined;
+  if (found.kind === "refused") {
+    throw new StartError(`Cannot use the session file ${path}: ${found.reason}`);
+  }
+  const { file, info } = found;
+  if (!await acting(path, () => lockWithin(file, lockLimitMs))) {
+    file.close();
+    throw new StartError(`Cannot use the session file ${path}: another daemon holds it`);
+  }
+  if (isAt(path, info)) return found;
+  file.close();
+  return undefined;
+}
+
+async function createOrOpen(path: string): Promise<PrivateFile> {
+  await Deno.mkdir(dirname(path), { recursive: true });
+  try {
+    const file = await Deno.open(path, { read: true, write: true, createNew: true, mode: 0o600 });
+    return { kind: "opened", file, info: await file.stat() };
+  } catch (error) {
+    if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
+    return openPrivateFile(path);
+  }
+}
+
+async function acting<T>(path: string, act: () => T | Promise<T>): Promise<T> {
+  try {
+    return await act();
+  } catch (cause) {
+    throw fileError(`Cannot use the session file ${path}`, { cause, path });
+  }
+}

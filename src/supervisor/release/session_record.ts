@@ -1,0 +1,124 @@
+import { parseConnectString, type SessionCredentials } from "zookeeper";
+import {
+  formatVirtualIp,
+  parseVirtualIps,
+  type VirtualIp,
+} from "../../config/values/virtual_ip.ts";
+import { isHookCall } from "../guard/guard_protocol.ts";
+import { formatSession, parseSession } from "../../zookeeper/relay/session_text.ts";
+import { isWorkloadId, type Workload } from "../workload/workload.ts";
+import type { AccessSettings } from "../../zookeeper/access/settings.ts";
+
+/** The data that is needed to close the sessions of a dead daemon and of its command. */
+export interface SessionRecord {
+  /** Connect string of the servers that know the sessions. */
+  quorum: string;
+  /** How to connect to them, if they are secured. */
+  access?: AccessSettings;
+  /** The daemon's own session is the first. */
+  sessions: readonly SessionCredentials[];
+  /** The commands that may still be running. */
+  workloads: readonly Workload[];
+  /** The addresses that the host may have for this daemon. */
+  virtualIps?: readonly VirtualIp[];
+}
+
+/** Much more than any record needs. */
+export const MAX_RECORD_BYTES = 64 * 1024;
+
+const FORMAT = 1;
+/** As many as fit into the file. Sessions beyond this number end with their timeout. */
+const MAX_SESSIONS = 500;
+
+/** Encodes a record as one line. In a file, the rest of an older, longer record may follow. */
+export function encodeRecord(record: SessionRecord): Uint8Array {
+  const { quorum, sessions, workloads } = record;
+  const virtualIps = record.virtualIps?.map(formatVirtualIp).join(",") || undefined;
+  const [first, ...rest] = sessions.slice(0, MAX_SESSIONS).map(formatSession);
+  const moreSessions = rest.length > 0 ? rest : undefined;
+  const line = JSON.stringify({
+    format: FORMAT,
+    quorum,
+    ...first,
+    moreSessions,
+    workloads,
+    virtualIps,
+    access: record.access,
+  });
+  return new TextEncoder().encode(`${line}\n`);
+}
+
+/**
+ * Decodes a record; undefined if none was written yet.
+ * @throws {SyntaxError} if it is invalid, for example because the writer died while writing
+ */
+export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
+  if (bytes.length > MAX_RECORD_BYTES) throw new SyntaxError("it is too long");
+  const end = bytes.indexOf(0x0a);
+  if (bytes.length === 0 || end === 0) return undefined;
+  if (end < 0) throw new SyntaxError("its first line is incomplete");
+  const value = parse(bytes.subarray(0, end));
+  if (value.format !== FORMAT) throw new SyntaxError("it is not of format 1");
+  return {
+    quorum: quorumOf(value.quorum),
+    sessions: sessionsOf(value),
+    workloads: workloadsOf(value.workloads),
+    ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
+    ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
+  };
+}
+
+function parse(bytes: Uint8Array): Record<string, unknown> {
+  try {
+    const value: unknown = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
+    if (typeof value === "object" && value !== null) return value as Record<string, unknown>;
+  } catch (cause) {
+    // The message of JSON.parse quotes its input, which may contain the password.
+    if (!(cause instanceof SyntaxError) && !(cause instanceof TypeError)) throw cause;
+  }
+  throw new SyntaxError("it is not JSON");
+}
+
+function quorumOf(value: unknown): string {
+  if (typeof value !== "string") throw new SyntaxError("it has no quorum");
+  try {
+    parseConnectString(value);
+  } catch (cause) {
+    throw new SyntaxError("its quorum cannot be read", { cause });
+  }
+  return value;
+}
+
+function sessionsOf(value: Record<string, unknown>): SessionCredentials[] {
+  const { sessionId, password, moreSessions = [] } = value;
+  // `masterd run` records its command before that has a session.
+  if (sessionId === undefined && password === undefined) return [];
+  if (!Array.isArray(moreSessions)) throw new SyntaxError("it has no list of sessions");
+  return [{ sessionId, password }, ...moreSessions].map(parseSession);
+}
+
+function workloadsOf(value: unknown): Workload[] {
+  if (!Array.isArray(value)) throw new SyntaxError("it has no list of workloads");
+  return value.map((item) => {
+    const { id, cgroup, untracked, afterStop } = (item ?? {}) as Partial<Workload>;
+    const isWorkload = typeof id === "string" && isWorkloadId(id) &&
+      [cgroup, untracked].every((text) => text === undefined || typeof text === "string") &&
+      (afterStop === undefined || isHookCall(afterStop));
+    if (!isWorkload) throw new SyntaxError("it has an invalid workload");
+    return { id, cgroup, ...(untracked && { untracked }), ...(afterStop && { afterStop }) };
+  });
+}
+
+// Wrong values inside the settings only make the connection fail.
+function parseAccess(value: unknown): AccessSettings {
+  if (typeof value === "object" && value !== null) return value;
+  throw new SyntaxError("it has invalid access settings");
+}
+
+function virtualIpsOf(value: unknown): VirtualIp[] {
+  try {
+    return parseVirtualIps(String(value));
+  } catch (cause) {
+    throw new SyntaxError("it has an invalid virtual IP address", { cause });
+  }
+}

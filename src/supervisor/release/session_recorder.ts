@@ -1,0 +1,141 @@
+import { join } from "node:path";
+import type { SessionCredentials } from "zookeeper";
+import type { Configuration } from "../../config/configuration.ts";
+import type { VirtualIp } from "../../config/values/virtual_ip.ts";
+import { takeOverSessionFile } from "./release_session.ts";
+import type { SessionFile } from "./session_file.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { Unfinished } from "../supervisor.ts";
+import type { Workload } from "../workload/workload.ts";
+import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.ts";
+
+/**
+ * Opens the session file of the master with this web UI port, after it has released the session that a dead
+ * master recorded there.
+ */
+export async function openSessionRecorder(
+  { configuration, sessionFile, logger }: {
+    configuration: Configuration;
+    /** In the directory of pid files by default. */
+    sessionFile?: string;
+    logger: Logger;
+  },
+  { webuiPort, signal }: { webuiPort: number; signal: AbortSignal },
+): Promise<SessionRecorder> {
+  const { zookeeper: { quorum }, env: { pidDir } } = configuration;
+  const path = sessionFile ?? join(pidDir, `masterd-${Deno.hostname()}-${webuiPort}.session`);
+  let unfinished: Unfinished | undefined;
+  const onHookFailed = (found: Unfinished) => unfinished = found;
+  const file = await takeOverSessionFile(path, { logger, signal, onHookFailed });
+  return new SessionRecorder(file, {
+    path,
+    unfinished,
+    quorum,
+    access: accessOf(configuration.zookeeper),
+    logger,
+  });
+}
+
+/** Updates the session file, with which other processes release the session if this daemon dies. */
+export class SessionRecorder implements AsyncDisposable {
+  readonly path: string;
+  /** The workload of the previous daemon, if its after-stop hook has failed. */
+  readonly unfinished: Unfinished | undefined;
+  readonly #file: SessionFile;
+  readonly #quorum: string;
+  readonly #access: AccessSettings | undefined;
+  readonly #logger: Logger;
+  #credentials: SessionCredentials | undefined;
+  #workload: Workload | undefined;
+  #virtualIps: readonly VirtualIp[] = [];
+  #commandSessions: readonly SessionCredentials[] = [];
+
+  constructor(
+    file: SessionFile,
+    options: {
+      path: string;
+      quorum: string;
+      access?: AccessSettings;
+      unfinished?: Unfinished;
+      logger: Logger;
+    },
+  ) {
+    this.#file = file;
+    this.path = options.path;
+    this.unfinished = options.unfinished;
+    this.#workload = options.unfinished?.workload;
+    this.#quorum = options.quorum;
+    this.#access = options.access;
+    this.#logger = options.logger;
+  }
+
+  /** Records a new session. If that fails, the session ends only with its timeout after a crash. */
+  readonly sessionOpened = (credentials: SessionCredentials): void => {
+    this.#credentials = credentials;
+    try {
+      this.#write();
+    } catch (error) {
+      this.#report("after a crash, failover waits for the session timeout", error);
+    }
+  };
+
+  /** Records the sessions of the command. If that fails, they end only with their timeout after a crash. */
+  readonly commandSessionsChanged = (sessions: readonly SessionCredentials[]): void => {
+    this.#commandSessions = sessions;
+    try {
+      this.#write();
+    } catch (error) {
+      this.#report("after a crash, the sessions of the command will expire", error);
+    }
+  };
+
+  /**
+   * A command is about to start, has changed, or has exited. Throws if a new command cannot be
+   * recorded, because the session must not be released while an unrecorded command runs.
+   */
+  readonly workloadChanged = (workload: Workload | undefined): void => {
+    const before = this.#workload;
+    this.#workload = workload;
+    try {
+      this.#write();
+    } catch (error) {
+      const isNew = workload !== undefined &&
+        (workload.id !== before?.id || workload.afterStop !== before.afterStop);
+      if (!isNew) {
+        return this.#report("it still describes the previous state of the command", error);
+      }
+      this.#workload = before;
+      throw error;
+    }
+  };
+
+  /** Throws if addresses cannot be recorded, because the session must not be released while the host has them. */
+  readonly virtualIpsChanged = (ips: readonly VirtualIp[]): void => {
+    this.#virtualIps = ips;
+    try {
+      this.#write();
+    } catch (error) {
+      if (ips.length > 0) throw error;
+      this.#report("it still contains the virtual IP address", error);
+    }
+  };
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#file[Symbol.asyncDispose]();
+  }
+
+  #report(consequence: string, error: unknown): void {
+    this.#logger.error(`cannot write the session file: ${consequence}`, { error: error as Error });
+  }
+
+  #write(): void {
+    if (this.#credentials === undefined) return;
+    this.#file.write({
+      quorum: this.#quorum,
+      access: this.#access,
+      sessions: [this.#credentials, ...this.#commandSessions],
+      workloads: this.#workload ? [this.#workload] : [],
+      virtualIps: this.#virtualIps,
+    });
+  }
+}

@@ -1,0 +1,194 @@
+import { aborted } from "../base/async/abortable.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import { delay } from "../base/async/delay.ts";
+import { describeError, type Logger } from "../base/log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
+import type { RunContext } from "./command_options.ts";
+import {
+  type CommandEnd,
+  CommandStartError,
+  type CommandState,
+  type GiveUpReason,
+  type RunEnd,
+} from "./command_state.ts";
+import type { CoolDown } from "./cool_down.ts";
+import {
+  becomesReady,
+  becomesUnhealthy,
+  type HealthOptions,
+  type ProbeContext,
+} from "./health/health_checks.ts";
+import { nextRestart, type RestartOptions, type RunOutcome } from "./restart_policy.ts";
+import type { RunningCommand } from "./running_command.ts";
+import type { Supervisor } from "./supervisor.ts";
+
+export interface RestartLoopOptions {
+  restart: RestartOptions;
+  /** Without health checks, a command is ready as soon as it runs, and always healthy. */
+  health?: HealthOptions;
+  /** Calculates the cool-down after giving up. */
+  coolDown: CoolDown;
+  onState: (state: CommandState) => void;
+  logger: Logger;
+  signal: AbortSignal;
+}
+
+/** Why the command is no longer restarted. */
+export type RestartLoopEnd =
+  /** The signal aborted; `lastEnd` is undefined if the command was never started. */
+  | { kind: "stopped"; lastEnd: RunEnd | undefined }
+  | { kind: "gave-up"; reason: GiveUpReason; lastEnd: RunEnd; coolDownMs: number };
+
+type Starter = Pick<Supervisor, "start">;
+
+/**
+ * Runs the command and restarts it whenever it exits, until the signal aborts or restarting is
+ * pointless. When this settles, also with an error, the command has been stopped.
+ */
+export async function runWithRestarts(
+  supervisor: Starter,
+  context: RunContext,
+  options: RestartLoopOptions,
+): Promise<RestartLoopEnd> {
+  const { restart, coolDown, onState, logger, signal } = options;
+  let past: Past = { restarts: 0, lastEnd: undefined };
+  let quickEnds = 0;
+  while (!signal.aborted) {
+    onState({ kind: "starting", ...past });
+    const run = await runOnce(supervisor, context, { ...options, past });
+    if (run === undefined) break;
+    const { end, outcome, verdict } = run;
+    past = { restarts: past.restarts + 1, lastEnd: end };
+    if (run.ranMs >= restart.stableAfterMs) coolDown.reset();
+    if (signal.aborted) break;
+    if (verdict !== "ended") return giveUp(verdict, end, options);
+    const decision = nextRestart(quickEnds, outcome, restart);
+    if (decision.kind === "give-up") return giveUp(decision.reason, end, options);
+    const { pauseMs } = decision;
+    quickEnds = decision.quickEnds;
+    logger.warn("restarting the command after a pause", { pauseMs, quickEnds });
+    onState({ kind: "waiting", pauseMs, restarts: past.restarts, lastEnd: end });
+    await delay(pauseMs, { signal }).catch(() => {});
+  }
+  onState({ kind: "idle" });
+  return { kind: "stopped", lastEnd: past.lastEnd };
+}
+
+/** The runs before the current one. */
+interface Past {
+  restarts: number;
+  lastEnd: RunEnd | undefined;
+}
+
+function giveUp(
+  reason: GiveUpReason,
+  lastEnd: RunEnd,
+  { onState, coolDown, logger }: RestartLoopOptions,
+): RestartLoopEnd {
+  const coolDownMs = coolDown.giveUp();
+  logger.error("gave up running the command", { reason, coolDownMs });
+  onState({ kind: "cooling-down", coolDownMs, reason, lastEnd });
+  return { kind: "gave-up", reason, lastEnd, coolDownMs };
+}
+
+/** The result of one run of the command, on which the next restart depends. */
+interface Run {
+  verdict: Verdict;
+  end: RunEnd;
+  outcome: RunOutcome;
+  /** How long it ran; 0 if it did not start. */
+  ranMs: number;
+}
+
+/** `ended`: it exited, or the signal aborted. Otherwise it was stopped because it failed a health check. */
+type Verdict = "ended" | "not-ready" | "unhealthy";
+
+type RunOptions = RestartLoopOptions & { past: Past };
+
+/** Runs the command once. Returns nothing if the signal aborted before it had started. */
+async function runOnce(
+  supervisor: Starter,
+  context: RunContext,
+  options: RunOptions,
+): Promise<Run | undefined> {
+  const { signal, logger } = options;
+  try {
+    const running = await supervisor.start(context, { signal });
+    const startedAt = monotonicNow();
+    const { verdict, end } = await runUntilEnd(running, context, options);
+    const ranMs = monotonicNow() - startedAt;
+    const isLate = end.cause === "deadline";
+    const outcome: RunOutcome = isLate ? { kind: "out-of-time" } : { kind: "ended", ranMs };
+    return { verdict, end, outcome, ranMs };
+  } catch (error) {
+    if (error instanceof CommandStartError) return notStarted(error, logger);
+    if (signal.aborted && error === signal.reason) return undefined;
+    throw error;
+  }
+}
+
+/** Waits until the command exits, fails its health checks or must stop, and all its processes have ended. */
+async function runUntilEnd(
+  running: RunningCommand,
+  context: RunContext,
+  options: RunOptions,
+): Promise<{ verdict: Verdict; end: CommandEnd }> {
+  const exited = new AbortController();
+  const exit = running.ended.then(() => exited.abort());
+  using either = new AnySignal([options.signal, exited.signal]);
+  const verdict = await checkHealth(running, context, options, either.signal)
+    .catch((error) => ({ error }));
+  if (!exited.signal.aborted) options.onState({ kind: "stopping", pid: running.pid });
+  // A command that has failed its checks gets only the grace period, because the service is down meanwhile.
+  const graceMs = verdict === "ended" ? running.stopTimeoutMs : undefined;
+  const end = exited.signal.aborted ? await running.ended : await running.stop(graceMs);
+  await exit;
+  if (typeof verdict === "object") throw verdict.error;
+  return { verdict, end };
+}
+
+async function checkHealth(
+  { pid, workloadId }: RunningCommand,
+  { environment }: RunContext,
+  { health, past, onState, logger }: RunOptions,
+  signal: AbortSignal,
+): Promise<Verdict> {
+  // Processes that a probe leaves behind are killed together with those of the command.
+  const probe = health &&
+    { health, environment: { ...environment, MASTERD_WORKLOAD_ID: workloadId }, logger };
+  const startedAt = new Date().toISOString();
+  const show = (isReady: boolean) => onState({ kind: "running", pid, startedAt, isReady, ...past });
+  try {
+    show(false);
+    if (probe && !await becomesReady(probe, signal)) return "not-ready";
+    signal.throwIfAborted();
+    show(true);
+    await unhealthyOrAborted(probe, signal);
+    return "unhealthy";
+  } catch (error) {
+    if (signal.aborted) return "ended";
+    throw error;
+  }
+}
+
+async function unhealthyOrAborted(
+  probe: ProbeContext | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  if (probe) return await becomesUnhealthy(probe, signal);
+  await aborted(signal);
+  throw signal.reason;
+}
+
+function notStarted(error: CommandStartError, logger: Logger): Run {
+  const { problem, isPermanent, isGone } = error;
+  logger.error("could not start the command", { error });
+  return {
+    verdict: "ended",
+    end: { cause: "not-started", error: describeError(error), isGone },
+    outcome: problem === "deadline"
+      ? { kind: "out-of-time" }
+      : { kind: "not-started", isPermanent },
+    ranMs: 0,
+  };
+}

@@ -1,0 +1,331 @@
+import type { SessionCredentials } from "zookeeper";
+import { delay } from "../base/async/delay.ts";
+import type { Logger } from "../base/log/logger.ts";
+import { RESUME_CHECK_MS } from "../os/clock.ts";
+import { parseSession } from "../zookeeper/relay/session_text.ts";
+import type { RunContext } from "./command_options.ts";
+import { type CommandEnd, CommandStartError, KILLED_MESSAGE } from "./command_state.ts";
+import type { CommandReport, GuardLink } from "./guard/guard_link.ts";
+import type { ActivateOrder, RunOrder } from "./guard/guard_protocol.ts";
+import { type GuardSystem, killWithLimit } from "./guard/guard_system.ts";
+import { cleanUpWorkload } from "./workload/hooks.ts";
+import type { Workload } from "./workload/workload.ts";
+
+const NEVER_RAN: CommandEnd = {
+  cause: "stop",
+  code: null,
+  signal: null,
+  leftovers: 0,
+  isGone: true,
+};
+
+/** A command that runs under a guard. */
+export interface RunningCommand {
+  /** Also the number of its process group. */
+  readonly pid: number;
+  /** The MASTERD_WORKLOAD_ID in the environment of its processes. */
+  readonly workloadId: string;
+  /** Resolves when its whole workload is dead, or with `isGone: false` if it may not be; never rejects. */
+  readonly ended: Promise<CommandEnd>;
+  /** Sends a signal, such as "SIGHUP", to the command's own process. */
+  signal(name: string): void;
+  /** The grace period for a planned stop. */
+  readonly stopTimeoutMs?: number;
+  /** Sends the stop signal, and SIGKILL after the grace period or at the deadline; resolves like `ended`. */
+  stop(graceMs?: number): Promise<CommandEnd>;
+}
+
+export interface SupervisedCommandOptions {
+  link: GuardLink;
+  workload: Workload;
+  system: GuardSystem;
+  context: RunContext;
+  /** Without the deadline, which comes from the context. */
+  order: Omit<RunOrder, "kind" | "deadline">;
+  stopTimeoutMs?: number;
+  logger: Logger;
+  /** Called when the workload must be recorded again. */
+  onWorkload?: (workload: Workload) => void;
+  /** Called with all sessions that the command has open through its relay. */
+  onSessions?: (sessions: readonly SessionCredentials[]) => void;
+}
+
+/** The command of one guard. If the guard fails, the daemon kills the command itself. */
+export class SupervisedCommand implements RunningCommand {
+  #options: SupervisedCommandOptions;
+  readonly #started = Promise.withResolvers<number>();
+  readonly #activated = Promise.withResolvers<void>();
+  readonly #ended = Promise.withResolvers<CommandEnd>();
+  readonly #finished = new AbortController();
+  #progress: "starting" | "running" | "finished" = "starting";
+  #remains: string | undefined;
+  #pid = 0;
+  #unsubscribe: () => void = () => {};
+  #takingOver: Promise<void> | undefined;
+
+  constructor(options: SupervisedCommandOptions) {
+    this.#options = options;
+  }
+
+  get pid(): number {
+    return this.#pid;
+  }
+
+  get workloadId(): string {
+    return this.workload.id;
+  }
+
+  get ended(): Promise<CommandEnd> {
+    return this.#ended.promise;
+  }
+
+  get hasEnded(): boolean {
+    return this.#progress === "finished";
+  }
+
+  get workload(): Workload {
+    return this.#options.workload;
+  }
+
+  get stopTimeoutMs(): number | undefined {
+    return this.#options.stopTimeoutMs;
+  }
+
+  /** Why the command has ended with `isGone: false`. */
+  get remains(): string {
+    return this.#remains ?? "processes of the command may be alive";
+  }
+
+  /** Runs the command until its workload is dead; also resolves if it never starts. */
+  async run(): Promise<void> {
+    const { link, order, context } = this.#options;
+    this.#started.promise.catch(() => {});
+    link.listen((report) => this.#handle(report));
+    link.send({ ...order, kind: "run", deadline: link.toGuardTime(context.deadline()) });
+    this.#unsubscribe = context.onRenewal(() => this.#renew());
+    const onGone = () => void this.#takeOver("guard-died");
+    link.gone.addEventListener("abort", onGone, { once: true });
+    if (link.gone.aborted) onGone();
+    try {
+      await this.#watchGuard();
+    } finally {
+      this.#unsubscribe();
+      link.gone.removeEventListener("abort", onGone);
+    }
+  }
+
+  /** Resolves when the command runs. If the signal aborts before, the command is stopped and this rejects. */
+  async started(signal: AbortSignal): Promise<void> {
+    const stop = () => void this.stop(0);
+    signal.addEventListener("abort", stop, { once: true });
+    if (signal.aborted) stop();
+    try {
+      await this.#started.promise;
+    } catch (error) {
+      signal.throwIfAborted();
+      throw error;
+    } finally {
+      signal.removeEventListener("abort", stop);
+    }
+    if (!signal.aborted) return;
+    await this.stop(0);
+    throw signal.reason;
+  }
+
+  /** Makes a standby active, with the deadline of this context. Also resolves if the command ends instead. */
+  async activate(
+    context: RunContext,
+    terms: Omit<ActivateOrder, "kind" | "deadline">,
+  ): Promise<void> {
+    if (this.#progress === "finished") return;
+    const { link, order } = this.#options;
+    const { stopGraceMs, afterStop } = terms;
+    if (afterStop !== undefined) this.#updateWorkload({ afterStop });
+    this.#options = { ...this.#options, context, order: { ...order, stopGraceMs } };
+    this.#unsubscribe();
+    this.#unsubscribe = context.onRenewal(() => this.#renew());
+    const deadline = link.toGuardTime(context.deadline());
+    link.send({ kind: "activate", ...terms, deadline });
+    await Promise.race([this.#activated.promise, this.ended]);
+  }
+
+  signal(name: string): void {
+    const send = () => this.#options.link.send({ kind: "signal", signal: name });
+    // The guard can only signal a command that has started.
+    this.#started.promise.then(send, () => {});
+  }
+
+  async stop(graceMs: number = this.#options.order.stopGraceMs): Promise<CommandEnd> {
+    const { link, system, logger } = this.#options;
+    const { killSlackMs, answerMs } = system.limits;
+    if (this.#progress === "finished") return await this.ended;
+    // The deadline may have moved closer without a notification, and it limits the grace period.
+    this.#renew();
+    link.send({ kind: "stop", graceMs });
+    if (await this.#endsBefore(system.now() + graceMs + killSlackMs)) return this.ended;
+    // If the guard is only slow, it is harmless that the daemon kills the command first.
+    await killWithLimit(this.workload, system)
+      .catch((error) => logger.error("could not kill the command", { error }));
+    const hookMs = this.workload.afterStop?.timeoutMs ?? 0;
+    if (!await this.#endsWithin(answerMs + hookMs)) await this.#takeOver("guard-frozen");
+    return await this.ended;
+  }
+
+  #renew(): void {
+    const { link, context } = this.#options;
+    link.send({ kind: "deadline", deadline: link.toGuardTime(context.deadline()) });
+  }
+
+  // Waiting for a slow guard must not delay the next leader, so it also ends at the deadline, which moves.
+  async #endsBefore(time: number): Promise<boolean> {
+    const { context, system } = this.#options;
+    while (true) {
+      const leftMs = Math.min(time, context.deadline()) - system.now();
+      if (await this.#endsWithin(Math.max(0, Math.min(leftMs, RESUME_CHECK_MS)))) return true;
+      if (leftMs <= 0) return false;
+    }
+  }
+
+  #updateWorkload(change: Partial<Workload>): void {
+    const workload = { ...this.workload, ...change };
+    this.#options.onWorkload?.(workload);
+    this.#options = { ...this.#options, workload };
+  }
+
+  #handle(report: CommandReport): void {
+    const { logger } = this.#options;
+    switch (report.kind) {
+      case "started":
+        return this.#becomeRunning(report.pid);
+      case "activated":
+        logger.info("command activated", { pid: this.#pid });
+        return this.#activated.resolve();
+      case "untracked":
+        if (this.#progress === "finished") return;
+        if (report.reason) {
+          logger.warn("the command could survive its guard", { reason: report.reason });
+        }
+        return this.#updateWorkload({ untracked: report.reason });
+      case "not-started":
+        this.#remains = report.remains;
+        return this.#settle(this.#startError(report));
+      case "sessions":
+        return this.#options.onSessions?.(report.sessions.map(parseSession));
+      case "expiring":
+        return logger.warn("the lease is about to expire: stopping the command", {
+          pid: this.#pid,
+        });
+      case "ended": {
+        const { kind: _, cause, leftovers, remains, ...end } = report;
+        const isGone = leftovers === 0 && remains === undefined;
+        this.#remains = remains;
+        return this.#settle({ cause, ...end, leftovers: leftovers ?? 0, isGone });
+      }
+    }
+  }
+
+  #becomeRunning(pid: number): void {
+    if (this.#progress !== "starting") return;
+    this.#pid = pid;
+    this.#progress = "running";
+    this.#options.logger.info("command started", { pid, workloadId: this.workloadId });
+    this.#started.resolve(pid);
+  }
+
+  #startError(
+    { error, isPermanent, isLate }: { error: string; isPermanent?: boolean; isLate?: boolean },
+  ): CommandStartError {
+    return new CommandStartError(error, {
+      problem: isLate ? "deadline" : "command",
+      isPermanent,
+      isGone: this.#remains === undefined,
+    });
+  }
+
+  /** The guard is dead or does not respond: the daemon kills the workload and the guard. */
+  #takeOver(cause: "guard-died" | "guard-frozen"): Promise<void> {
+    if (this.#progress === "finished") return Promise.resolve();
+    return this.#takingOver ??= this.#killAll(cause);
+  }
+
+  async #killAll(cause: "guard-died" | "guard-frozen"): Promise<void> {
+    const { link, logger } = this.#options;
+    logger.error("the guard process failed: killing the command", {
+      cause,
+      pid: this.#pid,
+      guardPid: link.pid,
+    });
+    link.kill();
+    const kill = () => killWithLimit(this.workload, this.#options.system);
+    const { left: leftovers = 0, remains } = await cleanUpWorkload(this.workload, { kill, logger });
+    const isGone = remains === undefined;
+    this.#remains = remains?.reason;
+    this.#settle(
+      this.#progress === "running"
+        ? { cause, code: null, signal: "SIGKILL", leftovers, isGone }
+        : new CommandStartError("Cannot start the command: its guard process failed", {
+          problem: "guard",
+          isGone,
+        }),
+    );
+  }
+
+  /** Called at the end of every command, even if it did not start. */
+  #settle(outcome: CommandEnd | CommandStartError): void {
+    if (this.#progress === "finished") return;
+    this.#progress = "finished";
+    if (outcome instanceof CommandStartError) {
+      this.#started.reject(outcome);
+      this.#ended.resolve({ ...NEVER_RAN, isGone: outcome.isGone });
+    } else {
+      this.#logEnd(outcome);
+      this.#started.reject(
+        this.#startError({
+          error: "The command was stopped before it had started",
+          isLate: outcome.cause === "deadline",
+        }),
+      );
+      this.#ended.resolve(outcome);
+    }
+    this.#finished.abort();
+  }
+
+  #logEnd({ cause, code, signal, leftovers, isGone, wasKilled, error }: CommandEnd): void {
+    const { logger } = this.#options;
+    if (wasKilled) logger.warn(KILLED_MESSAGE, { cause });
+    if (error !== undefined) logger.warn("the command cannot run like this", { reason: error });
+    logger.info("command ended", {
+      pid: this.#pid,
+      cause,
+      code: code ?? undefined,
+      signal: signal ?? undefined,
+      leftovers,
+      isGone,
+    });
+  }
+
+  async #endsWithin(ms: number): Promise<boolean> {
+    await delay(ms, { signal: this.#finished.signal }).catch(() => {});
+    return this.#finished.signal.aborted;
+  }
+
+  /**
+   * Checks regularly whether the guard responds, because otherwise it cannot kill the command. One timeout is
+   * not enough: if this process itself was frozen, it notices the timeout before it reads the answer.
+   */
+  async #watchGuard(): Promise<void> {
+    const { link, system: { limits } } = this.#options;
+    const { signal } = this.#finished;
+    let misses = 0;
+    while (!signal.aborted) {
+      try {
+        await link.requestClock({ limitMs: limits.answerMs, signal });
+        misses = 0;
+        await delay(limits.checkIntervalMs, { signal });
+      } catch {
+        if (link.gone.aborted) await this.#takeOver("guard-died");
+        else if (!signal.aborted && ++misses === 2) await this.#takeOver("guard-frozen");
+      }
+    }
+  }
+}

@@ -1,0 +1,249 @@
+import type { SessionCredentials } from "zookeeper";
+import { abortable } from "../base/async/abortable.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
+import { delay } from "../base/async/delay.ts";
+import type { Logger } from "../base/log/logger.ts";
+import type { CommandOptions, Hook, RunContext } from "./command_options.ts";
+import { CommandStartError } from "./command_state.ts";
+import type { GuardLink } from "./guard/guard_link.ts";
+import { GuardPool, type ReadyGuard } from "./guard/guard_pool.ts";
+import { type GuardSystem, HOST, killWithLimit } from "./guard/guard_system.ts";
+import { cleanUpWorkload } from "./workload/hooks.ts";
+import { type RunningCommand, SupervisedCommand } from "./running_command.ts";
+import type { Workload } from "./workload/workload.ts";
+
+export interface SupervisorOptions {
+  /** The program and arguments that start a guard process. */
+  guard: readonly string[];
+  guardEnvironment?: Readonly<Record<string, string>>;
+  command: CommandOptions;
+  logFile: string;
+  logKept: number;
+  logger: Logger;
+  /**
+   * Called with the workload before a command can run, and with undefined when its processes are dead, so that
+   * another process can kill it if both the daemon and the guard die. If the first call throws, the command is
+   * not started; the second must not throw.
+   */
+  onWorkload?: (workload: Workload | undefined) => void;
+  /** A command is not started until this resolves. It is called when all processes of the previous one are dead. */
+  beforeStart?: (signal: AbortSignal) => Promise<void>;
+  /** Called with all sessions that the command has open through its relay; must not throw. */
+  onSessions?: (sessions: readonly SessionCredentials[]) => void;
+  /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
+  unfinished?: Unfinished;
+  /** The processes of this host by default. */
+  system?: GuardSystem;
+}
+
+/** A workload whose command has ended, but that may still be active. */
+export interface Unfinished {
+  workload: Workload;
+  reason: string;
+}
+
+/** How the processes of a command are found on this host, and what is wrong with that. */
+export interface Protection {
+  protection: "cgroup" | "subreaper";
+  /** Why the running command could survive. */
+  untracked?: string;
+  /** Why the last command may still be active. */
+  unfinished?: string;
+}
+
+/** Runs one command at a time. Each runs under a guard process, which kills it at its deadline. */
+export class Supervisor implements AsyncDisposable {
+  readonly #options: SupervisorOptions;
+  readonly #system: GuardSystem;
+  readonly #guards: GuardPool;
+  readonly #cwd = Deno.cwd();
+  #running: { command: SupervisedCommand; finished: Promise<void> } | undefined;
+  #unfinished: Unfinished | undefined;
+
+  constructor(options: SupervisorOptions) {
+    const { guard, guardEnvironment = {}, logger, system = HOST } = options;
+    this.#options = options;
+    this.#system = system;
+    this.#unfinished = options.unfinished;
+    this.#guards = new GuardPool({
+      argv: guard,
+      environment: guardEnvironment,
+      system,
+      logger,
+    });
+  }
+
+  /** Undefined until a guard is ready. */
+  get protection(): Protection | undefined {
+    const { hasCgroup } = this.#guards;
+    return hasCgroup === undefined ? undefined : {
+      protection: hasCgroup ? "cgroup" : "subreaper",
+      untracked: this.#running?.command.workload.untracked,
+      unfinished: this.#unfinished?.reason,
+    };
+  }
+
+  /**
+   * If the last command may still be active, kills it and runs its hook again; returns the reason if that fails.
+   * Waiting does not make untracked processes known, so they count only with `needsProof`.
+   */
+  async cleanUp({ needsProof = false } = {}): Promise<string | undefined> {
+    if (this.#running?.command.hasEnded) await this.#running.finished;
+    if (this.#unfinished === undefined) return undefined;
+    const { workload } = this.#unfinished;
+    const { logger, onWorkload } = this.#options;
+    const kill = () => killWithLimit(workload, this.#system);
+    const { remains } = await cleanUpWorkload(workload, { kill, logger });
+    const isDone = remains === undefined || remains.kind === "untracked" && !needsProof;
+    this.#unfinished = isDone ? undefined : { workload, reason: remains.reason };
+    if (isDone) onWorkload?.(undefined);
+    return this.#unfinished?.reason;
+  }
+
+  /** Makes the next `start` faster. */
+  prepare(): void {
+    this.#guards.wake();
+  }
+
+  /**
+   * Starts the command, but never while the previous one may be alive. Rejects with a CommandStartError or the
+   * signal's reason if it does not start.
+   */
+  async start(context: RunContext, options: { signal: AbortSignal }): Promise<RunningCommand> {
+    const { signal } = options;
+    const guard = await this.#guards.acquire(signal);
+    const command = await this.#prepare(guard, context, signal);
+    this.#running = { command, finished: this.#oversee(command, guard.link) };
+    await command.started(signal);
+    return command;
+  }
+
+  /** Activates the command that was started as a standby, unless it has exited. Rejects like `start`. */
+  async activate(context: RunContext, { signal }: { signal: AbortSignal }): Promise<void> {
+    const command = this.#running?.command;
+    if (command === undefined) return;
+    const terms = this.#terms(context);
+    await untilLongEnough(context, {
+      graceMs: terms.stopGraceMs,
+      now: () => this.#system.now(),
+      signal,
+    });
+    signal.throwIfAborted();
+    this.#requireTime(context);
+    await abortable(command.activate(context, terms), signal);
+  }
+
+  /** Sends a signal, such as "SIGHUP", to the command's own process, if one runs. */
+  signal(name: string): void {
+    this.#running?.command.signal(name);
+  }
+
+  /** Stops the command gracefully and within its stop timeout, and then the guard. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#running?.command.stop(this.#options.command.stopTimeoutMs);
+    await this.#guards[Symbol.asyncDispose]();
+    await this.#running?.finished;
+  }
+
+  async #prepare(
+    guard: ReadyGuard,
+    context: RunContext,
+    signal: AbortSignal,
+  ): Promise<SupervisedCommand> {
+    const { onWorkload = () => {}, onSessions, logger, logFile, logKept } = this.#options;
+    const { argv, stopTimeoutMs, ...settings } = this.#options.command;
+    const order = { command: argv, ...settings, logFile, logKept, ...this.#terms(context) };
+    const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
+    try {
+      await this.#requireNothingLeft();
+      await this.#options.beforeStart?.(signal);
+      const now = () => this.#system.now();
+      await untilLongEnough(context, { graceMs: order.stopGraceMs, now, signal });
+      this.#requireTime(context);
+      onWorkload(workload);
+    } catch (error) {
+      this.#guards.discard(guard.link);
+      throw error;
+    }
+    return new SupervisedCommand({
+      link: guard.link,
+      workload,
+      onWorkload,
+      stopTimeoutMs,
+      system: this.#system,
+      context,
+      order: { ...order, reportsUntracked: true, isStandby: context.isStandby },
+      logger,
+      onSessions,
+    });
+  }
+
+  /** What an order takes from its context. */
+  #terms({ maxStopGraceMs = Infinity, environment, isStandby }: RunContext) {
+    const { stopGraceMs, beforeStart, afterStop, cwd = this.#cwd } = this.#options.command;
+    const call = (hook?: Hook) => hook && !isStandby ? { ...hook, environment, cwd } : undefined;
+    return {
+      environment,
+      stopGraceMs: Math.min(stopGraceMs, maxStopGraceMs),
+      beforeStart: call(beforeStart),
+      afterStop: call(afterStop),
+    };
+  }
+
+  /** Two commands must never run at the same time, even if the first one survives SIGKILL. */
+  async #requireNothingLeft(): Promise<void> {
+    const reason = await this.cleanUp();
+    if (reason === undefined) return;
+    throw new CommandStartError(
+      `Cannot start the command: the previous one may be alive: ${reason}`,
+      { problem: "guard", isGone: false },
+    );
+  }
+
+  #requireTime(context: RunContext): void {
+    if (this.#system.now() < context.deadline()) return;
+    throw new CommandStartError("Cannot start the command: its deadline has passed", {
+      problem: "deadline",
+    });
+  }
+
+  async #oversee(command: SupervisedCommand, link: GuardLink): Promise<void> {
+    await command.run();
+    const { isGone } = await command.ended;
+    if (isGone) this.#options.onWorkload?.(undefined);
+    else this.#unfinished = { workload: command.workload, reason: command.remains };
+    this.#running = undefined;
+    this.#guards.release(link, { isDone: isGone });
+  }
+}
+
+// The time that a guard needs to start a command. Each renewal of the lease adds more than that.
+const START_MS = 50;
+
+/**
+ * Waits while the deadline is so close that the command would have to stop immediately after its start. This
+ * happens to a new leader until its lease is renewed. Also returns when the deadline has passed; rejects with
+ * the signal's reason.
+ */
+async function untilLongEnough(
+  context: RunContext,
+  options: { graceMs: number; now: () => number; signal: AbortSignal },
+): Promise<void> {
+  const { graceMs, now, signal } = options;
+  const leftMs = () => context.deadline() - now();
+  const isShort = () => leftMs() > 0 && leftMs() <= graceMs + START_MS;
+  while (isShort()) await renewalWithin(leftMs(), context, signal);
+}
+
+async function renewalWithin(
+  limitMs: number,
+  context: RunContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const renewal = new AbortController();
+  const unsubscribe = context.onRenewal(() => renewal.abort());
+  using either = new AnySignal([signal, renewal.signal]);
+  await delay(limitMs, { signal: either.signal }).catch(() => {});
+  unsubscribe();
+  signal.throwIfAborted();
+}

@@ -1,0 +1,196 @@
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { delay } from "../../base/async/delay.ts";
+import { formatVirtualIp, type VirtualIp } from "../../config/values/virtual_ip.ts";
+import {
+  addAddresses,
+  announceAddress,
+  EXPIRY_SLACK_MS,
+  MAX_LIFETIME_S,
+  mayChangeAddresses,
+  removeAddresses,
+  requireAvailable,
+  requireUsable,
+  UNUSABLE_LEASE_MS,
+} from "./addresses.ts";
+import type { Leadership } from "../../election/leadership.ts";
+import { asError, describeError, type Logger } from "../../base/log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import { CoolDown } from "../cool_down.ts";
+import type { LeadershipEnd } from "../../master/role.ts";
+
+export interface VirtualIpsOptions {
+  ips: readonly VirtualIp[];
+  /** Called before the addresses are added, and without any when they are gone; throws if they must not be added. */
+  onHeld?: (ips: readonly VirtualIp[]) => void;
+  logger: Logger;
+}
+
+/** The addresses during one leadership. Disposing of it returns when the host no longer has them. */
+export interface HeldIps extends AsyncDisposable {
+  /** Resolves to true when the host has the addresses, or to false if `end` comes first. */
+  readonly ready: Promise<boolean>;
+  /** Resolves if this master cannot hold the addresses, or when its leadership is lost. */
+  readonly end: Promise<LeadershipEnd>;
+}
+
+type Lease = Pick<Leadership, "deadline" | "lost">;
+
+const RENEWAL_INTERVAL_MS = 1000;
+const MAX_FAILURES = 3;
+const LEASE_POLL_MS = 20;
+const CHECK_INTERVAL_MS = 10_000;
+const COOL_DOWN_MS = 5000;
+/** Announcements can be lost, so they are repeated: twice soon, then at the long interval. */
+const ANNOUNCEMENT_PAUSES_MS = [200, 1000];
+const ANNOUNCEMENT_INTERVAL_MS = 5000;
+
+/** The addresses that this host has while its master leads. */
+export class VirtualIps {
+  readonly #options: VirtualIpsOptions;
+  readonly #coolDown = new CoolDown(COOL_DOWN_MS);
+  /** By this time the kernel has removed the addresses by itself. */
+  #goneAt = -Infinity;
+  #problem: string | undefined;
+  #canAdd = true;
+
+  constructor(options: VirtualIpsOptions) {
+    this.#options = options;
+  }
+
+  /** Why this host could not add or announce the addresses, according to the last check. */
+  get problem(): string | undefined {
+    return this.#problem;
+  }
+
+  /** The problem, unless it affects only the announcements, without which a master can still lead. */
+  get fatalProblem(): string | undefined {
+    return this.#canAdd ? undefined : this.#problem;
+  }
+
+  /** Checks the host regularly, so that operators learn of a problem before a failover. */
+  async watch(signal: AbortSignal): Promise<void> {
+    while (true) {
+      try {
+        for (const ip of this.#options.ips) await requireUsable(ip);
+        this.#problem = await mayChangeAddresses()
+          ? undefined
+          : "It lacks CAP_NET_ADMIN or CAP_NET_RAW";
+      } catch (error) {
+        this.#problem = describeError(asError(error));
+      }
+      this.#canAdd = this.#problem === undefined ||
+        await requireAvailable(this.#options.ips).then(mayChangeAddresses).catch(() => false);
+      await delay(CHECK_INTERVAL_MS, { signal });
+    }
+  }
+
+  /** Adds and renews the addresses. The signal only interrupts the start: a stopping command still needs them. */
+  hold(lease: Lease, signal: AbortSignal): HeldIps {
+    const disposed = new AbortController();
+    const held = new AnySignal([lease.lost, disposed.signal]);
+    const acquired = this.#acquire(lease, signal);
+    const announcing = acquired.then(() => this.#announce(held.signal)).catch(() => {});
+    const end = acquired.then(() => this.#keep(lease, held.signal)).catch(
+      (error): LeadershipEnd => {
+        if (signal.aborted || held.signal.aborted) return { kind: "ended" };
+        const reason = `it cannot hold the virtual IP address: ${describeError(error)}`;
+        return { kind: "gave-up", reason, coolDownMs: this.#coolDown.giveUp() };
+      },
+    );
+    return {
+      ready: acquired.then(() => true, () => false),
+      end,
+      [Symbol.asyncDispose]: async () => {
+        disposed.abort();
+        await Promise.all([end, announcing]);
+        await this.#remove();
+      },
+    };
+  }
+
+  async #acquire(lease: Lease, signal: AbortSignal): Promise<void> {
+    const { ips, onHeld, logger } = this.#options;
+    await requireAvailable(ips);
+    onHeld?.(ips);
+    await this.#renew(lease, signal);
+    logger.info("virtual IP address added", { addresses: ips.map(formatVirtualIp).join(", ") });
+  }
+
+  /** Rejects after too many failures in a row, or with the signal's reason. */
+  async #keep(lease: Lease, signal: AbortSignal): Promise<never> {
+    const { ips, logger } = this.#options;
+    // The shortest lifetime.
+    let lifetimeMs = 1000;
+    let failures = 0;
+    while (true) {
+      await delay(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), { signal });
+      try {
+        lifetimeMs = await this.#renew(lease, signal);
+        await requireAvailable(ips);
+        failures = 0;
+        this.#coolDown.reset();
+      } catch (error) {
+        if (signal.aborted || ++failures === MAX_FAILURES) throw error;
+        logger.warn("cannot renew the virtual IP address", { failures, error: asError(error) });
+      }
+    }
+  }
+
+  /** Returns the new lifetime. While the lease is too short for one, waits for a heartbeat to extend it. */
+  async #renew(lease: Lease, signal: AbortSignal): Promise<number> {
+    const waitUntil = lease.deadline() + RENEWAL_INTERVAL_MS;
+    do {
+      signal.throwIfAborted();
+      const isLongEnough = lease.deadline() - monotonicNow() > UNUSABLE_LEASE_MS;
+      const lifetimeMs = isLongEnough ? await this.#add(lease) : 0;
+      if (lifetimeMs > 0) return lifetimeMs;
+      await delay(LEASE_POLL_MS, { signal });
+    } while (monotonicNow() < waitUntil);
+    throw new Error("The session timeout that ZooKeeper grants is too short");
+  }
+
+  async #add(lease: Lease): Promise<number> {
+    const deadline = (): number => {
+      const time = Math.min(
+        lease.deadline(),
+        monotonicNow() + MAX_LIFETIME_S * 1000 + EXPIRY_SLACK_MS,
+      );
+      this.#goneAt = Math.max(this.#goneAt, time);
+      return time;
+    };
+    return await addAddresses(this.#options.ips, deadline);
+  }
+
+  async #announce(signal: AbortSignal): Promise<never> {
+    const { ips, logger } = this.#options;
+    for (let round = 0;; round++) {
+      await Promise.all(ips.map((ip) =>
+        announceAddress(ip, signal).catch((error) => {
+          if (!signal.aborted) {
+            logger.warn("cannot announce the virtual IP address", { ...ip, error });
+          }
+        })
+      ));
+      await delay(ANNOUNCEMENT_PAUSES_MS[round] ?? ANNOUNCEMENT_INTERVAL_MS, { signal });
+    }
+  }
+
+  async #remove(): Promise<void> {
+    const { ips, onHeld, logger } = this.#options;
+    try {
+      // Later, the addresses may belong to another master on this host.
+      if (monotonicNow() < this.#goneAt) {
+        await removeAddresses(ips);
+        logger.info("virtual IP address removed");
+      }
+    } catch (error) {
+      logger.error("cannot remove the virtual IP address: keeping leadership until it expires", {
+        error: asError(error),
+      });
+      // Not even a shutdown may shorten this.
+      await delay(this.#goneAt - monotonicNow(), { signal: new AbortController().signal });
+    }
+    this.#goneAt = -Infinity;
+    onHeld?.([]);
+  }
+}

@@ -1,0 +1,180 @@
+import { delay } from "../../base/async/delay.ts";
+import { createCgroup, delegatedCgroup, removeCgroup } from "../../os/cgroup.ts";
+import {
+  becomeSubreaper,
+  isForbidden,
+  listChildren,
+  type ProcessStatus,
+  readLockLimit,
+  readProcess,
+  reap,
+  setLockLimit,
+  trySignal,
+} from "../../os/processes.ts";
+import {
+  isMark,
+  killProcesses,
+  type KillResult,
+  markOf,
+  ProcessSearch,
+  type Workload,
+} from "./workload.ts";
+import { type ReleaseCall, WorkloadKiller } from "./workload_killer.ts";
+
+/** Wrappers such as `su` change their limits right after the start, so the first checks come sooner. */
+const MARK_CHECKS = { initialMs: 100, maxMs: 2000 };
+const MAX_EXIT_POLL_MS = 50;
+
+/**
+ * The workload of this process, which becomes its subreaper: whatever the processes do, they remain descendants of
+ * this one, so none is alive when no child is left. A process can have only one tree.
+ */
+export class ProcessTree implements AsyncDisposable {
+  readonly workload: Workload;
+  readonly killer: WorkloadKiller;
+  readonly #session = readProcess(Deno.pid)?.session;
+  /** The killer, the after-stop hook, and children of a shell that has replaced itself with this process. */
+  readonly #outsiders: Set<number>;
+  /** Deno waits for these. */
+  readonly #spawned = new Set<number>();
+  #isDead = false;
+
+  constructor(release: ReleaseCall) {
+    becomeSubreaper();
+    const id = crypto.randomUUID();
+    const parent = delegatedCgroup();
+    const cgroup = parent && `${parent}/masterd-${id}`;
+    // Before the cgroup exists, because it removes the cgroup if this process is killed.
+    this.killer = new WorkloadKiller({ id, cgroup }, release);
+    this.workload = { id, cgroup: cgroup && createCgroup(cgroup) ? cgroup : undefined };
+    this.#outsiders = new Set(listChildren());
+    Deno.addSignalListener("SIGCHLD", this.#onChildExit);
+  }
+
+  /**
+   * Starts the first process. This process carries the mark for that moment, so others must not search for the
+   * workload yet.
+   */
+  start<T extends { pid: number }>(spawn: () => T): T {
+    const ownLimit = readLockLimit(Deno.pid) ?? Infinity;
+    setLockLimit(Deno.pid, markOf(this.workload));
+    try {
+      const child = spawn();
+      this.#spawned.add(child.pid);
+      return child;
+    } finally {
+      setLockLimit(Deno.pid, ownLimit);
+    }
+  }
+
+  /** Adds another child that Deno has started. */
+  add(pid: number): void {
+    this.#spawned.add(pid);
+    setLockLimit(pid, markOf(this.workload));
+  }
+
+  /** Keeps a child that Deno has started in a new session out of the workload. */
+  exclude(pid: number): void {
+    this.#outsiders.add(pid);
+  }
+
+  /** Whether a process whose parent has exited is alive. */
+  hasOrphans(): boolean {
+    return this.#children().some((pid) => !this.#spawned.has(pid));
+  }
+
+  /**
+   * Restores marks that processes have lost, until the signal aborts. Calls the listener whenever the reason changes
+   * for which the workload could survive this process.
+   */
+  async keepMarked(
+    onUntracked: (reason: string | undefined) => void,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const search = new ProcessSearch(this.workload, this.#children);
+    let reported: string | undefined;
+    for (let ms = MARK_CHECKS.initialMs;; ms = Math.min(2 * ms, MARK_CHECKS.maxMs)) {
+      await delay(ms, { signal }).catch(() => {});
+      if (signal.aborted) return;
+      const reason = this.#markAll(search);
+      if (this.workload.cgroup === undefined && reason !== reported) onUntracked(reported = reason);
+    }
+  }
+
+  /**
+   * After a stop signal to `group`, waits until all processes have exited. The others get the signal only when that
+   * group is empty and their parent has exited, because a server stops its children in its own way.
+   */
+  async untilExited(
+    { group, stopSignal, signal }: { group: number; stopSignal: Deno.Signal; signal: AbortSignal },
+  ): Promise<void> {
+    const signalled = new Set<number>();
+    for (let ms = 1; this.hasOrphans(); ms = Math.min(ms + 1, MAX_EXIT_POLL_MS)) {
+      const orphans = this.#children().flatMap((pid) => readProcess(pid) ?? []);
+      const isGroupAlive = orphans.some((orphan) => orphan.group === group);
+      for (const { pid } of isGroupAlive ? [] : orphans) {
+        if (signalled.has(pid)) continue;
+        signalled.add(pid);
+        trySignal(pid, stopSignal);
+        trySignal(pid, "SIGCONT");
+      }
+      await delay(ms, { signal });
+    }
+  }
+
+  /** Like `killProcesses()`. After it has succeeded, new children of this process are left alone. */
+  async kill(signal: AbortSignal): Promise<KillResult> {
+    const result = await killProcesses(this.workload, { signal, children: this.#children });
+    this.#isDead = result.left === 0;
+    return result;
+  }
+
+  /** Unless the workload was killed, the killer cleans up. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    Deno.removeSignalListener("SIGCHLD", this.#onChildExit);
+    if (this.workload.cgroup !== undefined) removeCgroup(this.workload.cgroup);
+    if (this.#isDead || this.#spawned.size === 0) await this.killer.setState("dismissed");
+    await this.killer[Symbol.asyncDispose]();
+  }
+
+  readonly #onChildExit = (): void => {
+    try {
+      this.#children();
+    } catch {
+      return; // A zombie remains until the next call. That must not end the guard.
+    }
+  };
+
+  /** The children that belong to the workload, after adopted ones that have exited were reaped. */
+  readonly #children = (): number[] => {
+    while (!this.#isDead) {
+      const children = listChildren().filter((pid) => this.#isOfWorkload(pid));
+      // A process that has exited may have passed on its own children after the list was read.
+      const reaped = children.filter((pid) => !this.#spawned.has(pid) && reap(pid));
+      if (reaped.length === 0) return children;
+    }
+    return [];
+  };
+
+  /** The programs that this process runs for itself stay in its session, and have no mark. */
+  #isOfWorkload(pid: number): boolean {
+    if (this.#spawned.has(pid) || readLockLimit(pid) === markOf(this.workload)) return true;
+    return !this.#outsiders.has(pid) && readProcess(pid)?.session !== this.#session;
+  }
+
+  #markAll(search: ProcessSearch): string | undefined {
+    try {
+      return search.find().alive.map((found) => this.#mark(found)).findLast(Boolean);
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  #mark({ pid, name }: ProcessStatus): string | undefined {
+    if (isForbidden(pid)) return `this user may not kill its process ${name}`;
+    const limit = readLockLimit(pid);
+    // Another mark is that of a `masterd run` within the command.
+    if (limit === undefined || isMark(limit) || setLockLimit(pid, markOf(this.workload))) return;
+    if (readProcess(pid)?.isAlive) return `RLIMIT_LOCKS of its process ${name} cannot be set`;
+  }
+}

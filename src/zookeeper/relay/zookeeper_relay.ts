@@ -1,0 +1,322 @@
+import {
+  closeSession,
+  type ConnectString,
+  formatServer,
+  openServer,
+  openTcpSocket,
+  type ResolveHost,
+  resolveHost,
+  type Server,
+  type SessionCredentials,
+  type Socket,
+  writeAll,
+} from "zookeeper";
+import { withLimit } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import { resetConnection } from "../../net/tcp_reset.ts";
+import type { AccessSettings } from "../access/settings.ts";
+import { accessOptions } from "../access/options.ts";
+import { type ConnectionEvents, ConnectionWatch } from "./connection_watch.ts";
+import { listenOnLoopback } from "./loopback.ts";
+import { formatSessionId } from "./session_text.ts";
+
+export interface RelayOptions {
+  /** The servers that the program uses through the relay, and its chroot. */
+  ensemble: ConnectString;
+  /** The relay adds TLS to the connections. The credentials only close sessions: the program logs in itself. */
+  access?: AccessSettings;
+  /** The port on each loopback address; 0 for a free one. */
+  port: number;
+  logger: Logger;
+  resolve?: ResolveHost;
+  /**
+   * Called with all open sessions whenever the program opened or closed one; must not throw. The program learns of a new
+   * session only after this has resolved, so that no session with nodes is unknown if this process is killed.
+   */
+  onSessions?: (sessions: readonly SessionCredentials[]) => void | Promise<void>;
+}
+
+const BUFFER_BYTES = 64 * 1024;
+// Clients with a short session timeout give up earlier, and then try the next address.
+const CONNECT_LIMIT_MS = 5000;
+const OPENING_LIMIT_MS = 2000;
+/** For the replies to a client that has finished sending. */
+const HALF_CLOSED_LIMIT_MS = 10_000;
+const MAX_FAILED_ADDRESSES = 64;
+const ACCEPT_PAUSE_MS = 100;
+
+/**
+ * Passes the ZooKeeper connections of a program on, and remembers its sessions. If the program dies,
+ * `closeSessions()` closes those that it left open, so that nobody has to wait until they expire.
+ *
+ * Each server has a loopback address of its own, so that the program's client chooses the server.
+ */
+export class ZooKeeperRelay implements AsyncDisposable {
+  /** The connect string for the program: the loopback addresses, and the chroot. */
+  readonly connectString: string;
+  readonly #options: RelayOptions;
+  readonly #access: ReturnType<typeof accessOptions>;
+  readonly #sessions = new Map<bigint, SessionCredentials>();
+  readonly #stop = new AbortController();
+  readonly #serving: Promise<unknown>;
+  readonly #connections = new Set<Promise<void>>();
+  readonly #unreachable = new Set<Server>();
+  readonly #warnings = new Set<string>();
+  /** `address:port` of servers that accepted a connection but no session, the latest last. */
+  #failed: string[] = [];
+  #recorded = Promise.resolve();
+
+  /** @throws {Error} if another program uses the port */
+  constructor(options: RelayOptions) {
+    const { ensemble: { servers, chroot }, port } = options;
+    const listeners = this.#listen(servers.length, port);
+    const addresses = listeners.map(([first]) => formatServer(first!.addr));
+    this.connectString = addresses.join(",") + chroot;
+    this.#options = options;
+    this.#access = accessOptions(options.access);
+    this.#serving = Promise.all(
+      listeners.flatMap((group, index) => group.map((listener) => this.#accept(listener, index))),
+    );
+  }
+
+  /** The sessions that the program has opened and not closed. */
+  get sessions(): readonly SessionCredentials[] {
+    return [...this.#sessions.values()];
+  }
+
+  /**
+   * Closes the sessions that the program left open, all in parallel; returns how many still existed. Call it only when
+   * no process of the program is alive. Sessions that cannot be closed remain in `sessions`.
+   */
+  async closeSessions(options: { timeoutMs: number; signal: AbortSignal }): Promise<number> {
+    // The last requests of the program must not arrive after its session was closed.
+    await this[Symbol.asyncDispose]();
+    const { ensemble: { servers }, logger } = this.#options;
+    const outcomes = await Promise.all(this.sessions.map(async (session) => {
+      try {
+        const outcome = await closeSession(servers, session, { ...this.#access, ...options });
+        this.#sessions.delete(session.id);
+        return outcome;
+      } catch (error) {
+        options.signal.throwIfAborted();
+        logger.warn("cannot close a session of the command, it will expire", {
+          session: formatSessionId(session.id),
+          error: error as Error,
+        });
+      }
+    }));
+    return outcomes.filter((outcome) => outcome === "closed").length;
+  }
+
+  /** Closes all connections. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stop.abort(new Error("The relay is closed"));
+    await this.#serving;
+    await Promise.all(this.#connections);
+  }
+
+  #listen(count: number, port: number): Deno.TcpListener[][] {
+    try {
+      return listenOnLoopback(count, port);
+    } catch (cause) {
+      const place = port === 0 ? "a free loopback port" : `loopback port ${port}`;
+      throw new Error(`Cannot listen on ${place} for ZooKeeper connections`, { cause });
+    }
+  }
+
+  async #accept(listener: Deno.TcpListener, index: number): Promise<void> {
+    const { signal } = this.#stop;
+    const { ensemble: { servers }, logger } = this.#options;
+    signal.addEventListener("abort", () => listener.close(), { once: true });
+    // After a failure the next server is used, because a client may know only one address.
+    let target = index;
+    while (!signal.aborted) {
+      try {
+        const client = await listener.accept();
+        const server = servers[target % servers.length]!;
+        const connection = this.#serve(client, server)
+          .then(async (hasResponded) => {
+            if (hasResponded) return;
+            target++;
+            await this.#explainClose(server);
+          }).finally(() => this.#connections.delete(connection));
+        this.#connections.add(connection);
+      } catch (error) {
+        if (signal.aborted) return;
+        logger.warn("cannot accept a connection to ZooKeeper", { error: error as Error });
+        await delay(ACCEPT_PAUSE_MS, { signal }).catch(() => {});
+      }
+    }
+  }
+
+  /** Serves one connection until either side closes it; returns whether the server has responded to the handshake. */
+  async #serve(client: Deno.TcpConn, target: Server): Promise<boolean> {
+    const { signal } = this.#stop;
+    client.setNoDelay(true);
+    const { socket: server, address = "" } = await this.#connect(target) ?? {};
+    if (server === undefined || signal.aborted) {
+      client.close();
+      server?.close();
+      return false;
+    }
+    const watch = new ConnectionWatch(this.#events);
+    const broken = new Set<Socket>();
+    const requests = passOn(client, server, { broken, observe: (chunk) => watch.sent(chunk) });
+    const replies = passOn(server, client, {
+      broken,
+      observe: (chunk) => {
+        watch.received(chunk);
+        return this.#recorded;
+      },
+    });
+    const exchange = { watch, replies, broken };
+    let closing: Promise<void> | undefined;
+    const close = () => closing ??= closeBoth(client, server, exchange);
+    signal.addEventListener("abort", close, { once: true });
+    const hasClientEnded = await Promise.race([
+      requests.then(() => true),
+      replies.then(() => false),
+    ]);
+    if (hasClientEnded && broken.size === 0) await halfClose(server, exchange);
+    signal.removeEventListener("abort", close);
+    await close();
+    await Promise.all([requests, replies]);
+    watch.closed();
+    if (watch.isConnecting) this.#failed = [...this.#failed, address].slice(-MAX_FAILED_ADDRESSES);
+    return !watch.isConnecting;
+  }
+
+  /** Reports a wrong port or a refused certificate, of which the program sees only closed connections. */
+  async #explainClose(server: Server): Promise<void> {
+    if (this.#sessions.size > 0 || this.#unreachable.has(server)) return;
+    const { signal } = this.#stop;
+    const error = await this.#access.explainClose?.(server, {
+      serverName: server.hostname,
+      signal,
+    });
+    if (error !== undefined) this.#warnOnce(error.message);
+  }
+
+  async #connect(server: Server): Promise<{ socket: Socket; address: string } | undefined> {
+    const { logger } = this.#options;
+    const name = formatServer(server);
+    try {
+      const { signal } = this.#stop;
+      const { openSocket = openTcpSocket } = this.#access;
+      let address = "";
+      const socket = await openServer(server, {
+        timeoutMs: CONNECT_LIMIT_MS,
+        resolve: () => this.#addressesOf(server),
+        openSocket: (resolved, options) => {
+          address = formatServer(resolved);
+          return openSocket(resolved, options);
+        },
+        signal,
+      });
+      if (this.#unreachable.delete(server)) logger.info("ZooKeeper server is reachable", { name });
+      return { socket, address };
+    } catch (error) {
+      // The program sees only that its connection is closed.
+      if (!this.#stop.signal.aborted && !this.#unreachable.has(server)) {
+        logger.warn("ZooKeeper server is unreachable", { name, error: error as Error });
+        this.#unreachable.add(server);
+      }
+    }
+  }
+
+  /** A server without a quorum accepts connections, too, so addresses that gave no session are tried last. */
+  async #addressesOf({ hostname, port }: Server): Promise<string[]> {
+    const { resolve = resolveHost } = this.#options;
+    const rank = (hostname: string) => this.#failed.lastIndexOf(formatServer({ hostname, port }));
+    return (await resolve(hostname)).toSorted((one, other) => rank(one) - rank(other));
+  }
+
+  readonly #events: ConnectionEvents = {
+    opened: (session) => {
+      const isKnown = this.#sessions.has(session.id);
+      this.#sessions.set(session.id, session);
+      if (!isKnown) this.#recorded = Promise.resolve(this.#options.onSessions?.(this.sessions));
+    },
+    ended: (id) => {
+      if (this.#sessions.delete(id)) this.#options.onSessions?.(this.sessions);
+    },
+    unreadable: () =>
+      this.#warnOnce(
+        "the command encrypts its connection to ZooKeeper, so its session cannot be closed after a crash",
+      ),
+    learnedServers: () =>
+      this.#warnOnce(
+        "the command has read the addresses of the ZooKeeper servers and may connect to them directly; " +
+          "sessions that it opens there end only with their timeout " +
+          "(in Flink, set high-availability.zookeeper.client.ensemble-tracker: false)",
+      ),
+  };
+
+  #warnOnce(warning: string): void {
+    if (!this.#warnings.has(warning)) this.#options.logger.warn(warning);
+    this.#warnings.add(warning);
+  }
+}
+
+/** Replaces `{zookeeper}` in the arguments of a command. */
+export function withConnectString<T extends readonly string[]>(argv: T, connectString: string): T {
+  const words: readonly string[] = argv.map((word) =>
+    word.replaceAll("{zookeeper}", () => connectString)
+  );
+  return words as T;
+}
+
+interface Exchange {
+  watch: ConnectionWatch;
+  replies: Promise<void>;
+  /** The sides at which a read or a write has failed. */
+  broken: Set<Socket>;
+}
+
+/** Passes on that the client has finished sending, and waits for the remaining replies. */
+async function halfClose(server: Socket, exchange: Exchange): Promise<void> {
+  await untilSessionKnown(exchange);
+  const finish = () => Promise.all([server.closeWrite?.().catch(() => {}), exchange.replies]);
+  await withLimit(finish, { act: "Closing", timeoutMs: HALF_CLOSED_LIMIT_MS }).catch(() => {});
+}
+
+/** Closes the connection of the client, and then that to the server; if one was reset, so is the other. */
+async function closeBoth(client: Deno.TcpConn, server: Socket, exchange: Exchange): Promise<void> {
+  const isClientBroken = exchange.broken.has(client);
+  if (exchange.broken.has(server)) resetConnection(client);
+  client.close();
+  await untilSessionKnown(exchange);
+  if (isClientBroken && "localAddr" in server) resetConnection(server as Deno.TcpConn);
+  server.close();
+}
+
+/** A server that is opening a session may also execute requests that the client sent in advance. */
+async function untilSessionKnown({ watch, replies }: Exchange): Promise<void> {
+  if (!watch.isOpeningSession) return;
+  const limit = { act: "Opening a session", timeoutMs: OPENING_LIMIT_MS };
+  await withLimit(() => replies, limit).catch(() => {});
+}
+
+/** Passes bytes on until they end or a side fails. A slow receiver slows down the sender. */
+async function passOn(
+  from: Socket,
+  to: Socket,
+  { broken, observe }: {
+    broken: Set<Socket>;
+    observe: (chunk: Uint8Array) => void | Promise<void>;
+  },
+): Promise<void> {
+  const buffer = new Uint8Array(BUFFER_BYTES);
+  let side = from;
+  try {
+    for (let count; (count = await from.read(buffer)) !== null; side = from) {
+      const chunk = buffer.subarray(0, count);
+      await observe(chunk);
+      side = to;
+      await writeAll(to, chunk);
+    }
+  } catch {
+    broken.add(side);
+  }
+}

@@ -1,0 +1,30 @@
+import type { ServerChoice } from "../../../config/values/zookeeper_server.ts";
+
+/** The server that uses conf/zoo.cfg. */
+export type ServerKind = "embedded" | "apache";
+
+/** The library of Debian's ZooKeeper package. */
+export const DEBIAN_ZOOKEEPER = "/usr/share/java/zookeeper.jar";
+
+/**
+ * Chooses the server to start: the one in `masterd.zookeeper.server`. With `auto`, the embedded server, unless
+ * zoo.cfg has several servers or Apache ZooKeeper is configured or installed.
+ */
+export async function chooseServer(
+  wanted: ServerChoice,
+  facts: { serverCount: number; zookeeperHome: string | undefined; debianJar?: string },
+): Promise<ServerKind> {
+  if (wanted !== "auto") return wanted;
+  if (facts.serverCount > 1 || facts.zookeeperHome) return "apache";
+  return await exists(facts.debianJar ?? DEBIAN_ZOOKEEPER) ? "apache" : "embedded";
+}
+
+async function exists(path: string): Promise<boolean> {
+  try {
+    await Deno.stat(path);
+    return true;
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return false;
+    throw error;
+  }
+}

@@ -1,0 +1,32 @@
+import assert from "node:assert/strict";
+import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
+import { parseSavedPaths } from "../../../../src/config/values/saved_files.ts";
+import { withConfDir } from "../conf_dir.ts";
+
+Deno.test("parseSavedPaths() identifies a path without the installation directory", () => {
+  assert.deepEqual([...parseSavedPaths("./data/, /a//b, /a/bc", { homeDir: "/opt" })], [
+    ["data", "/opt/data"],
+    ["/a/b", "/a/b"],
+    ["/a/bc", "/a/bc"],
+  ]);
+});
+
+Deno.test("masterd.jobmanager.files rejects patterns, overlaps and the files of masterd", async () => {
+  const cases = [
+    ["/a/*.json", /is a pattern/],
+    ["/a /b", /write commas/],
+    ["/a/b, /a", /overlaps \/a\/b/],
+    ["/", /files of masterd/],
+    ["state", /files of masterd/],
+    ["log", /files of masterd/],
+  ] as const;
+  for (const [value, message] of cases) {
+    await withConfDir(
+      { "flink-conf.yaml": `masterd.jobmanager.files: ${value}` },
+      async (confDir) => {
+        const source = { confDir, homeDir: confDir, environment: {}, dynamicProperties: [] };
+        await assert.rejects(loadConfiguration(source), message);
+      },
+    );
+  }
+});

@@ -1,0 +1,65 @@
+import assert from "node:assert/strict";
+import {
+  type ClusterStatus,
+  collectStatus,
+  waitUntilHealthy,
+} from "../../../src/diagnosis/cluster_status.ts";
+import type { CollectOptions } from "../../../src/diagnosis/collect/cluster_collector.ts";
+import type { ClusterSnapshot } from "../../../src/diagnosis/snapshot.ts";
+import { cluster, LEADER, master, silent } from "./snapshots.ts";
+
+const signal = new AbortController().signal;
+const WELL = cluster();
+const SILENT = cluster({ masters: [LEADER, master("b:8081", silent())] });
+const CHANGING = cluster({ masters: [master("a:8081")] });
+
+/** Returns these snapshots in turn, and then repeats the last one. */
+function collecting(...snapshots: ClusterSnapshot[]) {
+  const limits: number[] = [];
+  return {
+    limits,
+    collect({ limitMs, signal }: CollectOptions): Promise<ClusterSnapshot> {
+      signal.throwIfAborted();
+      limits.push(limitMs);
+      return Promise.resolve(snapshots[Math.min(limits.length, snapshots.length) - 1]!);
+    },
+  };
+}
+
+Deno.test("collectStatus() collects again if leadership may have changed meanwhile", async () => {
+  const changed = collecting(CHANGING, WELL);
+  assert.deepEqual((await collectStatus(changed, { signal })).problems, []);
+  const lasting = collecting(CHANGING);
+  assert.equal((await collectStatus(lasting, { signal })).problems[0]?.kind, "leaders-disagree");
+  assert.equal(lasting.limits.length, 2);
+});
+
+Deno.test("collectStatus() collects once if a daemon is missing", async () => {
+  const source = collecting(SILENT, WELL);
+  assert.equal((await collectStatus(source, { signal })).problems[0]?.kind, "master-unreachable");
+  assert.equal(source.limits.length, 1);
+});
+
+Deno.test("waitUntilHealthy() waits until there is no problem, and reports each status before that", async () => {
+  const reported: ClusterStatus[] = [];
+  const onStatus = (status: ClusterStatus) => void reported.push(status);
+  const source = collecting(SILENT, SILENT, WELL);
+  const status = await waitUntilHealthy(source, { waitMs: 60_000, onStatus, signal });
+  assert.deepEqual(status.problems, []);
+  assert.equal(reported.length, 2);
+});
+
+Deno.test("waitUntilHealthy() returns the last status at its timeout", async () => {
+  const source = collecting(SILENT);
+  const status = await waitUntilHealthy(source, { waitMs: 1, onStatus: () => {}, signal });
+  assert.equal(status.problems[0]?.kind, "master-unreachable");
+  // Long enough for a response, however little time remains.
+  assert.equal(source.limits[0], 1000);
+});
+
+Deno.test("waitUntilHealthy() stops when it is interrupted", async () => {
+  const stop = new AbortController();
+  const onStatus = () => stop.abort(new Error("enough"));
+  const options = { waitMs: 60_000, onStatus, signal: stop.signal };
+  await assert.rejects(waitUntilHealthy(collecting(SILENT), options), /enough/);
+});

@@ -1,0 +1,19 @@
+import assert from "node:assert/strict";
+import { commandOf } from "../../../../src/diagnosis/rules/command.ts";
+
+Deno.test("commandOf() describes how a command ended", () => {
+  const ends: [unknown, string | undefined][] = [
+    [{ cause: "exit", code: 3, signal: null }, "exit code 3"],
+    [{ cause: "exit", code: null, signal: "SIGSEGV" }, "killed by SIGSEGV"],
+    [{ cause: "not-started", error: "no such program" }, "no such program"],
+    [{ cause: "guard-died", code: null, signal: null }, "guard-died"],
+    [{ cause: "deadline", signal: "SIGTERM" }, "stopped because the lease was not renewed in time"],
+    [undefined, undefined],
+    [7, undefined],
+  ];
+  for (const [lastEnd, text] of ends) {
+    assert.equal(commandOf({ command: { kind: "waiting", lastEnd } })?.lastEnd, text);
+  }
+  assert.equal(commandOf({ command: null }), null);
+  assert.equal(commandOf({ command: undefined }), undefined);
+});

@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { STOPPED_FOR_LEASE } from "../../../../src/diagnosis/rules/command.ts";
+import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
+import { diagnose, RULES } from "../../../../src/diagnosis/rules/diagnosis.ts";
+import {
+  candidate,
+  cluster,
+  election,
+  LATCH,
+  LEADER,
+  master,
+  reports,
+  silent,
+} from "../snapshots.ts";
+import { BLIND, PAUSE, SITUATIONS } from "./situations.ts";
+
+/** Returns the names of all findings, and the message and advice of the first one. */
+function found(more: Partial<ClusterSnapshot>) {
+  const findings = diagnose(cluster(more));
+  const [{ sentence, advice, severity }] = findings as [typeof findings[0]];
+  return { names: findings.map(({ name }) => name), sentence, advice, severity };
+}
+
+Deno.test("diagnose() returns one finding for each example, with advice unless the cluster is healthy", () => {
+  for (const [name, facts, sentence] of SITUATIONS) {
+    const { names, sentence: said, advice, severity } = found(facts);
+    assert.deepEqual(names, [name], said);
+    assert.match(said, sentence);
+    assert.equal(advice === null, severity === "ok", name);
+  }
+});
+
+Deno.test("diagnose() reports a healthy cluster without a command, and explains how to configure one", () => {
+  const { names, sentence, advice } = found({
+    masters: [{ ...LEADER, answer: reports({ role: "leader", command: null }) }],
+  });
+  assert.deepEqual(names, ["well"]);
+  assert.match(sentence, /a:8081 \(epoch 7\) leads but runs no command/);
+  assert.match(advice!, /set for example masterd\.jobmanager\.command: \S/);
+});
+
+Deno.test("diagnose() reports a healthy cluster whose storage is not shared while there is no state", () => {
+  const stateAccess = { ...BLIND, isNeeded: false };
+  const { names, advice } = found({
+    masters: [LEADER, master("b:8081", reports({ stateAccess }))],
+  });
+  assert.deepEqual(names, ["well"]);
+  assert.match(
+    advice!,
+    /^b:8081 cannot read the high-availability\.storageDir of the leader; share/,
+  );
+});
+
+Deno.test("Every rule has a situation in which it applies", () => {
+  const shown = new Set(SITUATIONS.map(([name]) => name));
+  assert.deepEqual(RULES.map(({ name }) => name).filter((name) => !shown.has(name)), []);
+  assert.equal(new Set(RULES.map(({ name, kind }) => `${name} ${kind}`)).size, RULES.length);
+});
+
+Deno.test("Every finding that a rule explains belongs to a rule", () => {
+  const names = new Set(RULES.map(({ name }) => name));
+  const unknown = RULES.flatMap(({ explains }) => explains).filter((name) => !names.has(name));
+  assert.deepEqual(unknown, []);
+});
+
+Deno.test("diagnose() lists critical findings first, and never together with a healthy verdict", () => {
+  const { names } = found({
+    masters: [LEADER, master("b:8081", reports({ version: "9" }))],
+    election: election({ pause: PAUSE, refusals: [{ act: "read", path: LATCH }] }),
+  });
+  assert.deepEqual(names, ["wrong-acl", "paused", "different-versions"]);
+});
+
+Deno.test("diagnose() accepts the snapshot of a master, which sends no requests", () => {
+  const unasked = master("b:8081", { kind: "unasked" }, { isListed: undefined });
+  const facts = cluster({ masters: [LEADER, unasked] });
+  assert.match(
+    diagnose(facts)[0]!.sentence,
+    /^All is well: a:8081 \(epoch 7\) leads, and one standby/,
+  );
+  const standby = cluster({
+    masters: [master("b:8081"), { ...unasked, name: "a:8081" }],
+    election: election({ leader: undefined, queue: [candidate("b:8081")] }),
+  });
+  assert.equal(diagnose(standby)[0]!.name, "no-leader");
+});
+
+Deno.test("A finding contains no control characters, and has a limited length", () => {
+  const masters = [LEADER, master("b:8081", silent(`\x1b[2J\n${"x".repeat(5000)}`))];
+  const { sentence } = found({ masters });
+  assert.match(sentence, /does not answer: \?\[2J\?xxx/);
+  assert.equal(sentence.length, 600);
+});
+
+Deno.test("diagnose() points to ZooKeeper if a command was stopped because of its lease", () => {
+  const command = { kind: "waiting", restarts: 1, lastEnd: STOPPED_FOR_LEASE };
+  const { advice } = found({ masters: [master("a:8081", reports({ role: "leader", command }))] });
+  assert.match(advice!, /reaches ZooKeeper/);
+});

@@ -1,0 +1,569 @@
+import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
+import { countWorkers } from "../../../../src/diagnosis/collect/worker_count.ts";
+import type { FailsafeStatus } from "../../../../src/election/leadership.ts";
+import {
+  candidate,
+  election,
+  host,
+  LATCH,
+  LEADER,
+  leading,
+  master,
+  published,
+  reports,
+  silent,
+  UNREACHABLE,
+} from "../snapshots.ts";
+
+export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };
+const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
+
+export const BLIND = { kind: "unreadable", isNeeded: true, problem: "permission denied" } as const;
+
+function inFailsafe(failsafe: FailsafeStatus): typeof LEADER {
+  const answer = LEADER.answer as ReturnType<typeof reports>;
+  return { ...LEADER, answer: { ...answer, status: { ...answer.status, failsafe } } };
+}
+
+/** Snapshots with exactly one finding, and its sentence. */
+export const SITUATIONS: readonly [
+  name: string,
+  snapshot: Partial<ClusterSnapshot>,
+  sentence: RegExp,
+][] = [
+  ["well", {}, /^All is well: a:8081 \(epoch 7\) leads, and one standby can take over$/],
+  [
+    "well",
+    { election: { kind: "none" }, masters: [LEADER] },
+    /^All is well: a:8081 leads, and there is no standby$/,
+  ],
+  [
+    "state-unreadable",
+    { masters: [LEADER, master("b:8081", reports({ stateAccess: BLIND }))] },
+    /^b:8081 cannot read the state of the leader: permission denied$/,
+  ],
+  [
+    "files-originals",
+    {
+      masters: [
+        LEADER,
+        master(
+          "b:8081",
+          reports({
+            stateAccess: {
+              kind: "readable",
+              isNeeded: true,
+              files: { kind: "originals", problem: "why" },
+            },
+          }),
+        ),
+      ],
+    },
+    /^b:8081: why$/,
+  ],
+  [
+    "files-unrestorable",
+    {
+      masters: [
+        LEADER,
+        master(
+          "b:8081",
+          reports({
+            stateAccess: {
+              kind: "readable",
+              isNeeded: true,
+              files: { kind: "unrestorable", problem: "why" },
+            },
+          }),
+        ),
+      ],
+    },
+    /^b:8081: why$/,
+  ],
+  [
+    "files-unlisted",
+    {
+      masters: [
+        LEADER,
+        master(
+          "b:8081",
+          reports({
+            stateAccess: {
+              kind: "readable",
+              isNeeded: true,
+              files: { kind: "unlisted", problem: "why" },
+            },
+          }),
+        ),
+      ],
+    },
+    /^b:8081: why$/,
+  ],
+  [
+    "files-near-limit",
+    {
+      masters: [
+        master("a:8081", {
+          kind: "master",
+          status: {
+            ...reports({ role: "leader" }).status,
+            state: {
+              kind: "healthy",
+              entries: 2,
+              broken: [],
+              brokenCount: 0,
+              files: { count: 1, bytes: 1, saveAgeMs: 1, limitPercent: 80 },
+            },
+          },
+        }),
+        master("b:8081"),
+      ],
+    },
+    /reached 80 % of their limit$/,
+  ],
+  [
+    "workers-rejected",
+    { masters: [leading("a:8081", { rejectedWorkers: 2, workerHosts: ["w"] }), master("b:8081")] },
+    /^a:8081 has 1 workers, the maximum, and rejects 2 others$/,
+  ],
+  [
+    "missing-protection",
+    { host: host({ unprotected: ["conf/flink-conf.yaml:3: security.ssl.enabled: no TLS"] }) },
+    /^The configuration enables protection that masterd does not provide: conf.*: no TLS$/,
+  ],
+  [
+    "no-quorum",
+    {
+      election: UNREACHABLE,
+      masters: [LEADER, master("b:8081", reports({ connection: "suspended" }))],
+      servers: [
+        { name: "z1:2181", state: { kind: "not-serving" } },
+        { name: "z2:2181", state: { kind: "unreachable", reason: "refused" } },
+        { name: "z3:2181", state: { kind: "unreachable", reason: "refused" } },
+      ],
+    },
+    /^ZooKeeper has no quorum: of 3 servers z1:2181 runs without a majority, z2:2181 and z3:2181 do not/,
+  ],
+  [
+    "no-quorum",
+    {
+      election: UNREACHABLE,
+      servers: [{ name: "z1:2181", state: { kind: "unreachable", reason: "refused" } }],
+    },
+    /^ZooKeeper has no quorum: its server does not answer, at z1:2181$/,
+  ],
+  [
+    "connection-limit",
+    { election: UNREACHABLE, servers: [{ name: "z1:2181", state: AT_LIMIT }] },
+    /^ZooKeeper accepts no more connections from this host: server z1:2181 closes them immediately, as/,
+  ],
+  [
+    "connection-limit",
+    {
+      election: UNREACHABLE,
+      servers: [
+        { name: "z1:2181", state: AT_LIMIT },
+        { name: "z2:2181", state: AT_LIMIT },
+        { name: "z3:2181", state: { kind: "unreachable", reason: "refused" } },
+      ],
+    },
+    /: servers z1:2181 and z2:2181 close them .* maxClientCnxns, and server z3:2181 does not answer$/,
+  ],
+  [
+    "connections-exhausted",
+    {
+      servers: [
+        { name: "z1:2181", state: AT_LIMIT },
+        { name: "z2:2181", state: { kind: "serving", mode: "leader" } },
+      ],
+    },
+    /^server z1:2181 accepts no more connections from this host, .* cannot reconnect$/,
+  ],
+  [
+    "zookeeper-mismatch",
+    { election: { ...UNREACHABLE, mismatch: "transport" } as typeof UNREACHABLE },
+    /cannot be used with this configuration/,
+  ],
+  [
+    "zookeeper-refuses",
+    { election: { ...UNREACHABLE, isRefused: true } as typeof UNREACHABLE },
+    /the credentials/,
+  ],
+  [
+    "zookeeper-unreachable",
+    {
+      election: UNREACHABLE,
+      servers: [{ name: "z1:2181", state: { kind: "serving", mode: "standalone" } }],
+    },
+    /^ZooKeeper is unreachable from here: refused, although server z1:2181 reports that it serves$/,
+  ],
+  [
+    "servers-alone",
+    {
+      servers: ["z1:1", "z2:1"].map((name) => ({
+        name,
+        state: { kind: "serving", mode: "standalone" },
+      })),
+    },
+    /^servers z1:1 and z2:1 serve alone: the configured ensemble consists of separate ZooKeepers/,
+  ],
+  [
+    "servers-missing",
+    {
+      servers: [
+        { name: "z1:1", state: { kind: "serving", mode: "leader" } },
+        { name: "z2:1", state: { kind: "unreachable", reason: "Connection refused" } },
+        { name: "z3:1", state: { kind: "not-asked", reason: "TLS" } },
+      ],
+    },
+    /^1 of 3 ZooKeeper servers does not serve: z2:1 \(Connection refused\)$/,
+  ],
+  [
+    "wrong-acl",
+    { election: election({ refusals: [{ act: "create in", path: LATCH }] }) },
+    /^ZooKeeper does not allow the configured user to create in \/flink\/cluster_one\/leader\/latch$/,
+  ],
+  [
+    "rivals",
+    { masters: [LEADER, master("b:8081", reports({ role: "leader" }))] },
+    /^a:8081 and b:8081 each report that they are the leader$/,
+  ],
+  [
+    "merged-clusters",
+    {
+      election: election({ leader: published("x:1") }),
+      masters: [master("a:8081"), master("x:1", reports({ role: "leader" }), { isListed: false })],
+    },
+    /^The leader, x:1, is not in conf\/masters: two clusters use the id \/cluster_one, or/,
+  ],
+  [
+    "unlisted-masters",
+    { masters: [LEADER, master("b:8081"), master("x:1", reports(), { isListed: false })] },
+    /^x:1 takes part in the election, but is not in conf\/masters: another cluster uses the id \/cluster_one/,
+  ],
+  [
+    "zombie-latch",
+    {
+      election: election({
+        leader: undefined,
+        queue: [candidate("curator", { isMaster: false, session: "0x2a" })],
+      }),
+      masters: [master("a:8081")],
+    },
+    /^No master can become leader: the first in the queue, curator \(.*\), belongs to session 0x2a, which is not masterd/,
+  ],
+  [
+    "zombie-latch",
+    {
+      election: election({ leader: undefined, queue: [candidate("x", { session: undefined })] }),
+      masters: [master("a:8081")],
+    },
+    /^No master can become leader: .* is a persistent node that will never disappear$/,
+  ],
+  [
+    "zombie-latch",
+    {
+      election: election({ leader: undefined, queue: [candidate("a:8081", { session: "0x1" })] }),
+      masters: [master("a:8081", reports({ session: "0x2" }))],
+    },
+    /belongs to session 0x1 of a master that died and was restarted$/,
+  ],
+  [
+    "zombie-in-queue",
+    {
+      election: election({
+        queue: [candidate("a:8081"), candidate("x", { session: undefined })],
+      }),
+    },
+    /^\/flink\/cluster_one\/leader\/latch\/x in the queue is a persistent node/,
+  ],
+  [
+    "paused-without-leader",
+    { election: election({ leader: undefined, pause: PAUSE }), masters: [master("a:8081")] },
+    /^There is no leader, and no standby takes over: failovers are paused since 2025-.* by root@host \(disk\)$/,
+  ],
+  [
+    "paused",
+    { election: election({ pause: { ...PAUSE, reason: null } }) },
+    /^Failovers are paused since 2025-\S+ by root@host: no standby takes over if a:8081 fails$/,
+  ],
+  [
+    "leader-unreadable",
+    {
+      election: election({ leader: undefined, damage: "it is cut off" }),
+      masters: [master("a:8081")],
+    },
+    /^The leader information in ZooKeeper cannot be read: it is cut off$/,
+  ],
+  [
+    "leader-silent",
+    { masters: [master("a:8081", silent()), master("b:8081")] },
+    /^The leader in ZooKeeper, a:8081 \(epoch 7\), does not answer: Connection refused$/,
+  ],
+  [
+    "foreign-leader",
+    {
+      election: election({ leader: { leaderSessionId: "x", address: "http://flink:8081" } }),
+      masters: [master("a:8081")],
+    },
+    /^A program other than masterd leads, at http:\/\/flink:8081: no master can lead/,
+  ],
+  [
+    // The configuration of masterd is that of a running Flink cluster.
+    "foreign-leader",
+    {
+      election: election({ leader: { leaderSessionId: "x", address: "http://flink:8081" } }),
+      masters: [
+        master("flink:8081", { kind: "foreign", fact: "another program answers there" }),
+        master("flink:8082", silent(), { isRegistered: false }),
+      ],
+      workers: undefined,
+    },
+    /^A program other than masterd leads, at http:\/\/flink:8081: /,
+  ],
+  [
+    "foreign-candidates",
+    {
+      election: election({
+        queue: [
+          candidate("a:8081", { isPublished: true }),
+          candidate("b:8081"),
+          candidate("flink", { isMaster: false, isForeign: true }),
+        ],
+      }),
+    },
+    /^Another program, for example Flink, uses the cluster ID \/cluster_one and waits for leadership \(\/flink\/cluster_one\/leader\/latch\/flink\)/,
+  ],
+  [
+    "no-leader",
+    {
+      election: election({ leader: undefined, queue: [candidate("a:8081")] }),
+      masters: [master("a:8081", reports({ command: { kind: "starting" } }))],
+    },
+    /^There is no leader, although 1 master is running: a:8081 was elected, and its command is not ready yet$/,
+  ],
+  [
+    "no-leader",
+    { election: election({ leader: undefined, queue: [] }), masters: [master("a:8081")] },
+    /and none of them takes part in the election$/,
+  ],
+  [
+    "no-masters",
+    {
+      election: election({ leader: undefined, queue: [] }),
+      masters: [
+        master("a:8081", silent(), { isRegistered: false }),
+        master("b:8081", silent("no answer in time"), { isRegistered: false }),
+      ],
+    },
+    /^No master is running: a:8081 does not answer \(Connection refused\) and b:8081 does not answer \(no ans/,
+  ],
+  [
+    "masters-unreachable",
+    {
+      masters: [
+        master("a:8081", { kind: "unreachable", cause: "unknown host", isUnknownHost: true }),
+        master("b:8081", silent(), { isRegistered: false }),
+      ],
+    },
+    /^a:8081 is registered in ZooKeeper, but no master answers this host: a:8081 does not answer \(unknown host\) and b:8081 does/,
+  ],
+  ["no-lines", { election: election({ leader: undefined }), masters: [] }, /^No master is known/],
+  [
+    "command-failing",
+    {
+      masters: [
+        master(
+          "a:8081",
+          reports({
+            role: "leader",
+            command: { kind: "waiting", restarts: 3, lastEnd: "exit code 1" },
+          }),
+        ),
+        master("b:8081"),
+      ],
+    },
+    /^The leader's command fails on a:8081 \(restarted 3 times; last end: exit code 1\)$/,
+  ],
+  [
+    "command-failing",
+    {
+      election: election({ leader: undefined, queue: [] }),
+      masters: [
+        master("a:8081", reports({ command: { kind: "cooling-down", reason: "crash-loop" } })),
+      ],
+    },
+    /^The leader's command fails on a:8081 \(it gave up: it exited repeatedly\)$/,
+  ],
+  [
+    "cooling-down",
+    {
+      masters: [
+        LEADER,
+        master("b:8081", reports({ command: { kind: "cooling-down", reason: "not-ready" } })),
+      ],
+    },
+    /^b:8081 \(it gave up: it was not ready in time\): it does not take part in the election/,
+  ],
+  [
+    "masters-missing",
+    { masters: [LEADER, master("b:8081", silent())] },
+    /^Master b:8081 does not answer: Connection refused \(registered in ZooKeeper\)$/,
+  ],
+  [
+    "masters-missing",
+    {
+      election: election({ queue: [candidate("a:8081", { isPublished: true })] }),
+      masters: [LEADER, master("b:8081", silent(), { isRegistered: false })],
+    },
+    /^Master b:8081 does not answer: .* \(not registered in ZooKeeper\); no standby can take over if a:8081 fails$/,
+  ],
+  [
+    "masters-disconnected",
+    { masters: [LEADER, master("b:8081", reports({ connection: "suspended" }))] },
+    /^b:8081 has no connection to ZooKeeper \(suspended\) and cannot lead$/,
+  ],
+  [
+    "failsafe-active",
+    {
+      masters: [
+        inFailsafe({ kind: "active", members: [] }),
+        master("b:8081", reports({ connection: "suspended" })),
+      ],
+    },
+    /^a:8081 leads in failsafe mode, because ZooKeeper does not acknowledge/,
+  ],
+  [
+    "failsafe-off",
+    {
+      masters: [
+        inFailsafe({ kind: "off", members: [], problem: "why" }),
+        master("b:8081", reports({})),
+      ],
+    },
+    /^Failsafe mode is off, so a:8081 stops leading if ZooKeeper fails: why$/,
+  ],
+  [
+    "command-not-stopped",
+    {
+      masters: [
+        LEADER,
+        master("b:8081", reports({ command: { kind: "idle", unfinished: "busy" } })),
+      ],
+    },
+    /may still be active on b:8081 \(busy\)$/,
+  ],
+  [
+    "command-untracked",
+    {
+      masters: [
+        LEADER,
+        master("b:8081", reports({ command: { kind: "standby", untracked: "sudo" } })),
+      ],
+    },
+    /could survive a crash on b:8081 \(sudo\)$/,
+  ],
+  [
+    "virtual-ip-unusable",
+    { masters: [LEADER, master("b:8081", reports({ virtualIpProblem: "no link" }))] },
+    /^b:8081 cannot use the virtual IP address: no link$/,
+  ],
+  [
+    "masters-busy",
+    { masters: [LEADER, master("b:8081", reports({ role: "stopping" }))] },
+    /^b:8081 is stopping$/,
+  ],
+  [
+    "different-versions",
+    { masters: [LEADER, master("b:8081", reports({ version: "0.2.0" }))] },
+    /^Masters of different versions are running: 0\.1\.0 on a:8081 and 0\.2\.0 on b:8081$/,
+  ],
+  [
+    "clock-jump",
+    { clocks: [{ of: "master a:8081", stepMs: -3_600_000 * 3 }, { of: "b", stepMs: 400 }] },
+    /^Clocks were set: the clock of master a:8081 back by 3\.0 h$/,
+  ],
+  [
+    "clocks-apart",
+    { clocks: [{ of: "master b:8081", offset: { ms: -90_000, uncertaintyMs: 500 } }] },
+    /^Clocks differ: the clock of master b:8081 is 90 s behind this host's$/,
+  ],
+  [
+    "web-ui-port-taken",
+    {
+      masters: [LEADER, master("b:8081", silent(), { isLocal: true })],
+      host: host({ takenPorts: [{ master: "b:8081", port: 8081 }] }),
+    },
+    /^Other programs use web UI ports: port 8081 of master b:8081, by a program on this host/,
+  ],
+  [
+    "web-ui-port-taken",
+    { masters: [LEADER, master("b:8081", { kind: "foreign", fact: "nginx answers" })] },
+    /^Other programs use web UI ports: that of master b:8081 \(nginx answers\)$/,
+  ],
+  [
+    "port-range-full",
+    {
+      masters: [LEADER, master("b:8081", silent(), { isLocal: true })],
+      host: host({ fullRanges: [{ key: "the.key", range: "1-2", needed: 1, free: 0 }] }),
+    },
+    /^the\.key \(1-2\) has no free port on this host, but 1 master must still start$/,
+  ],
+  [
+    "storage-unreachable",
+    {
+      storage: { url: "file:///x", problem: { kind: "unreachable", text: "no answer" } },
+    },
+    /^The storage file:\/\/\/x is unreachable from here: no answer$/,
+  ],
+  [
+    "wrong-storage",
+    { storage: { url: "x", problem: { kind: "wrong", text: "another" } } },
+    /^another$/,
+  ],
+  [
+    "storage-failing",
+    { storage: { url: "x", problem: { kind: "failing", text: "full" } } },
+    /x fails: full$/,
+  ],
+  [
+    "state-degraded",
+    {
+      masters: [
+        master("a:8081", reports({ role: "leader", stateProblem: "2 broken" })),
+        master("b:8081"),
+      ],
+    },
+    /^a:8081 reports a problem with its state: 2 broken$/,
+  ],
+  [
+    "disk-full",
+    { host: host({ fullDisks: [{ path: "/var", freeMiB: 3 }] }) },
+    /3 MiB free at \/var$/,
+  ],
+  [
+    "doubtful-configuration",
+    { host: host({ warnings: ["a", "b"] }) },
+    /has 2 warnings: a and b$/,
+  ],
+  [
+    "remarks",
+    { workers: countWorkers(["w"], [], () => ({ isLocal: false, addresses: [] })) },
+    /^worker host w/,
+  ],
+  ["zookeeper-lost-data", {
+    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
+    servers: [{ name: "z:2181", state: { kind: "serving", mode: "leader", zxid: "0x1f" } }],
+  }, /b:8081/],
+  ["masters-disconnected", {
+    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
+    servers: [{ name: "z:2181", state: { kind: "serving", mode: "leader", zxid: "0x20" } }],
+  }, /b:8081/],
+  ["masters-disconnected", {
+    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
+    servers: [{ name: "z:2181", state: { kind: "serving", mode: "follower", zxid: "0x1f" } }],
+  }, /b:8081/],
+  ["cannot-lead", {
+    masters: [LEADER, master("b:8081", reports({ cannotLead: "app is missing" }))],
+  }, /^b:8081 cannot lead: app is missing$/],
+];

@@ -1,0 +1,53 @@
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import {
+  decodeArchives,
+  decodeManifest,
+  encodeArchive,
+  encodeManifest,
+  groupFiles,
+} from "../../../../src/state/files/archive.ts";
+
+const directory = (name: string) => ({ name, mode: 0o755, uid: 0, gid: 0 });
+const file = (name: string) => ({ ...directory(name), content: Buffer.from("x") });
+
+Deno.test("saved files of format 1 can be read", () => {
+  const part = `masterd.files.${"0".repeat(32)}`;
+  const manifest = Buffer.from(`{"format":1,"paths":{"/data":[["${part}"]]}}`);
+  assert.deepEqual(decodeManifest(manifest).paths, new Map([["/data", [[part]]]]));
+  const archive =
+    'a\nb\n{"files":[{"name":"","mode":416,"uid":1,"gid":2,"modifiedMs":7,"length":3}]}';
+  assert.deepEqual(decodeArchives([Buffer.from(archive)]), [
+    { name: "", mode: 0o640, uid: 1, gid: 2, modifiedMs: 7, content: Buffer.from("a\nb") },
+  ]);
+  assert.throws(() => decodeManifest(Buffer.from('{"format":2,"paths":{}}')), /another version/);
+});
+
+Deno.test("decodeArchives() accepts only names directly below a saved directory", () => {
+  for (
+    const name of ["..", "../a", "/a", "d/..", "d/", ".", "link/a", "f/a", "f", "", "a\0", "\ud800"]
+  ) {
+    const archive = encodeArchive([directory(""), directory("d"), file("f"), file(name)]);
+    assert.throws(() => decodeArchives([archive]), /invalid file name/, name);
+  }
+});
+
+Deno.test("groupFiles() keeps the other groups when a file is deleted", () => {
+  const files = Array.from(
+    { length: 10_000 },
+    (_, n) => ({ name: `job-${n}`, stat: { size: 100 } }),
+  );
+  const groupsOf = (some: typeof files) =>
+    new Set(groupFiles(some).map((group) => JSON.stringify(group)));
+  const before = groupsOf(files);
+  assert.ok(before.size > 40 && before.size < 160, `${before.size} groups`);
+  assert.equal(groupsOf(files.toSpliced(17, 1)).difference(before).size, 1);
+});
+
+Deno.test("a manifest with its lineage is read, and written with the same bytes", () => {
+  const text =
+    `{"format":1,"paths":{"data":[["masterd.files.${"0".repeat(32)}"]]},"origins":{"data":"a"},` +
+    '"writer":"b","adopted":["c"],"savedAt":"2026-01-01T00:00:00.000Z","count":1,"bytes":2,' +
+    '"replacedAtMs":3,"isProtected":true}';
+  assert.equal(String(encodeManifest(decodeManifest(Buffer.from(text)))), text);
+});

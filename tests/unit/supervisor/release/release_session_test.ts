@@ -1,0 +1,246 @@
+import assert from "node:assert/strict";
+import {
+  type ReleaseOptions,
+  type ReleaseOutcome,
+  releaseSession,
+} from "../../../../src/supervisor/release/release_session.ts";
+import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
+import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
+import { freePort } from "../../../support/ports.ts";
+import { FakeServer } from "../../zookeeper/client/fake_server.ts";
+import { connectResponseFrame } from "../../zookeeper/client/frames.ts";
+import { recordedLog } from "../../election/services/fakes.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
+
+const ID = 0x100_0000_0000_0007n;
+const PASSWORD = new Uint8Array(16).fill(0xab);
+const SESSION = { id: ID, password: PASSWORD };
+const WORKLOADS = [{ id: "first" }, { id: "second" }];
+const GRANTED = { sessionId: ID, password: PASSWORD, timeoutMs: 4000 };
+
+/** The session file of a dead daemon, and a server that may know its session. */
+class Crash implements AsyncDisposable {
+  readonly log = recordedLog();
+  readonly killed: string[] = [];
+  readonly path: string;
+  readonly #directory: TestDirectory;
+
+  static async create(content?: Uint8Array): Promise<Crash> {
+    const server = FakeServer.start();
+    const crash = new Crash(await TestDirectory.create(), server);
+    await Deno.writeFile(crash.path, content ?? recordFor(server.address), { mode: 0o600 });
+    return crash;
+  }
+
+  private constructor(directory: TestDirectory, readonly server: FakeServer) {
+    this.#directory = directory;
+    this.path = directory.path("a.session");
+  }
+
+  release(options: Partial<ReleaseOptions> = {}): Promise<ReleaseOutcome> {
+    return releaseSession(this.path, {
+      logger: this.log.logger,
+      signal: new AbortController().signal,
+      lockLimitMs: 50,
+      kill: ({ id }) => Promise.resolve({ left: this.killed.push(id) && 0 }),
+      ...options,
+    });
+  }
+
+  /** Returns the remaining files. */
+  left(): Promise<string[]> {
+    return this.#directory.names();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.server[Symbol.asyncDispose]();
+    await this.#directory[Symbol.asyncDispose]();
+  }
+}
+
+function recordFor(quorum: string): Uint8Array {
+  return encodeRecord({ quorum, sessions: [SESSION], workloads: WORKLOADS });
+}
+
+// An aborted wait for the lock ends shortly after its owner exits: see lockWithin().
+const GIVEN_UP_WAIT = { sanitizeOps: false };
+
+Deno.test("releaseSession() reattaches with the shortest timeout and closes the session, once the command is dead", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release();
+  const connection = await crash.server.accept();
+  assert.deepEqual(crash.killed, ["first", "second"]);
+  const { sessionId, password, timeoutMs } = await connection.connectRequest;
+  assert.deepEqual({ sessionId, password, timeoutMs }, { ...GRANTED, timeoutMs: 2000 });
+  await connection.send(connectResponseFrame(GRANTED));
+  await connection.answer("closeSession");
+  assert.deepEqual(await outcome, { kind: "released" });
+  assert.deepEqual(await crash.left(), []);
+});
+
+Deno.test("releaseSession() has no effect when it is repeated (T34)", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release();
+  const connection = await crash.server.establish(GRANTED);
+  await connection.answer("closeSession");
+  await outcome;
+  assert.deepEqual(await crash.release(), { kind: "no-file" });
+  assert.equal(crash.server.acceptedCount, 1);
+});
+
+Deno.test("releaseSession() writes no password into the log", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release();
+  const connection = await crash.server.establish(GRANTED);
+  await connection.answer("closeSession");
+  await outcome;
+  const log = crash.log.lines.join("");
+  assert.match(log, /releasing session session=0x100000000000007 /);
+  assert.ok(!log.includes(btoa(String.fromCharCode(...PASSWORD))));
+});
+
+Deno.test("releaseSession() accepts a session that has expired", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release();
+  await crash.server.establish({ sessionId: 0n, timeoutMs: 0 });
+  assert.deepEqual(await outcome, { kind: "already-over" });
+  assert.deepEqual(await crash.left(), []);
+});
+
+Deno.test("releaseSession() accepts that a server opens another session instead of an expired one", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release();
+  await crash.server.establish({ ...GRANTED, sessionId: ID + 1n });
+  assert.deepEqual(await outcome, { kind: "already-over" });
+});
+
+Deno.test("releaseSession() closes all sessions in parallel, and keeps the file if one remains", async () => {
+  await using crash = await Crash.create();
+  const others = [1n, 2n].map((number) => ({ id: ID + number, password: PASSWORD }));
+  const quorum = crash.server.address;
+  const record = encodeRecord({ quorum, sessions: [SESSION, ...others], workloads: [] });
+  await Deno.writeFile(crash.path, record);
+  const outcome = crash.release({ closeLimitMs: 1000 });
+  const connections = [await crash.server.accept(), await crash.server.accept()];
+  const last = await crash.server.accept();
+  for (const connection of [...connections, last]) {
+    const { sessionId, password } = await connection.connectRequest;
+    await connection.send(
+      connectResponseFrame({ sessionId, password: password!, timeoutMs: 4000 }),
+    );
+  }
+  for (const connection of connections) await connection.answer("closeSession");
+  assert.equal((await outcome).kind, "unreachable");
+  assert.deepEqual(await crash.left(), ["a.session"]);
+});
+
+Deno.test("releaseSession() recognizes a closed session when only the answer was lost", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release();
+  const connection = await crash.server.establish(GRANTED);
+  await connection.request();
+  connection.close();
+  await crash.server.establish({ sessionId: 0n, timeoutMs: 0 });
+  assert.deepEqual(await outcome, { kind: "released" });
+});
+
+Deno.test(
+  "releaseSession() does nothing while the daemon is alive",
+  GIVEN_UP_WAIT,
+  async () => {
+    await using crash = await Crash.create();
+    await using file = await SessionFile.open(crash.path);
+    const quorum = crash.server.address;
+    file.write({ quorum, sessions: [SESSION], workloads: WORKLOADS });
+    assert.deepEqual(await crash.release(), { kind: "still-held" });
+    assert.deepEqual(crash.killed, []);
+    assert.equal(crash.server.acceptedCount, 0);
+    assert.deepEqual(await Deno.readFile(crash.path), recordFor(crash.server.address));
+  },
+);
+
+Deno.test("releaseSession() waits for a daemon that is exiting, and finds its file deleted", async () => {
+  await using crash = await Crash.create();
+  const file = await SessionFile.open(crash.path);
+  const outcome = crash.release({ lockLimitMs: 10_000 });
+  await file[Symbol.asyncDispose]();
+  assert.deepEqual(await outcome, { kind: "no-file" });
+});
+
+Deno.test("releaseSession() accepts a file without a session", async () => {
+  for (const content of [new Uint8Array(), new Uint8Array([0x0a])]) {
+    await using crash = await Crash.create(content);
+    assert.deepEqual(await crash.release(), { kind: "already-over" });
+    assert.deepEqual(await crash.left(), []);
+  }
+});
+
+Deno.test("releaseSession() ignores an incomplete or invalid record", async () => {
+  const whole = recordFor("localhost:1");
+  for (const content of [whole.subarray(0, 60), new Uint8Array(70_000), whole.subarray(1)]) {
+    await using crash = await Crash.create(content);
+    assert.equal((await crash.release()).kind, "unusable");
+    assert.deepEqual(crash.killed, []);
+    assert.deepEqual(await Deno.readFile(crash.path), content);
+  }
+});
+
+Deno.test("releaseSession() refuses files that other users could have written", async () => {
+  await using crash = await Crash.create();
+  await Deno.chmod(crash.path, 0o640);
+  assert.deepEqual(await crash.release(), {
+    kind: "unusable",
+    reason: "other users may use it (mode 0640): it must be 0600",
+  });
+  await Deno.chmod(crash.path, 0o600);
+  await Deno.rename(crash.path, `${crash.path}.target`);
+  await Deno.symlink(`${crash.path}.target`, crash.path);
+  assert.deepEqual(await crash.release(), { kind: "unusable", reason: "it is a symbolic link" });
+  assert.deepEqual(crash.killed, []);
+  assert.equal(crash.server.acceptedCount, 0);
+});
+
+Deno.test("releaseSession() does not close the session while a command may still run (T20)", async () => {
+  for (
+    const [kill, reason] of [
+      [() => Promise.resolve({ left: 2 }), "2 processes of workload first survive SIGKILL"],
+      [() => Promise.reject(new Error("no shell")), "no shell"],
+    ] as const
+  ) {
+    await using crash = await Crash.create();
+    assert.deepEqual(await crash.release({ kill }), { kind: "processes-left", reason });
+    assert.equal(crash.server.acceptedCount, 0);
+    assert.deepEqual(await crash.left(), ["a.session"]);
+  }
+});
+
+Deno.test("releaseSession() fails if no server answers in time, and keeps the file", async () => {
+  const refusing = `127.0.0.1:${freePort()}`;
+  await using crash = await Crash.create(recordFor(refusing));
+  const outcome = await crash.release({ closeLimitMs: 100 });
+  assert.equal(outcome.kind, "unreachable");
+  assert.match(crash.log.lines.join(""), /will expire error="?.*refused/);
+  assert.deepEqual(await crash.left(), ["a.session"]);
+});
+
+Deno.test("releaseSession() fails if a server accepts the session but does not answer the close", async () => {
+  await using crash = await Crash.create();
+  const outcome = crash.release({ closeLimitMs: 300 });
+  const connection = await crash.server.establish(GRANTED);
+  await connection.request();
+  assert.equal((await outcome).kind, "unreachable");
+  assert.deepEqual(await crash.left(), ["a.session"]);
+});
+
+Deno.test("releaseSession() rejects when its signal aborts, at any step", async () => {
+  const reason = new Error("enough");
+  await using crash = await Crash.create();
+  const abort = new AbortController();
+  const waiting = crash.release({ signal: abort.signal });
+  const connection = await crash.server.establish(GRANTED);
+  await connection.request();
+  abort.abort(reason);
+  await assert.rejects(waiting, reason);
+  await assert.rejects(crash.release({ signal: abort.signal }), reason);
+  assert.deepEqual(await crash.left(), ["a.session"]);
+});

@@ -1,0 +1,130 @@
+import assert from "node:assert/strict";
+import { fittingPart, RotatingLog } from "../../../src/supervisor/rotating_log.ts";
+
+const encoder = new TextEncoder();
+
+interface Trial extends AsyncDisposable {
+  path: string;
+  troubles: (string | undefined)[];
+  write(...texts: string[]): Promise<void>;
+  files(): Promise<Record<string, string>>;
+}
+
+async function trial(limits: { maxBytes: number; kept: number }): Promise<Trial> {
+  const directory = await Deno.makeTempDir();
+  const path = `${directory}/log`;
+  const troubles: (string | undefined)[] = [];
+  return {
+    path,
+    troubles,
+    async write(...texts) {
+      const onStatus = (error: Error | undefined) => troubles.push(error?.name);
+      await using log = new RotatingLog(path, { ...limits, onStatus });
+      for (const text of texts) await log.write(encoder.encode(text));
+    },
+    async files() {
+      const entries = await Array.fromAsync(Deno.readDir(directory));
+      const names = entries.map(({ name }) => name).sort();
+      const texts = await Promise.all(
+        names.map((name) => Deno.readTextFile(`${directory}/${name}`)),
+      );
+      return Object.fromEntries(names.map((name, index) => [name, texts[index]!]));
+    },
+    [Symbol.asyncDispose]: () => Deno.remove(directory, { recursive: true }),
+  };
+}
+
+Deno.test("RotatingLog appends to an existing file", async () => {
+  await using log = await trial({ maxBytes: 100, kept: 1 });
+  await log.write("one\n");
+  await log.write("two\n", "three\n");
+  assert.deepEqual(await log.files(), { log: "one\ntwo\nthree\n" });
+});
+
+Deno.test("RotatingLog keeps the given number of old files, the newest as .1", async () => {
+  await using log = await trial({ maxBytes: 6, kept: 2 });
+  await log.write("one\n", "two\n", "three\n", "four\n");
+  assert.deepEqual(await log.files(), { "log": "four\n", "log.1": "three\n", "log.2": "two\n" });
+});
+
+Deno.test("RotatingLog rotates a file that is too large when it is opened", async () => {
+  await using log = await trial({ maxBytes: 6, kept: 1 });
+  await Deno.writeTextFile(log.path, "much too long\n");
+  await log.write("a\n");
+  assert.deepEqual(await log.files(), { "log": "a\n", "log.1": "much too long\n" });
+});
+
+Deno.test("RotatingLog truncates the file if it keeps no old ones", async () => {
+  await using log = await trial({ maxBytes: 6, kept: 0 });
+  await log.write("one\n", "two\n", "three\n");
+  assert.deepEqual(await log.files(), { log: "three\n" });
+});
+
+Deno.test("RotatingLog splits files between lines, except for a line longer than a file", async () => {
+  await using log = await trial({ maxBytes: 6, kept: 9 });
+  await log.write("a\nb\nccc\n", "0123456789\n");
+  assert.deepEqual(Object.values(await log.files()), ["6789\n", "012345", "ccc\n", "a\nb\n"]);
+});
+
+Deno.test("RotatingLog discards data that cannot be written, and reports this once", async () => {
+  await using log = await trial({ maxBytes: 100, kept: 1 });
+  await Deno.mkdir(log.path);
+  await log.write("a", "b");
+  assert.deepEqual(log.troubles, ["IsADirectory"]);
+});
+
+Deno.test("RotatingLog continues when it can write again, and reports this", async () => {
+  const troubles: (Error | undefined)[] = [];
+  const directory = await Deno.makeTempDir();
+  const path = `${directory}/late/log`;
+  await using log = new RotatingLog(path, {
+    maxBytes: 100,
+    kept: 1,
+    onStatus: (error) => troubles.push(error),
+  });
+  await Deno.writeTextFile(`${directory}/late`, "not a directory");
+  await log.write(encoder.encode("lost\n"));
+  await Deno.remove(`${directory}/late`);
+  await log.write(encoder.encode("kept\n"));
+  assert.equal(troubles.length, 2);
+  assert.ok(troubles[0] instanceof Deno.errors.AlreadyExists);
+  assert.equal(troubles[1], undefined);
+  assert.equal(await Deno.readTextFile(path), "kept\n");
+  await Deno.remove(directory, { recursive: true });
+});
+
+Deno.test("RotatingLog survives a full disk", async () => {
+  const troubles: (Error | undefined)[] = [];
+  await using log = new RotatingLog("/dev/full", {
+    maxBytes: 1e9,
+    kept: 1,
+    onStatus: (error) => troubles.push(error),
+  });
+  await log.write(encoder.encode("a\n"));
+  await log.write(encoder.encode("b\n"));
+  assert.match(troubles.map((error) => error?.message).join(), /^No space left on device[^,]*$/);
+});
+
+Deno.test("fittingPart() returns only whole lines if the file is not empty", () => {
+  const part = (text: string, size: number, maxBytes: number) =>
+    new TextDecoder().decode(fittingPart(encoder.encode(text), size, maxBytes));
+  assert.equal(part("ab\ncd\n", 0, 6), "ab\ncd\n");
+  assert.equal(part("ab\ncd\n", 0, 5), "ab\n");
+  assert.equal(part("ab\ncd\n", 1, 6), "ab\n");
+  assert.equal(part("abcd", 1, 4), "");
+  assert.equal(part("abcd", 0, 3), "abc");
+  assert.equal(part("abcd", 3, 3), "");
+  assert.equal(part("abcd", 9, 3), "");
+});
+
+Deno.test("RotatingLog follows a rotation by another program, by renaming or by truncating", async () => {
+  await using directory = await trial({ maxBytes: 0, kept: 0 });
+  const { path } = directory;
+  await using log = new RotatingLog(path, { maxBytes: 8, kept: 1, onStatus: assert.ifError });
+  await log.write(encoder.encode("one\n"));
+  await Deno.rename(path, `${path}.old`);
+  await log.write(encoder.encode("two\n"));
+  await Deno.truncate(path);
+  await log.write(encoder.encode("three\n"));
+  assert.deepEqual(await directory.files(), { "log": "three\n", "log.old": "one\n" });
+});
