@@ -1,4 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
+import { monotonicNow } from "../os/clock.ts";
 
 /** The address of a leader, as published for clients. */
 export interface LeaderAddress {
@@ -108,4 +109,17 @@ export interface Leadership extends AsyncDisposable {
 /** Leadership has ended, or ended before an operation took effect. */
 export class LeadershipLostError extends Error {
   override readonly name = "LeadershipLostError";
+}
+
+/** Why a leadership ended: it was lost, handed over or the master stops; or another master should lead. */
+export type LeadershipEnd =
+  | { kind: "ended"; wasKilled?: boolean }
+  | { kind: "gave-up"; reason: string; coolDownMs: number; wasKilled?: boolean };
+
+/**
+ * Whether leadership is guaranteed at this moment. Checks the deadline as well as the signal: a process
+ * that was frozen may answer a request before the timer that aborts `lost` has fired.
+ */
+export function isHeld(leadership: Pick<Leadership, "lost" | "deadline">): boolean {
+  return !leadership.lost.aborted && monotonicNow() < leadership.deadline();
 }

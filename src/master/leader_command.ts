@@ -9,7 +9,12 @@ import type { Configuration } from "../config/configuration.ts";
 import { createDirectory } from "../base/file_error.ts";
 import { longestStopGrace } from "../diagnosis/preflight/lease_check.ts";
 import { ownProgram } from "../os/own_program.ts";
-import { type LeaderAddress, leaderAddress, type Leadership } from "../election/leadership.ts";
+import {
+  type LeaderAddress,
+  leaderAddress,
+  type Leadership,
+  type LeadershipEnd,
+} from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { Hook } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
@@ -25,7 +30,6 @@ import { type Protection, Supervisor, type Unfinished } from "../supervisor/supe
 import type { Workload } from "../supervisor/workload/workload.ts";
 import type { AccessSettings } from "../zookeeper/access/settings.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
-import type { LeadershipEnd } from "./role.ts";
 
 export interface LeaderCommandOptions {
   command: JobmanagerCommand;

@@ -17,6 +17,7 @@ import { statusToken, TokenFile } from "../api/access/token_file.ts";
 import { WebClient } from "../api/client/web_client.ts";
 import type { Peers } from "../election/failsafe/messages.ts";
 import {
+  isHeld,
   type LeaderAddress,
   leaderAddress,
   type LeaderInformation,
@@ -38,7 +39,7 @@ import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import { describeNode, StartTime } from "./node_status.ts";
 import { watchProgram } from "./program_watch.ts";
-import { isHeld, MasterRole } from "./role.ts";
+import { MasterRole } from "./role.ts";
 import {
   claimRpcServer,
   claimWebServer,

@@ -1,11 +1,10 @@
 import { aborted } from "../base/async/abortable.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
+import type { LeaderInformation, Leadership, LeadershipEnd } from "../election/leadership.ts";
 import type { ConnectionState, SessionSource } from "../election/services/services.ts";
-import type { LeaderInformation, Leadership } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
-import type { LeadershipEnd } from "./role.ts";
 import type { WorkerChange } from "./worker_registry.ts";
 
 /** Receives the events of a master, for the journal, the history, metrics and the cluster view. */

@@ -1,7 +1,12 @@
 import { basename } from "node:path";
 import type { ConnectionState } from "../election/services/services.ts";
 import { VERSION } from "../base/version.ts";
-import { leaderAddress, type LeaderInformation, serviceOf } from "../election/leadership.ts";
+import {
+  isHeld,
+  leaderAddress,
+  type LeaderInformation,
+  serviceOf,
+} from "../election/leadership.ts";
 import type {
   LeaderStatus,
   NodeStatus,
@@ -11,7 +16,7 @@ import type {
 } from "../api/status.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
-import { isHeld, roleName, type RoleState } from "./role.ts";
+import { roleName, type RoleState } from "./role.ts";
 
 /** The data for the status of a master. */
 export interface NodeFacts {

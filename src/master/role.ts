@@ -1,6 +1,5 @@
-import type { Leadership } from "../election/leadership.ts";
+import { isHeld, type Leadership } from "../election/leadership.ts";
 import type { Role } from "../api/status.ts";
-import { monotonicNow } from "../os/clock.ts";
 
 /** The role of a master. It is the leader from the publication of its address until leadership is lost. */
 export type RoleState =
@@ -14,11 +13,6 @@ export type RoleEvent =
   | { kind: "published"; leadership: Leadership }
   | { kind: "leadership-ended" }
   | { kind: "stopped" };
-
-/** Why a leadership ended: it was lost, handed over or the master stops; or another master should lead. */
-export type LeadershipEnd =
-  | { kind: "ended"; wasKilled?: boolean }
-  | { kind: "gave-up"; reason: string; coolDownMs: number; wasKilled?: boolean };
 
 /** The current role of this master. */
 export class MasterRole {
@@ -70,12 +64,4 @@ export function nextRole(state: RoleState, event: RoleEvent): RoleState {
 export function roleName(state: RoleState): Role {
   if (state.kind !== "leading") return state.kind;
   return isHeld(state.leadership) ? "leader" : "standby";
-}
-
-/**
- * Whether leadership is guaranteed at this moment. Checks the deadline as well as the signal: a process
- * that was frozen may answer a request before the timer that aborts `lost` has fired.
- */
-export function isHeld(leadership: Pick<Leadership, "lost" | "deadline">): boolean {
-  return !leadership.lost.aborted && monotonicNow() < leadership.deadline();
 }

@@ -1,6 +1,5 @@
 import { delay } from "../base/async/delay.ts";
 import { isLoopback } from "../config/values/locality.ts";
-import type { Leadership } from "../election/leadership.ts";
 import type { WorkerStatus } from "../api/status.ts";
 import type {
   HeartbeatAnswer,
@@ -10,8 +9,8 @@ import type {
   WorkerRegistration,
 } from "../api/worker_calls.ts";
 import type { Logger } from "../base/log/logger.ts";
+import { isHeld, type Leadership } from "../election/leadership.ts";
 import { monotonicNow } from "../os/clock.ts";
-import { isHeld } from "./role.ts";
 
 export interface WorkerRegistryOptions {
   heartbeatIntervalMs: number;

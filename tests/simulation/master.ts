@@ -1,13 +1,13 @@
 import { Buffer } from "node:buffer";
 import { delay } from "../../src/base/async/delay.ts";
 import type { Configuration } from "../../src/config/configuration.ts";
+import type { Leadership, LeadershipEnd } from "../../src/election/leadership.ts";
 import type { HighAvailabilityServices } from "../../src/election/services/services.ts";
 import { openZooKeeperServices } from "../../src/election/services/zookeeper.ts";
-import type { Leadership } from "../../src/election/leadership.ts";
 import { createLogger, type Logger } from "../../src/base/log/logger.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
-import { type LeadershipEnd, MasterRole } from "../../src/master/role.ts";
+import { MasterRole } from "../../src/master/role.ts";
 import {
   changesAt,
   type GuardEvent,

@@ -3,59 +3,43 @@ import { dirname, relative, resolve } from "node:path";
 
 const ROOT = resolve(import.meta.dirname!, "../..");
 
-/** Election, state and processes, without configuration files, HTTP or command line. */
-const DOMAIN = [
-  "async",
-  "log",
-  "security",
-  "zookeeper",
-  "zookeeper_access",
-  "election",
-  "storage",
-  "state",
-  "relay",
-  "process",
-];
-const BELOW_DAEMON = [
-  ...DOMAIN,
-  "zookeeper/wire",
-  "zookeeper_server",
-  "config",
-  "http",
-  "deno.json",
+/**
+ * The directories of src, from the bottom up. Each may import those of its own layer and of the layers below. A
+ * subdirectory that is not listed belongs to its parent. So a subject stays in one directory, while its core cannot
+ * depend on configuration or routes.
+ */
+const LAYERS: readonly (readonly string[])[] = [
+  ["base", "os", "deno.json"],
+  ["net", "auth"],
+  ["zookeeper/wire"],
+  ["zookeeper"],
+  ["zookeeper/access", "zookeeper/relay", "zookeeper/server"],
+  ["election", "state", "supervisor"],
+  ["config"],
+  [
+    "api",
+    "dashboard",
+    "election/services",
+    "net/forwarder",
+    "supervisor/release",
+    "supervisor/virtual_ip",
+    "zookeeper/server/startup",
+  ],
+  ["diagnosis"],
+  ["election/switchover/operation", "state/files", "state/service"],
+  ["master", "worker", "hosts"],
+  ["flink"],
+  ["cli"],
+  ["main.ts"],
 ];
 
-/** What each layer may import besides itself and `os`. ARCHITECTURE.md explains why. */
-const LAYERS: Readonly<Record<string, readonly string[]>> = {
-  "os": [],
-  "async": [],
-  "log": [],
-  "security": ["async", "log"],
-  "zookeeper/wire": [],
-  "zookeeper": ["zookeeper/wire"],
-  "zookeeper_server": ["zookeeper/wire", "async", "log", "security"],
-  "zookeeper_access": ["zookeeper", "async", "log", "security"],
-  "election": ["zookeeper", "async", "log"],
-  "storage": ["async", "log", "security"],
-  "state": ["zookeeper", "storage", "async", "log"],
-  "relay": ["zookeeper", "zookeeper_access", "zookeeper/wire", "async", "log"],
-  "process": ["async", "log", "security", "zookeeper", "zookeeper_access", "relay"],
-  "config": DOMAIN,
-  "http": DOMAIN,
-  "daemon": BELOW_DAEMON,
-  "cluster": [...BELOW_DAEMON, "daemon"],
-  "master": [...BELOW_DAEMON, "daemon", "cluster"],
-  "worker": [...BELOW_DAEMON, "daemon"],
-  "hosts": [...BELOW_DAEMON, "daemon", "cluster"],
-  "cli": [...BELOW_DAEMON, "daemon", "cluster", "hosts", "master", "worker"],
-  "main.ts": ["cli"],
-};
+const LEVELS = new Map(LAYERS.flatMap((names, level) => names.map((name) => [name, level])));
 
 /** The allowed packages, and the layers that may import them. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
-  "aws4fetch": ["storage"],
+  "aws4fetch": ["state"],
   "cli-progress": ["cli"],
-  "fast-xml-parser": ["storage"],
+  "fast-xml-parser": ["state"],
   "prom-client": ["master"],
   "yaml": ["config"],
   "@std/cli/parse-args": ["cli"],
@@ -68,23 +52,23 @@ export function importProblem(file: string, specifier: string): string | undefin
   const path = relative(ROOT, resolve(ROOT, file));
   const layer = layerOf(path);
   if (layer === undefined) return undefined;
-  const allowed = LAYERS[layer];
-  if (allowed === undefined) return `Directory src/${layer} has no row in the table of layers`;
+  const level = LEVELS.get(layer);
+  if (level === undefined) return `Directory src/${layer} has no row in the table of layers`;
   if (specifier.startsWith("node:")) return undefined;
   const target = ALIASES[specifier] ?? targetPath(path, specifier);
   if (target === undefined) return packageProblem(layer, specifier);
   const targetLayer = layerOf(target) ?? target;
-  if ([layer, "os", ...allowed].includes(targetLayer)) return undefined;
-  const may = allowed.length === 0 ? "nothing of the project" : allowed.join(", ");
-  return `Layer ${layer} may not import ${targetLayer}; it may import ${may}`;
+  if ((LEVELS.get(targetLayer) ?? Infinity) <= level) return undefined;
+  return `Layer ${layer} may not import ${targetLayer}, which is not below it`;
 }
 
 /** Returns the layer of a path relative to the project; undefined if it is in no layer. */
 function layerOf(path: string): string | undefined {
   if (path === "main.ts") return path;
-  const [top, layer, below] = path.split("/");
-  if (top !== "src" || layer === undefined) return undefined;
-  return layer === "zookeeper" && below === "wire" ? "zookeeper/wire" : layer;
+  const [top, ...parts] = path.split("/");
+  if (top !== "src") return undefined;
+  while (parts.length > 1 && !LEVELS.has(parts.join("/"))) parts.pop();
+  return parts.join("/");
 }
 
 function targetPath(path: string, specifier: string): string | undefined {

@@ -2,7 +2,7 @@
 import { relative, resolve } from "node:path";
 
 const ROOT = resolve(import.meta.dirname!, "../..");
-const DIRECTORIES = ["src/zookeeper/", "src/election/"];
+const DIRECTORIES = ["src/zookeeper/client/", "src/election/"];
 
 /** Forbids the wall clock for sessions and leadership, because it can jump. */
 export const wallClock: Deno.lint.Rule = {
@@ -11,7 +11,7 @@ export const wallClock: Deno.lint.Rule = {
     if (!DIRECTORIES.some((directory) => path.startsWith(directory))) return {};
     if (!/\bDate\b/.test(context.sourceCode.getText())) return {};
     const report = (node: Deno.lint.Node) =>
-      context.report({ node, message: "The wall clock can jump", hint: "Use performance.now()" });
+      context.report({ node, message: "The wall clock can jump", hint: "Use monotonicNow()" });
     return {
       "MemberExpression[object.name='Date'][property.name='now']": report,
       "MemberExpression[object.property.name='Date'][property.name='now']": report,

@@ -1,5 +1,3 @@
-import type { CommandContext } from "../../cli/command_context.ts";
-
 /** Highlights text on a terminal. For files and programs, text is not changed. */
 export interface Style {
   heading(text: string): string;
@@ -29,7 +27,10 @@ export const COLORED: Style = {
 
 /** The style for standard output: colors if it is a terminal that supports them and NO_COLOR is not set. */
 export function styleFor(
-  { output, environment }: Pick<CommandContext, "output" | "environment">,
+  { output, environment }: {
+    output: { isTerminal: boolean };
+    environment: { NO_COLOR?: string; TERM?: string };
+  },
 ): Style {
   const { NO_COLOR, TERM } = environment;
   return output.isTerminal && !NO_COLOR && TERM !== "dumb" ? COLORED : PLAIN;

@@ -3,6 +3,7 @@ import { aborted, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
+import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
   type Ending,
@@ -17,12 +18,10 @@ import {
   writeHistory,
   type WrittenHistory,
 } from "../../election/history_node.ts";
-import type { Leadership } from "../../election/leadership.ts";
 import type { NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
-import type { LeadershipEnd } from "../role.ts";
 import type { FencedLeadership } from "../../state/service/state_service.ts";
 import { type AskLeader, causeOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";

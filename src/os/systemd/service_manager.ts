@@ -1,10 +1,11 @@
 import { aborted, withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
+import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
-import type { Environment } from "../../config/environment.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import type { HighAvailabilityServices } from "../../election/services/services.ts";
 import { type NotifySocket, openNotifySocket } from "./notify_socket.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
 
 const SEND_LIMIT_MS = 1000;
 const STATUS_INTERVAL_MS = 1000;
@@ -164,7 +165,7 @@ function oneLine(text: string): string {
 }
 
 export interface ReportedDaemon {
-  services: Pick<HighAvailabilityServices, "connection">;
+  services: { connection: Pick<LatestValue<{ kind: string }>, "until"> };
   /** The status in one line. */
   describe: () => string;
   isHealthy?: () => boolean;

@@ -2,16 +2,15 @@ import { withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import type { StateConfiguration } from "../../config/sections/state_configuration.ts";
-import type { Leadership } from "../../election/leadership.ts";
 import type { StateStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { isHeld, type Leadership } from "../../election/leadership.ts";
 import type { Collection } from "../garbage_collector.ts";
 import type { BrokenEntry, Entry, Expectation } from "../entry.ts";
 import { isStateError } from "../errors.ts";
 import type { Recovery } from "../recovery.ts";
 import type { StateStore } from "../state_store.ts";
 import type { Bytes, Storage } from "../storage/storage.ts";
-import { isHeld } from "../../master/role.ts";
 import {
   maintain,
   type MaintainedState,

@@ -2,9 +2,14 @@ import { aborted } from "../../base/async/abortable.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
+import type {
+  LeaderAddress,
+  LeaderInformation,
+  Leadership,
+  LeadershipEnd,
+} from "../../election/leadership.ts";
 import type { SessionSource } from "../../election/services/services.ts";
 import { nodeAcl } from "../../election/services/zookeeper_access.ts";
-import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
 import { rpcOrigin } from "../../api/client/call.ts";
 import type { LeaderPlace, StateCalls } from "../../api/state_calls.ts";
 import type { StandbyFiles, StateAccess, StateStatus } from "../../api/status.ts";
@@ -20,7 +25,6 @@ import { Handover } from "../files/handover.ts";
 import { LeaderFiles } from "../files/leader_files.ts";
 import { type LocalPath, localPaths } from "../files/local_path.ts";
 import { watchStandbyFiles } from "../files/standby_files.ts";
-import type { LeadershipEnd } from "../../master/role.ts";
 import { type FencedStore, LeaderState, type StateAccessors } from "./leader_state.ts";
 import { LeadershipToken } from "./leadership_token.ts";
 import { MAINTENANCE_TIMES, type MaintenanceTimes } from "./maintenance.ts";

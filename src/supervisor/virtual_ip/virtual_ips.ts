@@ -1,6 +1,7 @@
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay } from "../../base/async/delay.ts";
 import { formatVirtualIp, type VirtualIp } from "../../config/values/virtual_ip.ts";
+import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import {
   addAddresses,
   announceAddress,
@@ -12,11 +13,9 @@ import {
   requireUsable,
   UNUSABLE_LEASE_MS,
 } from "./addresses.ts";
-import type { Leadership } from "../../election/leadership.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { CoolDown } from "../cool_down.ts";
-import type { LeadershipEnd } from "../../master/role.ts";
 
 export interface VirtualIpsOptions {
   ips: readonly VirtualIp[];

@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { OPEN_ACL } from "zookeeper";
 import { LatestValue } from "../../../../src/base/async/latest_value.ts";
-import type { LeadershipEnd } from "../../../../src/master/role.ts";
+import type {
+  LeaderInformation,
+  Leadership,
+  LeadershipEnd,
+} from "../../../../src/election/leadership.ts";
 import type { ConnectionState } from "../../../../src/election/services/services.ts";
 import {
   HistoryWriter,
@@ -12,7 +16,6 @@ import {
   encodeHistory,
   type PastLeadership,
 } from "../../../../src/election/history.ts";
-import type { LeaderInformation, Leadership } from "../../../../src/election/leadership.ts";
 import { until } from "../../../support/until.ts";
 import { FakeHistoryNode } from "../../election/fake_history.ts";
 import { led } from "../../election/past_leaderships.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import type { ZooKeeper } from "zookeeper";
+import type { LeadershipEnd } from "../../../../src/election/leadership.ts";
 import {
   type FencedLeadership,
   StateService,
   type StateServiceOptions,
 } from "../../../../src/state/service/state_service.ts";
-import type { LeadershipEnd } from "../../../../src/master/role.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import {
   FakeLeadership,
