@@ -142,7 +142,7 @@ run_unit_recipe() {
   move_units systemctl kill --kill-who main --signal KILL
   move_units systemctl kill --kill-who main --signal STOP
   systemctl stop masterd-jobmanager@{8081,8082}
-  [[ -z "$(pgrep --exact nginx || findmnt /var/www)" ]]
+  [[ -z "$(pgrep --exact nginx || findmnt /var/www || true)" ]]
   cat /test/saved.yaml >"${conf}/flink-conf.yaml"
 }
 
