@@ -28,7 +28,7 @@ export function failsafePeers(web: WebClient, tokenFile?: { readonly tokens: Tok
 }
 
 /** Answers them. The route needs no token, because its requests are signed. */
-export function failsafeRoute(member?: () => FailsafeMember | undefined): Route {
+export function failsafeRoutes(member?: () => FailsafeMember | undefined): Route[] {
   const answer = async (request: Request): Promise<Response> => {
     const body = await readJson(request, LIMITS);
     const answer = member?.()?.answer(body);
@@ -43,5 +43,5 @@ export function failsafeRoute(member?: () => FailsafeMember | undefined): Route 
         throw new RequestError(503, "This master takes no part in an election in ZooKeeper");
     }
   };
-  return { method: "POST", path: PATH, access: "public", answer };
+  return [{ method: "POST", path: PATH, access: "public", answer }];
 }

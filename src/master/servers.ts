@@ -23,7 +23,7 @@ import { TlsError } from "../net/tls/errors.ts";
 import { FILES_PER_TLS_CONNECTION } from "../net/listen.ts";
 import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
-import { failsafeRoute } from "./failsafe_calls.ts";
+import { failsafeRoutes } from "./failsafe_calls.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import type { StateService } from "../state/service/state_service.ts";
 import type { SwitchoverService } from "../election/switchover/operation/switchover_service.ts";
@@ -211,7 +211,7 @@ export function webRoutes(
         switchOver: (to, request) => switchovers.switchOver(to, access.actorOf(request)),
       },
     ),
-    failsafeRoute(member),
+    ...failsafeRoutes(member),
     ...flinkRoutes(),
   ];
 }

@@ -23,6 +23,15 @@ const restarting = (end: "kill" | "powerOff" | "stop"): Fault => (cluster, victi
 /** Each episode starts with one of these, so that the other faults often meet failsafe mode. */
 const OUTAGES: Readonly<Record<string, Fault>> = {
   "HOST loses ZooKeeper": (cluster, { name }, ms) => cluster.separate(name, SERVERS, ms),
+  "HOST loses ZooKeeper, and later the other masters, which restart": (cluster, { name }, ms) => {
+    cluster.separate(name, SERVERS, ms);
+    cluster.world.actor.after(cluster.world.between(0, ms / 2), () => {
+      cluster.separate(name, HOSTS, ms / 2);
+      for (const other of cluster.masters.values()) {
+        if (other.name !== name) restarting("kill")(cluster, other, ms / 2);
+      }
+    });
+  },
   "HOST gets no replies from ZooKeeper": ({ network }, { name }, ms) =>
     SERVERS.forEach((server) => network.cut(server, name, ms)),
   "a partition separates HOST and some masters from ZooKeeper and the rest": (

@@ -52,6 +52,8 @@ function allowedOn({ method, path }: Route, setup: Setup): readonly string[] {
     "GET /api/v1/journal": setup.status,
     "GET /metrics": setup.status,
     "POST /api/v1/switchover": named(),
+    // No token replaces the signature.
+    "POST /api/v1/failsafe": [],
     "POST /rpc/v1/workers": setup.workers,
     "PUT /rpc/v1/workers/:id/heartbeat": setup.workers,
     "DELETE /rpc/v1/workers/:id": setup.workers,

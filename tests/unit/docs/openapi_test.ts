@@ -12,6 +12,7 @@ import { stateRoutes } from "../../../src/api/state_routes.ts";
 import { type NodeStatus, statusRoutes } from "../../../src/api/status.ts";
 import { switchoverRoutes } from "../../../src/election/switchover/operation/switchover_routes.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
+import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
 import project from "../../../deno.json" with { type: "json" };
 import {
   checkAnswer,
@@ -132,6 +133,7 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
     },
   }),
   metricsRoutes: metricsRoutes(() => Promise.resolve({ contentType: "text/plain", text: "" })),
+  failsafeRoutes: failsafeRoutes(),
   openapiRoutes: openapiRoutes(),
   switchoverRoutes: switchoverRoutes({
     switchOver: (to) =>
