@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { type Environment, ENVIRONMENT_VARIABLES } from "../config/environment.ts";
 import { builtProgram, type InstalledPackage, ownPackage } from "../os/own_program.ts";
+import type { FlinkInstallation } from "../flink/installation.ts";
 import {
   type ByteInput,
   type ByteOutput,
@@ -21,6 +22,8 @@ export interface CommandContext {
   /** The binary, the launcher or main.ts. The directory of the configuration can be next to it. */
   readonly programFile?: string;
   readonly package?: InstalledPackage;
+  /** Set if the command acts on a real Flink. */
+  readonly flink?: FlinkInstallation;
   readonly input: ByteInput;
   readonly output: ByteOutput;
   /** Standard error, if it is a terminal. */

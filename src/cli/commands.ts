@@ -3,6 +3,7 @@ import type { CommandTable } from "./command.ts";
 import { DAEMON_COMMANDS } from "./daemon_commands.ts";
 import { DEPLOY_COMMANDS } from "./deploy_commands.ts";
 import { EVENT_COMMANDS } from "./event_commands.ts";
+import { withFlink } from "./flink/dispatch.ts";
 import { OPERATOR_COMMANDS } from "./operator_commands.ts";
 import { HELP_COMMANDS } from "./help_commands.ts";
 import { HOST_COMMANDS } from "./host_commands.ts";
@@ -11,7 +12,7 @@ import { STATE_COMMANDS } from "./state_commands.ts";
 import { SURVEY_COMMANDS } from "./survey_commands.ts";
 
 /** All commands, in the order of the help text. */
-export const COMMANDS: CommandTable = {
+export const COMMANDS: CommandTable = withFlink({
   ...DAEMON_COMMANDS,
   ...CLUSTER_COMMANDS,
   ...HOST_COMMANDS,
@@ -39,7 +40,7 @@ export const COMMANDS: CommandTable = {
   ...SURVEY_COMMANDS,
   ...HELP_COMMANDS,
   ...SCRIPT_COMMANDS,
-};
+});
 
 /** The commands for users. */
 export const LISTED_COMMANDS: CommandTable = Object.fromEntries(

@@ -30,6 +30,7 @@ const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo
  * it is the `conf` that is to be created from `conf.example`.
  */
 export function findDirectories(options: Options, context: CommandContext): Directories {
+  if (context.flink) return { confDir: context.flink.confDir, homeDir: context.flink.homeDir };
   const directories = searchDirectories(options, context);
   return context.package ? { ...directories, package: context.package } : directories;
 }
@@ -100,7 +101,7 @@ export async function loadFor(
   options: Options,
   context: CommandContext,
 ): Promise<LoadedConfiguration> {
-  const loaded = await loadConfiguration(sourceFor(options, context));
+  const loaded = context.flink ?? await loadConfiguration(sourceFor(options, context));
   context.limitTo?.(featuresOf(loaded.configuration));
   return loaded;
 }

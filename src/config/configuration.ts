@@ -73,6 +73,8 @@ export interface Configuration {
   readonly isManaged: boolean;
   /** Whether `masterd drill` may cause failovers. */
   readonly isDrillAllowed: boolean;
+  /** A JobManager of a real Flink is killed after this time without an answer. */
+  readonly flinkTimeoutMs: number;
   readonly env: EnvConfiguration;
 }
 

@@ -57,6 +57,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     secretsDir: resolver.get(KEYS.secretsDir),
     isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
+    flinkTimeoutMs: resolver.get(KEYS.flinkTimeout),
     env: resolveEnv(resolver),
   };
   const files = resolveFiles(resolver, configuration);

@@ -153,7 +153,7 @@ function startMessage(
 }
 
 /** The scripts on each host read these keys from the file, for example to find the PID files. */
-function rejectScriptSettings(options: Options): void {
+export function rejectScriptSettings(options: Options): void {
   const property = options.list("property").find((text) => text.startsWith("env."));
   if (property === undefined) return;
   throw new UsageError(

@@ -89,7 +89,7 @@ async function run(
   });
 }
 
-function requestOf(options: Options, { rest }: Configuration): Request {
+export function requestOf(options: Options, { rest }: Configuration): Request {
   const rounds = options.integer("rounds", MAX_ROUNDS) ?? 1;
   if (rounds === 0) throw new UsageError("--rounds must be at least 1");
   const to = targetOf(options, rest.port);
@@ -101,7 +101,7 @@ function requestOf(options: Options, { rest }: Configuration): Request {
   return { rounds, to, shouldKill, timeoutMs };
 }
 
-function requireDrillAllowed({ highAvailability, isDrillAllowed }: Configuration): void {
+export function requireDrillAllowed({ highAvailability, isDrillAllowed }: Configuration): void {
   if (highAvailability.mode.kind !== "zookeeper") {
     throw new StartError("A drill requires high-availability: zookeeper in the configuration");
   }

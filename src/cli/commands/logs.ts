@@ -70,6 +70,7 @@ async function readersFor(
   const selection: Selection = {
     lines: options.integer("lines", 1_000_000) ?? DEFAULT_LINES,
     isFollowing: options.flag("follow"),
+    isFlink: context.flink !== undefined,
   };
   const ssh = sshSettings(sshOptions, context.environment);
   const hosts = await locateHosts(await hostsFor(options, directories.confDir));

@@ -28,16 +28,21 @@ export function formatDiagnosis(
   { snapshot, findings, candidate }: DoctorReport,
   style: Style,
 ): string {
+  const all = [...(candidate ? [candidate] : []), ...findings];
+  return [...findingLines(all, style), ...protectionLines(snapshot)].join("\n");
+}
+
+/** Each finding with its severity and advice. */
+export function findingLines(findings: readonly Finding[], style: Style): string[] {
   const paint: Record<Severity, (text: string) => string> = {
     ok: style.good,
     warning: style.doubtful,
     critical: style.bad,
   };
-  const all = [...(candidate ? [candidate] : []), ...findings];
-  return all.flatMap(({ severity, sentence, advice }) => [
+  return findings.flatMap(({ severity, sentence, advice }) => [
     `${paint[severity](severity)}: ${sentence}`,
     ...(advice === null ? [] : [`  ${style.faint("what to do:")} ${advice}`]),
-  ]).concat(protectionLines(snapshot)).join("\n");
+  ]);
 }
 
 export function diagnosisJson(diagnosis: DoctorReport): string {

@@ -35,9 +35,10 @@ export class DrillReport {
       return this.#document({ ...facts, gapMs: rounded(gapMs) ?? null, ...this.#sums() });
     }
     const what = act === "kill" ? `killed ${from}, ${to} leads` : `${from} handed over to ${to}`;
+    const number = epoch === undefined ? "" : ` (epoch ${epoch})`;
     const gap = gapMs === undefined ? "not measured" : milliseconds(gapMs);
     this.#context.print(
-      `round ${round} of ${this.#rounds}: ${what} (epoch ${epoch ?? "unknown"}): gap ${gap}; ` +
+      `round ${round} of ${this.#rounds}: ${what}${number}: gap ${gap}; ` +
         this.#sumText(),
     );
   }

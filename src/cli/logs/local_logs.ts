@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { readLines } from "../../base/text/lines.ts";
+import { FLINK_LOG_FILES } from "../../flink/distribution.ts";
 import { type LogLine, timeOf } from "./log_line.ts";
 
 /** Which lines are read. */
@@ -8,6 +9,8 @@ export interface Selection {
   readonly lines: number;
   /** Whether to wait for new lines. */
   readonly isFollowing: boolean;
+  /** Whether the installation is a real Flink. */
+  readonly isFlink?: boolean;
 }
 
 /** Reads the logs in the log directory of this host. */
@@ -15,7 +18,7 @@ export async function readLocalLogs(
   { host, logDir, selection }: { host: string; logDir: string; selection: Selection },
   { show, signal }: { show: (line: LogLine) => void; signal: AbortSignal },
 ): Promise<void> {
-  const files = await logFiles(logDir);
+  const files = await logFiles(logDir, selection.isFlink ? FLINK_LOG_FILES : /^masterd-(.*)\.log$/);
   if (files.length === 0) throw new Error(`there are no log files in ${logDir}`);
   await Promise.all(files.map(async ({ name, daemon }) => {
     let at: number | undefined;
@@ -28,12 +31,15 @@ export async function readLocalLogs(
 }
 
 /** The current log files of this host. The directory can be shared with other hosts. */
-async function logFiles(logDir: string): Promise<{ name: string; daemon: string }[]> {
+async function logFiles(
+  logDir: string,
+  pattern: RegExp,
+): Promise<{ name: string; daemon: string }[]> {
   const hostname = Deno.hostname();
   const files: { name: string; daemon: string }[] = [];
   try {
     for await (const { name } of Deno.readDir(logDir)) {
-      const [, title] = /^masterd-(.*)\.log$/.exec(name) ?? [];
+      const [, title] = pattern.exec(name) ?? [];
       if (title?.includes(`-${hostname}`)) files.push({ name, daemon: daemonOf(title, hostname) });
     }
   } catch (error) {

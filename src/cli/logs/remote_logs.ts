@@ -1,5 +1,5 @@
 import { abortable, withLimit } from "../../base/async/abortable.ts";
-import { programDirOf } from "../../os/own_program.ts";
+import { ownProgram, programDirOf } from "../../os/own_program.ts";
 import type { Host } from "../../hosts/host.ts";
 import { quoted, spawnShell, type SshSettings, stopShell } from "../../hosts/ssh.ts";
 import { readLines } from "../../base/text/lines.ts";
@@ -50,11 +50,16 @@ export async function readRemoteLogs(
  * Runs `masterd logs` until the connection ends. ssh does not stop a remote program that writes nothing, but its
  * standard input ends.
  */
-function remoteScript({ directories }: RemoteHost, { lines, isFollowing }: Selection): string {
+function remoteScript(
+  { directories }: RemoteHost,
+  { lines, isFollowing, isFlink }: Selection,
+): string {
   const { homeDir, confDir } = directories;
-  const options = `--json --lines ${lines} ${isFollowing ? "--follow" : ""}`;
-  return `program=${quoted(`${programDirOf(directories)}/masterd`)}
-[ -e "$program" ] || program=${quoted(`${homeDir}/tools/masterd.sh`)}
+  const options = `--json --lines ${lines} ${isFollowing ? "--follow" : ""}` +
+    (isFlink ? ` --flink ${quoted(homeDir)}` : "");
+  const program = isFlink ? ownProgram()[0]! : `${programDirOf(directories)}/masterd`;
+  return `program=${quoted(program)}
+[ -e "$program" ] || program=${isFlink ? "masterd" : quoted(`${homeDir}/tools/masterd.sh`)}
 exec 3<&0
 MASTERD_HOME=${quoted(homeDir)} "$program" logs ${options} --config-dir ${
     quoted(confDir)

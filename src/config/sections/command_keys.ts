@@ -250,6 +250,13 @@ export const COMMAND_KEYS = {
       "Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and stop-cluster.sh stops them.",
     parse: parseBoolean,
   }),
+  flinkTimeout: defaulted({
+    name: "masterd.flink.unresponsive-timeout",
+    default: "30 s",
+    description:
+      "Time without an HTTP answer after which a JobManager of Apache Flink is killed and restarted.",
+    parse: parsePositiveDuration,
+  }),
   drillAllowed: defaulted({
     name: "masterd.drill.allowed",
     default: "false",

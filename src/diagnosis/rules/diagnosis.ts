@@ -43,8 +43,11 @@ export interface Diagnosis {
   mayBeTransient: boolean;
 }
 
-export function applyRules(snapshot: ClusterSnapshot): Diagnosis {
-  const found = RULES.flatMap((rule) => {
+export function applyRules<Snapshot extends ClusterSnapshot>(
+  snapshot: Snapshot,
+  rules: readonly Rule<Snapshot>[] = RULES,
+): Diagnosis {
+  const found = rules.flatMap((rule) => {
     const finding = rule.check(snapshot);
     return finding === undefined ? [] : [{ rule, finding }];
   }).sort((a, b) => ORDER.indexOf(a.finding.severity) - ORDER.indexOf(b.finding.severity));

@@ -17,32 +17,35 @@ export interface Finding {
 }
 
 /** One kind of finding, and how to detect and describe it. */
-export interface RuleSpec<Case> {
+export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
   name: string;
   kind?: string;
   severity: Severity;
   /** Whether this case of a critical rule is only a warning. */
-  onlyWarns?: (found: Case, snapshot: ClusterSnapshot) => boolean;
+  onlyWarns?: (found: Case, snapshot: Snapshot) => boolean;
   /** All views show it, but `--wait`, rolling restarts, upgrades and drills continue. */
   isTolerated?: boolean;
   /** It also occurs briefly during a failover, so the facts are collected once more. */
   isTransient?: boolean;
   /** Returns the data for the sentence; undefined if the problem does not exist. */
-  when: (snapshot: ClusterSnapshot) => Case | undefined;
-  sentence: (found: Case, snapshot: ClusterSnapshot) => string;
-  advice?: (found: Case, snapshot: ClusterSnapshot) => string | undefined;
+  when: (snapshot: Snapshot) => Case | undefined;
+  sentence: (found: Case, snapshot: Snapshot) => string;
+  advice?: (found: Case, snapshot: Snapshot) => string | undefined;
   /** Names of findings that follow from this one, and are not shown with it. */
   explains?: readonly string[];
 }
 
-export interface Rule extends Pick<RuleSpec<unknown>, "kind" | "isTolerated" | "isTransient"> {
+export interface Rule<Snapshot = ClusterSnapshot>
+  extends Pick<RuleSpec<unknown>, "kind" | "isTolerated" | "isTransient"> {
   readonly name: string;
   readonly severity: Severity;
   readonly explains: readonly string[];
-  check(snapshot: ClusterSnapshot): Finding | undefined;
+  check(snapshot: Snapshot): Finding | undefined;
 }
 
-export function rule<Case>(spec: RuleSpec<Case>): Rule {
+export function rule<Case, Snapshot = ClusterSnapshot>(
+  spec: RuleSpec<Case, Snapshot>,
+): Rule<Snapshot> {
   const { name, kind, severity, explains = [], isTolerated, isTransient } = spec;
   return {
     name,

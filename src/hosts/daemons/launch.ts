@@ -80,7 +80,7 @@ export async function launchInForeground(
 }
 
 function shellArguments(name: string, settings: DaemonSettings): string[] {
-  const sessionFile = settings.kind === "standalonesession"
+  const sessionFile = settings.kind === "standalonesession" && !settings.isUnwatched
     ? instanceFile({ name, pidFile: ownPidFile(settings) }, "session")
     : "";
   return [

@@ -23,6 +23,8 @@ export interface DaemonSettings {
   readonly logMax: number;
   /** The masterd binary. */
   readonly program: string;
+  /** Set if masterd's scripts may be absent. Then only the guard closes the sessions of a dead daemon. */
+  readonly isUnwatched?: boolean;
   /** FLINK_IDENT_STRING, or else the name or ID of the user. */
   readonly ident: string;
   readonly hostname: string;

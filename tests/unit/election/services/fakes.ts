@@ -212,6 +212,7 @@ export function testConfiguration(
     tokenFile: changes.tokenFile,
     isManaged: false,
     isDrillAllowed: false,
+    flinkTimeoutMs: 30_000,
     env: {
       pidDir: PID_DIR,
       logDir: "/nowhere/log",

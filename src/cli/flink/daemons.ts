@@ -1,0 +1,85 @@
+import { join } from "node:path";
+import { createDirectory } from "../../base/file_error.ts";
+import { configuredDaemons, daemonName, type FlinkDaemon } from "../../flink/daemon.ts";
+import type { FlinkKind } from "../../flink/distribution.ts";
+import { requireJava } from "../../flink/installation.ts";
+import { controlLocally, FLINK_VERBS } from "../../flink/local_control.ts";
+import { superviseFlink } from "../../flink/supervision.ts";
+import { localHost } from "../../hosts/host.ts";
+import type { CommandContext } from "../command_context.ts";
+import { runDaemonProcess } from "../commands/daemon.ts";
+import { UsageError } from "../errors.ts";
+import type { Options } from "../options.ts";
+
+/** Runs Flink's JobManager in the foreground. */
+export function jobmanager(options: Options, context: CommandContext): Promise<number> {
+  return supervise("jobmanager", { options, context });
+}
+
+/** Runs Flink's TaskManager in the foreground. */
+export function taskmanager(options: Options, context: CommandContext): Promise<number> {
+  return supervise("taskmanager", { options, context });
+}
+
+/** What operations on the cluster call on each host. */
+export async function flinkDaemon(options: Options, context: CommandContext): Promise<number> {
+  const { flink, environment } = context;
+  const [word, kind] = options.operands;
+  const verb = FLINK_VERBS.find((verb) => verb === word);
+  if (!flink || !verb || kind !== "jobmanager" && kind !== "taskmanager") {
+    throw new UsageError(`write (${FLINK_VERBS.join("|")}) (jobmanager|taskmanager) --flink DIR`);
+  }
+  return await controlLocally(verb, await ownDaemon(kind, { options, context }), {
+    flink,
+    environment,
+    output: context,
+  });
+}
+
+async function supervise(
+  kind: FlinkKind,
+  { options, context }: { options: Options; context: CommandContext },
+): Promise<number> {
+  const flink = context.flink!;
+  const { pidDir, logDir } = flink.configuration.env;
+  const daemon = await ownDaemon(kind, { options, context });
+  await requireJava(flink, context.environment);
+  for (const path of [logDir, pidDir]) await createDirectory(path);
+  const sessionFile = context.environment.MASTERD_SESSION_FILE ||
+    join(pidDir, `masterd-${kind}-${Deno.hostname()}-${daemon.instance}.session`);
+  const start = { ...flink, facts: { flink: flink.homeDir, name: daemonName(daemon) } };
+  return await runDaemonProcess(
+    kind,
+    start,
+    context,
+    ({ logger, ready }) => (signal) =>
+      superviseFlink(daemon, {
+        flink,
+        sessionFile,
+        logger,
+        onStarted: () => ready(daemonName(daemon)),
+      }, signal),
+  );
+}
+
+/** What the options leave open comes from this host's line in conf/masters or conf/workers. */
+async function ownDaemon(
+  kind: FlinkKind,
+  { options, context }: { options: Options; context: CommandContext },
+): Promise<FlinkDaemon> {
+  const name = options.host("host");
+  const instance = options.integer("webui-port", 65535) ?? options.integer("instance", 65535);
+  if (name !== undefined && instance !== undefined) {
+    return { kind, host: localHost(name), instance };
+  }
+  const listed = (await configuredDaemons(context.flink!)).find((daemon) =>
+    daemon.kind === kind && daemon.host.isLocal && daemon.instance === (instance ?? daemon.instance)
+  );
+  if (listed) return { ...listed, host: localHost(name ?? listed.host.name) };
+  const [file, option] = kind === "jobmanager"
+    ? ["masters", "webui-port"]
+    : ["workers", "instance"];
+  throw new UsageError(
+    `conf/${file} has no line for this ${kind}: add one, or use --host and --${option}`,
+  );
+}

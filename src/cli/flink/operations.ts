@@ -1,0 +1,148 @@
+import { formatProblem } from "../../config/config_error.ts";
+import { counted, duration, isSameName } from "../../diagnosis/text.ts";
+import { configuredDaemons } from "../../flink/daemon.ts";
+import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
+import { FlinkCollector } from "../../flink/snapshot.ts";
+import { numberVariable, OperationError } from "../../hosts/errors.ts";
+import type { CommandContext } from "../command_context.ts";
+import { rejectScriptSettings } from "../commands/cluster_control.ts";
+import { requestOf, requireDrillAllowed } from "../commands/drill.ts";
+import { MAX_WAIT_SECONDS } from "../commands/status.ts";
+import { targetOf } from "../commands/switchover.ts";
+import { DrillReport } from "../drill/report.ts";
+import { UsageError } from "../errors.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
+import { runOperation } from "../host_operation.ts";
+import type { Options } from "../options.ts";
+import { openZooKeeper } from "../zookeeper_session.ts";
+import { showStatus } from "./views.ts";
+
+const DEFAULT_TIMEOUT_SECONDS = 180;
+
+/** Starts the JobManagers and TaskManagers. It always waits, because only then is it known that Flink has started. */
+export async function startCluster(options: Options, context: CommandContext): Promise<number> {
+  const { configuration, warnings, jobManagers, workerHosts } = context.flink!;
+  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS }) ??
+    1000 * DEFAULT_TIMEOUT_SECONDS;
+  for (const warning of warnings) context.printError(`masterd: warning: ${formatProblem(warning)}`);
+  return await operate({ options, context }, async (operations, { cluster, signal }) => {
+    // Fails early and with the reason, while Flink would only log its attempts.
+    await (await openZooKeeper(configuration.zookeeper, { signal })).close();
+    context.print(
+      `Starting Flink with ${counted(jobManagers.length, "JobManager")} and ${
+        counted(workerHosts.length, "TaskManager")
+      }.`,
+    );
+    return await operations.start() || await showStatus(cluster, { options, context, waitMs });
+  });
+}
+
+/** Stops all daemons. Jobs resume at the next start. */
+export function stopCluster(options: Options, context: CommandContext): Promise<number> {
+  return operate({ options, context }, (operations) => operations.stop());
+}
+
+/** Restarts all daemons, one at a time. */
+export function rollingRestart(options: Options, context: CommandContext): Promise<number> {
+  if (options.flag("zookeeper")) {
+    throw new UsageError(
+      "--zookeeper does not work with Flink: masterd does not run its ZooKeeper",
+    );
+  }
+  return operate(
+    { options, context },
+    (operations) => operations.rollingRestart().then(() => EXIT_OK),
+  );
+}
+
+/** Lets another JobManager lead. */
+export function switchover(options: Options, context: CommandContext): Promise<number> {
+  const to = targetOf(options, context.flink!.configuration.rest.port);
+  const isJson = options.flag("json");
+  const report = (outcome: string, message: string, facts = {}) => {
+    context.print(isJson ? JSON.stringify({ outcome, message, ...facts }) : message);
+    return EXIT_OK;
+  };
+  return operate({ options, context }, async (operations, { cluster }) => {
+    if (to && await leads(to, cluster)) return report("leads-already", `${to} already leads`);
+    try {
+      const { from, to: leader, gapMs } = await operations.failOver("terminate", { to });
+      return report(
+        "switched",
+        `${leader} leads instead of ${from}; jobs ran again after ${duration(gapMs)}`,
+        { gapMs: Math.round(gapMs) },
+      );
+    } catch (error) {
+      if (!isJson || !(error instanceof OperationError)) throw error;
+      report(error.exitCode === EXIT_FAILED ? "refused" : "not-completed", error.message);
+      return error.exitCode;
+    }
+  });
+}
+
+/** Causes failovers, and measures the time until the jobs run again. */
+export function drill(options: Options, context: CommandContext): Promise<number> {
+  const { configuration } = context.flink!;
+  const { rounds, to, shouldKill } = requestOf(options, configuration);
+  requireDrillAllowed(configuration);
+  const report = new DrillReport(rounds, { isJson: options.flag("json"), context });
+  return operate({ options, context }, async (operations, { cluster }) => {
+    for (let round = 1; round <= rounds; round++) {
+      try {
+        const target = to && await leads(to, cluster) ? undefined : to;
+        const failover = await operations.failOver(shouldKill ? "kill" : "terminate", {
+          to: target,
+        });
+        report.round(round, {
+          kind: "done",
+          act: shouldKill ? "kill" : "switchover",
+          epoch: undefined,
+          ...failover,
+        });
+      } catch (error) {
+        if (
+          !(error instanceof OperationError) || round === 1 && error.exitCode !== EXIT_NOT_COMPLETED
+        ) throw error;
+        return report.ended({ kind: "bad", round, reason: error.message });
+      }
+    }
+    return report.ended({ kind: "done" });
+  });
+}
+
+async function leads(name: string, cluster: FlinkCollector): Promise<boolean> {
+  return isSameName(name, leaderOf(await cluster.collect())?.name ?? "");
+}
+
+async function operate(
+  { options, context }: { options: Options; context: CommandContext },
+  act: (
+    operations: FlinkOperations,
+    access: { cluster: FlinkCollector; signal: AbortSignal },
+  ) => Promise<number>,
+): Promise<number> {
+  const flink = context.flink!;
+  rejectScriptSettings(options);
+  const timeoutMs = options.durationMs("timeout", { maxSeconds: MAX_WAIT_SECONDS }) ??
+    1000 *
+      (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? DEFAULT_TIMEOUT_SECONDS);
+  const daemons = await configuredDaemons(flink);
+  return await runOperation(
+    { options, context, configuration: flink.configuration },
+    async (operation) => {
+      await using cluster = new FlinkCollector(flink, operation);
+      const output = options.flag("json")
+        ? { ...operation.output, print: operation.output.printError }
+        : operation.output;
+      const operations = new FlinkOperations({
+        ...operation,
+        output,
+        cluster,
+        daemons,
+        timeoutMs,
+        isForced: options.flag("force"),
+      });
+      return await act(operations, { cluster, signal: operation.signal });
+    },
+  );
+}

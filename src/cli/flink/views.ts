@@ -1,0 +1,194 @@
+import { delay } from "../../base/async/delay.ts";
+import { type Style, styleFor } from "../../base/text/style.ts";
+import { styledTitles, table } from "../../base/text/table.ts";
+import { formatProblem } from "../../config/config_error.ts";
+import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { isSameName } from "../../diagnosis/text.ts";
+import { diagnoseFlink } from "../../flink/diagnosis.ts";
+import { FlinkCollector, type FlinkSnapshot } from "../../flink/snapshot.ts";
+import type { SupervisorReport } from "../../flink/supervisor_report.ts";
+import { writeLine } from "../byte_streams.ts";
+import type { CommandContext } from "../command_context.ts";
+import { MAX_WAIT_SECONDS } from "../commands/status.ts";
+import { targetOf } from "../commands/switchover.ts";
+import { findingLines } from "../doctor/report.ts";
+import { UsageError } from "../errors.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
+import { Interruption } from "../interruption.ts";
+import type { Options } from "../options.ts";
+import { LiveScreen, ProgressLine } from "../screen.ts";
+import { showWaiting } from "../status/waiting.ts";
+
+const WATCH_INTERVAL_MS = 1000;
+
+/** Prints JobManagers, TaskManagers and jobs. */
+export function status(options: Options, context: CommandContext): Promise<number> {
+  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS });
+  if (options.flag("watch") && (waitMs !== undefined || options.flag("roles"))) {
+    throw new UsageError("--watch cannot be combined with --wait or --roles");
+  }
+  return inspect(
+    context,
+    (cluster, signal) =>
+      options.flag("watch")
+        ? watch(cluster, { isJson: options.flag("json"), context, signal })
+        : showStatus(cluster, { options, context, waitMs }),
+  );
+}
+
+/** Prints the status, with `waitMs` as soon as the cluster is healthy; returns the exit code. */
+export async function showStatus(
+  cluster: FlinkCollector,
+  { options, context, waitMs }: { options: Options; context: CommandContext; waitMs?: number },
+): Promise<number> {
+  using line = new ProgressLine(context.terminal);
+  const snapshot = await cluster.until((snapshot) => {
+    const diagnosis = diagnoseFlink(snapshot);
+    showWaiting(diagnosis, line);
+    return diagnosis.obstacles.length === 0;
+  }, { timeoutMs: waitMs ?? 0 });
+  line.show("");
+  const { findings, obstacles } = diagnoseFlink(snapshot);
+  const style = styleFor(context);
+  if (options.flag("json")) context.print(toJson(snapshot, findings));
+  else if (options.flag("roles")) context.print(roleLines(snapshot));
+  else {
+    context.print(tables(snapshot, style));
+    if (isWell(findings)) context.print(`\n${findings[0]!.sentence}`);
+    else for (const { sentence } of findings) context.printError(`masterd: ${sentence}`);
+  }
+  if (waitMs !== undefined) return obstacles.length === 0 ? EXIT_OK : EXIT_TRY_AGAIN;
+  return exitCode(snapshot, options.flag("roles") ? [] : findings);
+}
+
+/** Prints the problems of the cluster and what to do about them. */
+export function doctor(options: Options, context: CommandContext): Promise<number> {
+  const { configuration, warnings } = context.flink!;
+  const name = targetOf(options, configuration.rest.port);
+  return inspect(context, async (cluster) => {
+    const snapshot = await cluster.collect();
+    const findings = [
+      ...diagnoseFlink(snapshot).findings,
+      ...name ? [prospect(name, snapshot)] : [],
+    ];
+    context.print(
+      options.flag("json")
+        ? toJson(snapshot, findings)
+        : findingLines(findings, styleFor(context)).join("\n"),
+    );
+    for (const warning of warnings) {
+      context.printError(`masterd: warning: ${formatProblem(warning)}`);
+    }
+    return exitCode(snapshot, findings);
+  });
+}
+
+function prospect(name: string, { jobManagers }: FlinkSnapshot): Finding {
+  const role = jobManagers.find((other) => isSameName(other.name, name))?.role;
+  return {
+    name: "candidate",
+    severity: role === "leader" || role === "standby" ? "ok" : "warning",
+    sentence: role ? `The role of ${name} is: ${role}` : `conf/masters does not list ${name}`,
+    advice: null,
+  };
+}
+
+async function inspect(
+  context: CommandContext,
+  show: (cluster: FlinkCollector, signal: AbortSignal) => Promise<number>,
+): Promise<number> {
+  using interruption = new Interruption();
+  try {
+    await using cluster = new FlinkCollector(context.flink!, interruption);
+    return await show(cluster, interruption.signal);
+  } catch (error) {
+    if (interruption.exitCode === undefined) throw error;
+    return interruption.exitCode;
+  }
+}
+
+async function watch(
+  cluster: FlinkCollector,
+  { isJson, context, signal }: { isJson: boolean; context: CommandContext; signal: AbortSignal },
+): Promise<number> {
+  using screen = context.screen && !isJson ? new LiveScreen(context.screen) : undefined;
+  for (let last = "";; await delay(WATCH_INTERVAL_MS, { signal })) {
+    const snapshot = await cluster.collect();
+    const { findings } = diagnoseFlink(snapshot);
+    const sentences = findings.map(({ sentence }) => sentence);
+    screen?.show([...sentences, "", ...tables(snapshot, styleFor(context)).split("\n")]);
+    const line = isJson ? toJson(snapshot, findings) : sentences.join("; ");
+    if (screen || line === last) continue;
+    last = line;
+    if (!await writeLine(context.output, isJson ? line : `${new Date().toISOString()} ${line}`)) {
+      return EXIT_OK;
+    }
+  }
+}
+
+function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: Style): string {
+  const section = (titles: string[], rows: (string | number | null | undefined)[][]) =>
+    rows.length === 0 ? [] : [
+      table(titles, rows.map((row) => row.map((cell) => `${cell ?? "-"}`)), styledTitles(style)),
+    ];
+  const runs = (report?: SupervisorReport) => [report?.pid, report?.restarts, report?.lastExit];
+  const runTitles = ["PID", "RESTARTS", "LAST EXIT"];
+  return [
+    ...section(
+      ["JOBMANAGER", "ROLE", "FAST FAILOVER", ...runTitles],
+      jobManagers.map((
+        { name, role, hasFastFailover: isFast, supervisor },
+      ) => [
+        name,
+        role,
+        isFast === undefined ? undefined : isFast ? "yes" : "no",
+        ...runs(supervisor),
+      ]),
+    ),
+    ...section(
+      ["TASKMANAGER", "STATE", "SLOTS", "FREE", ...runTitles],
+      taskManagers.map((
+        { name, state, slots, freeSlots, supervisor },
+      ) => [name, state, slots, freeSlots, ...runs(supervisor)]),
+    ),
+    ...section(
+      ["JOB", "STATE", "TASKS", "ID"],
+      jobs.map((
+        { name, state, tasks, id },
+      ) => [name, state, `${tasks.running}/${tasks.total}`, id]),
+    ),
+  ].join("\n\n");
+}
+
+function roleLines({ jobManagers }: FlinkSnapshot): string {
+  return jobManagers.map(({ host, port, role }) =>
+    [host, port, role === "starting" || role === "unknown" ? "other" : role].join("\t")
+  ).join("\n");
+}
+
+function toJson(
+  { clusterId, leader, jobManagers, taskManagers, jobs }: FlinkSnapshot,
+  findings: readonly Finding[],
+): string {
+  return JSON.stringify({
+    isWell: isWell(findings),
+    clusterId,
+    verdict: findings[0],
+    findings,
+    leader: leader ?? null,
+    jobManagers,
+    taskManagers,
+    jobs: jobs ?? null,
+  });
+}
+
+function isWell(findings: readonly Finding[]): boolean {
+  return findings.every(({ severity }) => severity === "ok");
+}
+
+function exitCode({ election, jobManagers }: FlinkSnapshot, findings: readonly Finding[]): number {
+  if (election.kind !== "seen" && jobManagers.every(({ failure }) => failure)) {
+    return EXIT_UNREACHABLE;
+  }
+  return isWell(findings) ? EXIT_OK : EXIT_FAILED;
+}

@@ -1,0 +1,158 @@
+import { applyRules, type Diagnosis } from "../diagnosis/rules/diagnosis.ts";
+import { type Rule, rule, type RuleSpec, some } from "../diagnosis/rules/finding.ts";
+import { ZOOKEEPER_RULES } from "../diagnosis/rules/zookeeper_rules.ts";
+import { counted, listed } from "../diagnosis/text.ts";
+import { isActive } from "./rest_api.ts";
+import type { FlinkSnapshot } from "./snapshot.ts";
+import type { SupervisorReport } from "./supervisor_report.ts";
+
+type Daemon = { name: string; failure?: string; supervisor?: SupervisorReport };
+
+const START = "Run `masterd start-cluster`, or Flink's scripts if they started the cluster";
+const READ_LOGS = "If this lasts, read `masterd logs`";
+
+const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
+  ...ZOOKEEPER_RULES,
+  flinkRule({
+    name: "flink-stopped",
+    severity: "critical",
+    when: ({ election, candidates, jobManagers }) =>
+      election.kind === "seen" && candidates === 0 &&
+        jobManagers.every(({ failure, supervisor }) => failure && !supervisor) || undefined,
+    sentence: () => "No JobManager is running",
+    advice: () => "Run `masterd start-cluster`",
+    explains: ["no-leader", "jobmanagers-unreachable"],
+  }),
+  flinkRule({
+    name: "no-leader",
+    severity: "critical",
+    when: ({ jobManagers }) =>
+      !jobManagers.some(({ isPublished, role }) => isPublished && role !== "starting") || undefined,
+    sentence: (_, { clusterId }) => `No JobManager leads the cluster ${clusterId}`,
+    advice: () => `${READ_LOGS}, and repeat the -D and -z options with which Flink was started`,
+  }),
+  flinkRule({
+    name: "jobmanagers-unreachable",
+    severity: "critical",
+    when: ({ jobManagers }) => some(jobManagers.filter(({ role }) => role === "unreachable")),
+    onlyWarns: (silent) => !silent.some(({ isPublished }) => isPublished),
+    sentence: (silent) => `No answer from the REST API of JobManager ${described(silent)}`,
+    advice: (silent) =>
+      (silent.every(({ supervisor }) => supervisor)
+        ? `masterd restarts a JobManager that has exited or hangs. ${READ_LOGS}`
+        : START) +
+      ". If it runs, check rest.bind-address and the firewall",
+  }),
+  flinkRule({
+    name: "rest-unreadable",
+    severity: "critical",
+    when: ({ restFailure }) => restFailure,
+    sentence: (failure) =>
+      `Cannot read jobs and TaskManagers from the leader's REST API: ${failure}`,
+    advice: () =>
+      `${READ_LOGS}. With TLS, masterd needs PEM files instead of Flink's keystores: see docs/flink.md`,
+  }),
+  flinkRule({
+    name: "jobmanagers-outside-election",
+    severity: "warning",
+    when: ({ jobManagers, candidates }) => {
+      const standbys = jobManagers.filter(({ role }) => role === "standby");
+      return some(jobManagers.filter(({ role }) => role === "starting")) ??
+        (candidates === 1 && jobManagers.some(({ isPublished }) => isPublished)
+          ? some(standbys)
+          : undefined);
+    },
+    sentence: (outside) =>
+      `The port of JobManager ${described(outside)} answers, but it is not in the election`,
+    advice: () => `${READ_LOGS}, and check whether another program has the port`,
+  }),
+  flinkRule({
+    name: "taskmanagers-unregistered",
+    severity: "warning",
+    when: ({ taskManagers }) => some(taskManagers.filter(({ state }) => state === "unregistered")),
+    sentence: (missing) => `The leader has no registration of TaskManager ${described(missing)}`,
+    advice: () => `masterd restarts a TaskManager that has exited. ${READ_LOGS}`,
+    explains: ["taskmanagers-dead"],
+  }),
+  flinkRule({
+    name: "taskmanagers-dead",
+    severity: "warning",
+    when: ({ taskManagers }) => some(taskManagers.filter(({ state }) => state === "dead")),
+    sentence: (dead) => `Flink has not yet noticed the exit of TaskManager ${described(dead)}`,
+    advice: () => "Wait: Flink restarts its tasks after two failed heartbeats (heartbeat.interval)",
+  }),
+  flinkRule({
+    name: "taskmanagers-missing",
+    severity: "warning",
+    when: ({ jobs, taskManagers, workerHosts }) => {
+      const { length } = taskManagers.filter(({ state }) => state !== "dead");
+      return jobs && length < workerHosts.length ? length : undefined;
+    },
+    sentence: (count, { workerHosts }) =>
+      `conf/workers lists ${
+        counted(workerHosts.length, "TaskManager")
+      }, but the cluster has ${count}`,
+    advice: () => START,
+  }),
+  flinkRule({
+    name: "jobs-not-running",
+    severity: "warning",
+    when: ({ jobs = [] }) =>
+      some(
+        jobs.filter((job) => isActive(job) && (job.state !== "RUNNING" || job.tasks.running === 0)),
+      ),
+    sentence: (jobs) =>
+      `No progress in job ${
+        listed(jobs.map(({ name, state, tasks }) =>
+          `${name} (${state}, ${tasks.running} of ${tasks.total} tasks running)`
+        ))
+      }`,
+    advice: (_, { leader }) =>
+      `If this lasts, check the exceptions and free slots at ${leader?.address}`,
+  }),
+  flinkRule({
+    name: "slow-failover",
+    severity: "warning",
+    isTolerated: true,
+    when: ({ jobManagers }) =>
+      some(
+        jobManagers.filter(({ supervisor, hasFastFailover }) =>
+          supervisor && hasFastFailover === false
+        ),
+      ),
+    sentence: (slow) =>
+      `masterd does not know the ZooKeeper session of JobManager ${
+        described(slow)
+      }, so a failover waits for its timeout`,
+    advice: () =>
+      "If Flink encrypts its connection, let the relay do that: see docs/secure-zookeeper.md",
+  }),
+  flinkRule({
+    name: "well",
+    severity: "ok",
+    when: ({ jobManagers }) => jobManagers.find(({ role }) => role === "leader"),
+    sentence: ({ name }, { candidates, taskManagers, jobs = [] }) =>
+      `Flink is healthy: ${name} leads, with ${counted(candidates - 1, "standby")}, ` +
+      `${counted(taskManagers.length, "TaskManager")} and ${
+        counted(jobs.filter(isActive).length, "running job")
+      }`,
+  }),
+];
+
+/** Applies the rules about ZooKeeper and Flink. */
+export function diagnoseFlink(snapshot: FlinkSnapshot): Diagnosis {
+  return applyRules(snapshot, FLINK_RULES);
+}
+
+function flinkRule<Case>(spec: RuleSpec<Case, FlinkSnapshot>): Rule<FlinkSnapshot> {
+  return rule(spec);
+}
+
+function described(daemons: readonly Daemon[]): string {
+  return listed(daemons.map(({ name, failure, supervisor }) => {
+    const facts = [failure, supervisor?.lastExit && `last exit: ${supervisor.lastExit}`].filter(
+      Boolean,
+    );
+    return facts.length === 0 ? name : `${name} (${facts.join("; ")})`;
+  }));
+}

@@ -1,0 +1,131 @@
+import { join } from "node:path";
+import { ConfigError, type Problem, ProblemList } from "../config/config_error.ts";
+import type { Environment } from "../config/environment.ts";
+import { KEYS } from "../config/keys.ts";
+import { type LoadedConfiguration, readConfiguration } from "../config/read_configuration.ts";
+import {
+  type ConfigurationSource,
+  fromDynamicProperties,
+  readMainFile,
+} from "../config/sources.ts";
+import { loadMasters, loadWorkers } from "../config/syntax/conf_file.ts";
+import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
+import { isLoopback } from "../config/values/locality.ts";
+import { OperationError } from "../hosts/errors.ts";
+import { findProgramProblem } from "../supervisor/launch/program_check.ts";
+
+/** A Flink distribution with its configuration. It has the same directories on all hosts. */
+export interface FlinkInstallation extends LoadedConfiguration {
+  readonly homeDir: string;
+  readonly confDir: string;
+  /** All settings as text, including those that only Flink knows. */
+  readonly values: ReadonlyMap<string, string>;
+  /** `key=value` of the command line. */
+  readonly properties: readonly string[];
+  /** The lines of conf/masters, with the port of the REST API. */
+  readonly jobManagers: readonly HostPort[];
+  /** The lines of conf/workers. */
+  readonly workerHosts: readonly string[];
+}
+
+/** All other values are Flink's business, such as a storage that masterd does not support. */
+const USED_KEY =
+  /^(?:masterd\.|rest\.|env\.(?:ssh|pid|log\.dir)|high-availability\.(?:cluster-id|zookeeper\.(?!storageDir)))/;
+
+/** @throws {ConfigError} also if Flink does not use ZooKeeper */
+export async function loadFlink(source: ConfigurationSource): Promise<FlinkInstallation> {
+  const { homeDir, confDir, dynamicProperties, zookeeperNamespace } = source;
+  const { problems, ...loaded } = await readConfiguration(source);
+  const relevant = problems.filter(({ key }) => key === undefined || USED_KEY.test(key));
+  if (relevant.length > 0) throw new ConfigError(relevant);
+  const { file, settings } = await readMainFile(confDir);
+  requireHighAvailability(loaded, file);
+  const properties = [
+    ...dynamicProperties,
+    ...zookeeperNamespace === undefined ? [] : [`${KEYS.clusterId.name}=${zookeeperNamespace}`],
+  ];
+  const given = [...settings, ...fromDynamicProperties(properties, new ProblemList())];
+  const { configuration, places } = loaded;
+  const { env } = configuration;
+  // The log directory is the only one of a distribution that is certain to be writable.
+  const pidDir = places.has(KEYS.pidDir.name) ? env.pidDir : join(env.logDir, "run");
+  const jobManagers = await loadJobManagers(loaded);
+  const workerHosts = (await loadWorkers(confDir)).map(({ host }) => host);
+  const values = new Map(given.map(({ key, value }) => [key, value]));
+  const hosts = new Set([...jobManagers.map(({ host }) => host), ...workerHosts]);
+  const isDistributed = hosts.size > 1 && ![...hosts].some(isLoopback);
+  return {
+    ...loaded,
+    configuration: { ...configuration, env: { ...env, pidDir } },
+    warnings: [
+      ...loaded.warnings.filter(({ key }) => key?.startsWith("masterd.")),
+      ...isDistributed ? loopbackWarnings(values, file) : [],
+    ],
+    homeDir,
+    confDir,
+    values,
+    properties,
+    jobManagers,
+    workerHosts,
+  };
+}
+
+/** Throws unless this host has the Java that Flink's scripts would choose. */
+export async function requireJava(
+  { values, homeDir }: FlinkInstallation,
+  environment: Environment,
+): Promise<void> {
+  const home = values.get("env.java.home") || environment.JAVA_HOME;
+  const hasHome = home && await Deno.stat(home).then(({ isDirectory }) => isDirectory, () => false);
+  const java = hasHome ? join(home, "bin/java") : "java";
+  const problem = await findProgramProblem(java, { cwd: homeDir });
+  if (problem === undefined) return;
+  throw new OperationError(
+    `Flink needs Java, but host ${Deno.hostname()} cannot run ${java}: ${problem}. ` +
+      "Install it (apt-get install default-jre-headless), or set JAVA_HOME or env.java.home.",
+    { exitCode: 78 },
+  );
+}
+
+function requireHighAvailability(
+  { configuration, places }: LoadedConfiguration,
+  file: string,
+): void {
+  if (configuration.highAvailability.mode.kind === "zookeeper") return;
+  throw new ConfigError([{
+    ...places.get(KEYS.highAvailability.name) ?? { file },
+    key: "high-availability.type",
+    message: "must be zookeeper, because masterd needs Flink's high availability; also set " +
+      "high-availability.zookeeper.quorum and high-availability.storageDir",
+  }]);
+}
+
+async function loadJobManagers(
+  { configuration: { confDir, rest } }: LoadedConfiguration,
+): Promise<HostPort[]> {
+  const bindPorts = [...rest.bindPort?.ports() ?? []];
+  const entries = await loadMasters(confDir, { defaultPort: rest.port });
+  return entries.map(({ host, webuiPort = rest.port }) => {
+    const port = bindPorts.length === 1 ? bindPorts[0]! : webuiPort;
+    if (port !== 0 && (bindPorts.length === 0 || bindPorts.includes(port))) return { host, port };
+    throw new ConfigError([{
+      file: join(confDir, "masters"),
+      message: `the REST port of ${formatHostPort({ host, port })} is not known; ` +
+        "write a port other than 0 that rest.bind-port allows",
+    }]);
+  });
+}
+
+/** Flink is shipped with `localhost` in these keys. */
+function loopbackWarnings(values: ReadonlyMap<string, string>, file: string): Problem[] {
+  const message = "is a loopback address, which the other hosts cannot reach; remove the key";
+  return [
+    "jobmanager.bind-host",
+    "taskmanager.bind-host",
+    "taskmanager.host",
+    "rest.address",
+    "rest.bind-address",
+  ]
+    .filter((key) => values.has(key) && isLoopback(values.get(key)!))
+    .map((key) => ({ file, key, message }));
+}

@@ -1,0 +1,125 @@
+import { call } from "../api/client/call.ts";
+import { withLimit } from "../base/async/abortable.ts";
+import { KEYS } from "../config/keys.ts";
+import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
+import { textOr } from "../diagnosis/text.ts";
+import type { FlinkInstallation } from "./installation.ts";
+
+export interface FlinkJob {
+  id: string;
+  name: string;
+  state: string;
+  tasks: { running: number; finished: number; total: number };
+}
+
+export interface RegisteredTaskManager {
+  id: string;
+  slots: number;
+  freeSlots: number;
+}
+
+type Fields = Readonly<Record<string, unknown>>;
+
+const TIMEOUT_MS = 5000;
+const MAX_BYTES = 32 * 1024 * 1024;
+const NOT_FLINK = "the answer is not that of Flink's REST API";
+
+/** Whether a job has not ended for good. */
+export function isActive({ state }: FlinkJob): boolean {
+  return !["FINISHED", "CANCELED", "FAILED"].includes(state);
+}
+
+/**
+ * Resolves if a JobManager answers with any status: without a leader that is 503, and with TLS a redirect. This
+ * route does not call the leader, so a standby also answers while the leader hangs.
+ */
+export async function ping(
+  address: HostPort,
+  { timeoutMs = TIMEOUT_MS, signal }: { timeoutMs?: number; signal: AbortSignal },
+): Promise<void> {
+  const url = `http://${formatHostPort(address)}/config`;
+  await withLimit((signal) => call(url, { method: "GET", signal }), {
+    act: "The request",
+    timeoutMs,
+    signal,
+  });
+}
+
+/** Reads the REST API of one JobManager. */
+export class RestApi {
+  readonly #address: HostPort;
+  readonly #flink: FlinkInstallation;
+  readonly #signal: AbortSignal;
+
+  constructor(
+    address: HostPort,
+    { flink, signal }: { flink: FlinkInstallation; signal: AbortSignal },
+  ) {
+    this.#address = address;
+    this.#flink = flink;
+    this.#signal = signal;
+  }
+
+  /** The ZooKeeper addresses with which this JobManager was started. */
+  async quorum(): Promise<string> {
+    const settings = listOf(await this.#get("jobmanager/config"));
+    return textOr("", settings.find(({ key }) => key === KEYS.quorum.name)?.value);
+  }
+
+  async jobs(): Promise<FlinkJob[]> {
+    return listOf((await this.#get("jobs/overview")).jobs).map((job) => {
+      const { running, finished, total } = fieldsOf(job.tasks);
+      return {
+        id: textOr("", job.jid),
+        name: textOr("", job.name),
+        state: textOr("", job.state),
+        tasks: { running: countOf(running), finished: countOf(finished), total: countOf(total) },
+      };
+    });
+  }
+
+  async taskManagers(): Promise<RegisteredTaskManager[]> {
+    return listOf((await this.#get("taskmanagers")).taskmanagers).map((entry) => (
+      {
+        id: textOr("", entry.id),
+        slots: countOf(entry.slotsNumber),
+        freeSlots: countOf(entry.freeSlots),
+      }
+    ));
+  }
+
+  /** Whether the job has a checkpoint from which it can resume. */
+  async hasCheckpoint({ id }: FlinkJob): Promise<boolean> {
+    const { latest } = await this.#get(`jobs/${encodeURIComponent(id)}/checkpoints`, {
+      isOptional: true,
+    });
+    const { completed, restored } = fieldsOf(latest);
+    return Boolean(completed ?? restored);
+  }
+
+  async #get(path: string, { isOptional = false } = {}): Promise<Fields> {
+    const { values, configuration: { http } } = this.#flink;
+    const enabled = values.get("security.ssl.rest.enabled") ?? values.get("security.ssl.enabled");
+    const tls = enabled?.toLowerCase() === "true" ? http.restTls?.client ?? {} : undefined;
+    const url = `${tls ? "https" : "http"}://${formatHostPort(this.#address)}/${path}`;
+    const { status, body } = await withLimit(
+      (signal) => call(url, { method: "GET", tls, maxBytes: MAX_BYTES, signal }),
+      { act: "The request", timeoutMs: TIMEOUT_MS, signal: this.#signal },
+    );
+    if (status === 200 || isOptional && status === 404) return fieldsOf(body);
+    throw new Error(`/${path} returns HTTP status ${status}`);
+  }
+}
+
+function fieldsOf(value: unknown): Fields {
+  return typeof value === "object" && value !== null ? value as Fields : {};
+}
+
+function listOf(value: unknown): Fields[] {
+  if (!Array.isArray(value)) throw new Error(NOT_FLINK);
+  return value.map(fieldsOf);
+}
+
+function countOf(value: unknown): number {
+  return typeof value === "number" ? value : 0;
+}

@@ -1,0 +1,284 @@
+import { joinPath, resolveHost, type ZooKeeper } from "zookeeper";
+import { withLimit } from "../base/async/abortable.ts";
+import { delay } from "../base/async/delay.ts";
+import { createLogger } from "../base/log/logger.ts";
+import { formatHostPort, type HostPort, parseHostPort } from "../config/values/host_port.ts";
+import { isLoopback } from "../config/values/locality.ts";
+import { stateOf } from "../diagnosis/ensemble/server_state.ts";
+import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
+import { failureText, isSameName, shortText } from "../diagnosis/text.ts";
+import { orGone } from "../election/candidates.ts";
+import { latchQueue } from "../election/latch_order.ts";
+import { electionLayout } from "../election/layout.ts";
+import { decodeLeaderInformation, type PublishedLeader } from "../election/leader_format.ts";
+import type { HighAvailabilityServices } from "../election/services/services.ts";
+import { openZooKeeperServices } from "../election/services/zookeeper.ts";
+import { monotonicNow } from "../os/clock.ts";
+import { formatSessionId } from "../zookeeper/relay/session_text.ts";
+import type { FlinkInstallation } from "./installation.ts";
+import { type FlinkJob, ping, type RegisteredTaskManager, RestApi } from "./rest_api.ts";
+import { readReports, type SupervisorReport } from "./supervisor_report.ts";
+
+/** A Flink cluster at one moment. It has none of masterd's masters, but the same facts about ZooKeeper. */
+export interface FlinkSnapshot extends ClusterSnapshot {
+  leader?: PublishedLeader;
+  /** The number of JobManagers in Flink's election. */
+  candidates: number;
+  /** Those of conf/masters, then a leader that it does not list. */
+  jobManagers: readonly JobManagerSnapshot[];
+  taskManagers: readonly TaskManagerSnapshot[];
+  workerHosts: readonly string[];
+  /** Absent if the leader could not be asked. */
+  jobs?: readonly FlinkJob[];
+  /** Why the REST API of a leader that answers cannot be read. */
+  restFailure?: string;
+}
+
+export interface JobManagerSnapshot extends HostPort {
+  name: string;
+  role: "leader" | "standby" | "starting" | "unreachable" | "unknown";
+  /** Whether ZooKeeper names it as the leader, even if it is dead. */
+  isPublished: boolean;
+  /** Its place in the election, from 0; known only with fast failover under a supervisor. */
+  position?: number;
+  /** Whether its session is closed when it dies; absent if that is not known. */
+  hasFastFailover?: boolean;
+  /** Why it is unreachable. */
+  failure?: string;
+  supervisor?: SupervisorReport;
+}
+
+export interface TaskManagerSnapshot extends Partial<RegisteredTaskManager> {
+  name: string;
+  /** `dead`: its supervisor has seen it exit, but Flink still lists it. */
+  state: "registered" | "unregistered" | "dead" | "unknown";
+  supervisor?: SupervisorReport;
+}
+
+interface FlinkElection {
+  leader?: PublishedLeader;
+  /** The sessions of the candidates, in the order in which they lead. */
+  queue: readonly string[];
+  reports: readonly SupervisorReport[];
+  failure?: string;
+}
+
+const TIMEOUT_MS = 5000;
+
+/** Collects snapshots from ZooKeeper and Flink's REST API. It changes nothing. */
+export class FlinkCollector implements AsyncDisposable {
+  readonly flink: FlinkInstallation;
+  readonly #services: HighAvailabilityServices;
+  readonly #signal: AbortSignal;
+
+  constructor(flink: FlinkInstallation, { signal }: { signal: AbortSignal }) {
+    this.flink = flink;
+    this.#signal = signal;
+    this.#services = openZooKeeperServices(flink.configuration, {
+      logger: createLogger("flink", { write: () => {} }),
+    });
+  }
+
+  /** Rejects only with the signal's reason: all other errors are part of the snapshot. */
+  async collect(): Promise<FlinkSnapshot> {
+    const { configuration: { zookeeper, highAvailability }, workerHosts } = this.flink;
+    const limit = { limitMs: TIMEOUT_MS, tls: zookeeper.tls, signal: this.#signal };
+    const [election, servers] = await Promise.all([
+      this.#readElection(),
+      Promise.all(
+        zookeeper.servers.map(async (server) => ({
+          name: formatHostPort(server),
+          state: await stateOf(server, limit),
+        })),
+      ),
+    ]);
+    const published = await this.#locateLeader(election);
+    const addresses = new Set([...this.flink.jobManagers, ...published ? [published] : []]);
+    const jobManagers = await Promise.all(
+      [...addresses].map((address) =>
+        this.#askJobManager(address, { election, isPublished: address === published })
+      ),
+    );
+    const leader = jobManagers.find(({ role }) => role === "leader");
+    const { registered, ...work } = leader
+      ? await this.#askLeader(leader)
+      : { registered: undefined };
+    this.#signal.throwIfAborted();
+    return {
+      clusterId: highAvailability.clusterId,
+      mode: "zookeeper",
+      election: election.failure
+        ? { kind: "unreachable", cause: election.failure }
+        : { kind: "seen" },
+      masters: [],
+      servers,
+      leader: election.leader,
+      candidates: election.queue.length,
+      jobManagers,
+      taskManagers: matchTaskManagers(registered, election.reports),
+      workerHosts,
+      ...work,
+    };
+  }
+
+  /** Collects until a snapshot is accepted or the time is over, and returns the last one. */
+  async until(
+    accepts: (snapshot: FlinkSnapshot) => boolean,
+    { timeoutMs, intervalMs = 500 }: { timeoutMs: number; intervalMs?: number },
+  ): Promise<FlinkSnapshot> {
+    const deadline = monotonicNow() + timeoutMs;
+    while (true) {
+      const snapshot = await this.collect();
+      if (accepts(snapshot) || monotonicNow() >= deadline) return snapshot;
+      await delay(intervalMs, { signal: this.#signal });
+    }
+  }
+
+  restApi(address: HostPort): RestApi {
+    return new RestApi(address, { flink: this.flink, signal: this.#signal });
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#services[Symbol.asyncDispose]();
+  }
+
+  async #readElection(): Promise<FlinkElection> {
+    const { namespace } = this.flink.configuration.zookeeper;
+    try {
+      return await withLimit(
+        async (signal) =>
+          await readElection(await this.#services.zookeeper!.connected(signal), namespace, {
+            signal,
+          }),
+        { act: "Reading the election", timeoutMs: TIMEOUT_MS, signal: this.#signal },
+      );
+    } catch (error) {
+      const { value } = this.#services.connection;
+      return {
+        queue: [],
+        reports: [],
+        failure: "lastError" in value && value.lastError || failureText(error),
+      };
+    }
+  }
+
+  /** Flink may publish another name than conf/masters has, or an IP address. */
+  async #locateLeader({ leader, queue, reports }: FlinkElection): Promise<HostPort | undefined> {
+    const url = leader && URL.parse(leader.address);
+    if (!url?.hostname) return undefined;
+    const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
+    const port = Number(url.port || (url.protocol === "https:" ? 443 : 80));
+    const candidates = this.flink.jobManagers.filter((address) => address.port === port);
+    const owner = reports.find(({ sessions }) => sessions.includes(queue[0]!))?.name;
+    const named = candidates.find((address) =>
+      isSameName(formatHostPort(address), owner ?? formatHostPort({ host, port }))
+    );
+    if (named) return named;
+    const limit = { act: "Resolving", timeoutMs: TIMEOUT_MS, signal: this.#signal };
+    const [own, ...others] = await Promise.all(
+      [{ host }, ...candidates].map(({ host }) =>
+        withLimit(() => resolveHost(host), limit).catch((): string[] => [])
+      ),
+    );
+    return candidates.find((_, index) => others[index]!.some((ip) => own!.includes(ip))) ??
+      { host, port };
+  }
+
+  async #askJobManager(
+    address: HostPort,
+    { election, isPublished }: { election: FlinkElection; isPublished: boolean },
+  ): Promise<JobManagerSnapshot> {
+    const name = formatHostPort(address);
+    const supervisor = election.reports.find((report) => isSameName(report.name, name));
+    const known = { ...address, name, isPublished, supervisor };
+    const failure = await ping(address, { signal: this.#signal }).catch(failureText);
+    if (failure) return { ...known, role: "unreachable", failure };
+    if (election.failure) return { ...known, role: "unknown" };
+    const role = isPublished ? "leader" : "standby";
+    if (supervisor === undefined) {
+      return { ...known, role, hasFastFailover: await this.#usesRelay(address) };
+    }
+    const position = election.queue.findIndex((session) => supervisor.sessions.includes(session));
+    if (position >= 0) return { ...known, role, position, hasFastFailover: true };
+    // The relay cannot see the session of a JobManager that encrypts its connection.
+    const hasUnknownSession = election.queue.some((session) =>
+      !election.reports.some(({ sessions }) => sessions.includes(session))
+    );
+    return hasUnknownSession && supervisor.pid !== null && supervisor.sessions.length === 0
+      ? { ...known, role, hasFastFailover: false }
+      : { ...known, role: "starting" };
+  }
+
+  /** Recognizes a JobManager under `masterd run` by the addresses of the relay. */
+  async #usesRelay(address: HostPort): Promise<boolean | undefined> {
+    const { servers } = this.flink.configuration.zookeeper;
+    try {
+      const [first] = (await this.restApi(address).quorum()).split(/[,/]/);
+      const { host, port } = parseHostPort(first!.trim(), { defaultPort: 2181 });
+      return isLoopback(host) && !servers.some((server) => server.port === port);
+    } catch {
+      return undefined;
+    }
+  }
+
+  async #askLeader(
+    leader: HostPort,
+  ): Promise<
+    Pick<FlinkSnapshot, "jobs" | "restFailure"> & { registered?: RegisteredTaskManager[] }
+  > {
+    const api = this.restApi(leader);
+    try {
+      const [jobs, registered] = await Promise.all([api.jobs(), api.taskManagers()]);
+      return { jobs, registered };
+    } catch (error) {
+      return { restFailure: failureText(error) };
+    }
+  }
+}
+
+async function readElection(
+  zk: ZooKeeper,
+  namespace: string,
+  options: { signal: AbortSignal },
+): Promise<FlinkElection> {
+  const { latch, connectionInfo } = electionLayout(namespace);
+  const { children = [] } = await orGone(zk.getChildren(latch, options)) ?? {};
+  const [nodes, published, reports] = await Promise.all([
+    Promise.all(
+      latchQueue(children).candidates.map((name) =>
+        orGone(zk.getData(joinPath(latch, name), options))
+      ),
+    ),
+    orGone(zk.getData(connectionInfo, options)),
+    readReports(zk, namespace, options),
+  ]);
+  const queue = nodes.flatMap((node) => node ? [formatSessionId(node.stat.ephemeralOwner)] : []);
+  const leader = published && queue.length > 0
+    ? decodeLeaderInformation(published.data)
+    : undefined;
+  return { queue, reports, leader: leader && { ...leader, address: shortText(leader.address) } };
+}
+
+function matchTaskManagers(
+  registered: readonly RegisteredTaskManager[] | undefined,
+  reports: readonly SupervisorReport[],
+): TaskManagerSnapshot[] {
+  const unmatched = new Map(registered?.map((entry) => [entry.id, entry]));
+  const supervised = reports.filter(({ kind }) => kind === "taskmanager").map(
+    (supervisor): TaskManagerSnapshot => {
+      const entry = unmatched.get(supervisor.resourceId ?? "");
+      if (entry) unmatched.delete(entry.id);
+      const missing = registered ? "unregistered" : "unknown";
+      return { ...entry, name: supervisor.name, state: entry ? "registered" : missing, supervisor };
+    },
+  );
+  const names = new Set(supervised.map(({ name }) => name));
+  const others = [...unmatched.values()].map((entry): TaskManagerSnapshot => (
+    {
+      ...entry,
+      name: entry.id,
+      state: names.has(entry.id.replace(/-[0-9a-f]{6}$/, "")) ? "dead" : "registered",
+    }
+  ));
+  return [...supervised, ...others].sort((one, other) => one.name < other.name ? -1 : 1);
+}

@@ -1,0 +1,272 @@
+import { join } from "node:path";
+import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
+import { delay } from "../base/async/delay.ts";
+import { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import type { Logger } from "../base/log/logger.ts";
+import { KEYS } from "../config/keys.ts";
+import { isWildcard } from "../config/values/locality.ts";
+import { openZooKeeperServices } from "../election/services/zookeeper.ts";
+import { instanceName } from "../hosts/daemons/settings.ts";
+import { monotonicNow } from "../os/clock.ts";
+import { ownProgram } from "../os/own_program.ts";
+import type { Argv } from "../supervisor/command_options.ts";
+import type { CommandState, RunEnd } from "../supervisor/command_state.ts";
+import { CoolDown } from "../supervisor/cool_down.ts";
+import { takeOverSessionFile } from "../supervisor/release/release_session.ts";
+import type { SessionFile } from "../supervisor/release/session_file.ts";
+import { runWithRestarts } from "../supervisor/restart_loop.ts";
+import { Supervisor } from "../supervisor/supervisor.ts";
+import type { Workload } from "../supervisor/workload/workload.ts";
+import { accessOptions } from "../zookeeper/access/options.ts";
+import { accessOf } from "../zookeeper/access/settings.ts";
+import { formatSessionId } from "../zookeeper/relay/session_text.ts";
+import { daemonName, type FlinkDaemon } from "./daemon.ts";
+import { SUPERVISED_IDENT } from "./distribution.ts";
+import type { FlinkInstallation } from "./installation.ts";
+import { ping } from "./rest_api.ts";
+import { publishReport, type SupervisorReport } from "./supervisor_report.ts";
+
+export interface SupervisionOptions {
+  flink: FlinkInstallation;
+  sessionFile: string;
+  logger: Logger;
+  /** Called when the supervisor runs. Flink is still starting then. */
+  onStarted: () => Promise<void>;
+}
+
+const RESTART = {
+  initialDelayMs: 1000,
+  maxDelayMs: 30_000,
+  attempts: Infinity,
+  stableAfterMs: 10_000,
+};
+/** As in Flink's scripts. */
+const STOP_TIMEOUT_MS = 10_000;
+const CLOSE_TIMEOUT_MS = 10_000;
+const PING_INTERVAL_MS = 1000;
+const LOG_MAX_BYTES = 100 * 1024 * 1024;
+
+/** Runs a JobManager or TaskManager, and restarts it whenever it exits, until the signal aborts. */
+export async function superviseFlink(
+  daemon: FlinkDaemon,
+  options: SupervisionOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { flink: { configuration }, sessionFile, logger } = options;
+  const { zookeeper } = configuration;
+  await using file = await takeOverSessionFile(sessionFile, { logger, signal });
+  await using process = new FlinkProcess(daemon, { ...options, file });
+  await using services = openZooKeeperServices(configuration, {
+    logger,
+    onSession: (session) => process.recordOwnSession(session),
+  });
+  await options.onStarted();
+  await runTogether([
+    (signal) => process.run(signal),
+    (signal) =>
+      publishReport(process.report, { sessions: services.zookeeper!, zookeeper, logger, signal }),
+    ...daemon.kind === "jobmanager"
+      ? [(signal: AbortSignal) => process.killWhenUnresponsive(signal)]
+      : [],
+  ], signal);
+}
+
+/** The runs of one Flink daemon, and their ZooKeeper sessions. */
+class FlinkProcess implements AsyncDisposable {
+  readonly report: LatestValue<SupervisorReport>;
+  readonly #daemon: FlinkDaemon;
+  readonly #options: SupervisionOptions & { file: SessionFile };
+  readonly #supervisor: Supervisor;
+  #ownSessions: readonly SessionCredentials[] = [];
+  #sessions: readonly SessionCredentials[] = [];
+  #workload: Workload | undefined;
+  #closing = Promise.resolve();
+  #killReason: string | undefined;
+
+  constructor(daemon: FlinkDaemon, options: SupervisionOptions & { file: SessionFile }) {
+    const { flink: { homeDir, configuration: { env, zookeeper } }, sessionFile, logger } = options;
+    const { kind, instance } = daemon;
+    const { quorum, tls, sasl } = zookeeper;
+    this.#daemon = daemon;
+    this.#options = options;
+    this.report = new LatestValue<SupervisorReport>({
+      kind,
+      name: daemonName(daemon),
+      pid: null,
+      restarts: 0,
+      lastExit: null,
+      sessions: [],
+      resourceId: null,
+    });
+    const currentArgv = () => this.#argv();
+    this.#supervisor = new Supervisor({
+      guard: [...ownProgram(), "guard", "--session-file", sessionFile, ...sasl ? ["--sasl"] : []],
+      command: {
+        get argv() {
+          return currentArgv();
+        },
+        cwd: homeDir,
+        stopGraceMs: 0,
+        stopTimeoutMs: STOP_TIMEOUT_MS,
+        logMaxBytes: LOG_MAX_BYTES,
+        relay: kind === "jobmanager" ? { quorum, tls, port: 0 } : undefined,
+      },
+      logFile: join(env.logDir, `masterd-${kind}-${Deno.hostname()}-${instance}-command.log`),
+      logKept: env.logMax,
+      logger,
+      beforeStart: () => this.#closing,
+      onSessions: (sessions) => this.#sessionsChanged(sessions),
+      onWorkload: (workload) => {
+        this.#workload = workload;
+        if (workload === undefined) this.#closing = this.#closeSessions();
+        else this.#write();
+      },
+    });
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { flink: { confDir, configuration }, logger } = this.#options;
+    const environment = {
+      FLINK_CONF_DIR: confDir,
+      FLINK_LOG_DIR: configuration.env.logDir,
+      FLINK_PID_DIR: configuration.env.pidDir,
+      // With a shared PID file, Flink would give each run another log file.
+      FLINK_IDENT_STRING: `${SUPERVISED_IDENT}-${instanceName(daemonName(this.#daemon))}`,
+    };
+    // Flink has its own election, so no lease limits the run.
+    const context = { environment, deadline: () => Infinity, onRenewal: () => () => {} };
+    await runWithRestarts(this.#supervisor, context, {
+      restart: RESTART,
+      coolDown: new CoolDown(RESTART.maxDelayMs),
+      onState: (state) => this.#stateChanged(state),
+      logger,
+      signal,
+    });
+  }
+
+  /** A run whose port has never been open is not killed: it may be waiting for ZooKeeper or its storage. */
+  async killWhenUnresponsive(signal: AbortSignal): Promise<void> {
+    const { flink: { configuration: { rest, flinkTimeoutMs: timeoutMs } }, logger } = this.#options;
+    const host = rest.bindAddress && !isWildcard(rest.bindAddress) ? rest.bindAddress : "127.0.0.1";
+    // At least three checks must fail, also if this process was paused together with the JobManager.
+    const limit = { timeoutMs: Math.ceil(timeoutMs / 3), signal };
+    let watched: { pid: number; silentMs: number } | undefined;
+    while (true) {
+      const startMs = monotonicNow();
+      await delay(Math.min(PING_INTERVAL_MS, limit.timeoutMs), { signal });
+      const { pid } = this.report.value;
+      const error = await ping({ host, port: this.#daemon.instance }, limit).catch((error: Error) =>
+        error
+      );
+      signal.throwIfAborted();
+      if (pid === null || pid !== this.report.value.pid) continue;
+      if (!error || watched?.pid !== pid && error.name === "TimeoutError") {
+        watched = { pid, silentMs: 0 };
+      }
+      if (!error || watched?.pid !== pid) continue;
+      watched.silentMs += Math.min(monotonicNow() - startMs, limit.timeoutMs);
+      logger.warn("the JobManager does not answer HTTP", { pid, error });
+      if (watched.silentMs < timeoutMs) continue;
+      logger.error("killing the unresponsive JobManager", { pid, timeoutMs });
+      this.#killReason = `killed after ${timeoutMs / 1000} s without an HTTP answer`;
+      this.#supervisor.signal("SIGKILL");
+    }
+  }
+
+  /** If the supervisor dies, its guard closes this session, too, and the report disappears. */
+  recordOwnSession(session: SessionCredentials): void {
+    this.#ownSessions = [session];
+    this.#sessionsChanged(this.#sessions);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#supervisor[Symbol.asyncDispose]();
+    await this.#closing;
+  }
+
+  #argv(): Argv {
+    const { homeDir, properties } = this.#options.flink;
+    const { kind, host, instance } = this.#daemon;
+    const start = [join(homeDir, `bin/${kind}.sh`), "start-foreground"] as const;
+    const settings = (...own: string[]) => [...properties, ...own].flatMap((text) => ["-D", text]);
+    if (kind === "taskmanager") {
+      return [...start, ...settings(`taskmanager.resource-id=${this.report.value.resourceId}`)];
+    }
+    return [
+      ...start,
+      host.name,
+      `${instance}`,
+      ...settings(
+        `${KEYS.quorum.name}={zookeeper}`,
+        // Otherwise Curator reads the addresses of the servers from ZooKeeper, and bypasses the relay.
+        "high-availability.zookeeper.client.ensemble-tracker=false",
+        `rest.bind-port=${instance}`,
+      ),
+    ];
+  }
+
+  #stateChanged(state: CommandState): void {
+    const { kind, name } = this.report.value;
+    if (state.kind === "starting" && kind === "taskmanager") {
+      // Flink lists a dead TaskManager for a while, so each run needs another ID.
+      const configured = this.#options.flink.values.get("taskmanager.resource-id");
+      this.#update({ resourceId: configured ?? `${name}-${crypto.randomUUID().slice(0, 6)}` });
+    }
+    if (state.kind === "running") this.#update({ pid: state.pid });
+    if (state.kind !== "waiting") return;
+    const time = new Date().toISOString().replace(/\.\d+/, "");
+    this.#update({
+      pid: null,
+      resourceId: null,
+      restarts: state.restarts,
+      lastExit: `${this.#killReason ?? describeEnd(state.lastEnd)} at ${time}`,
+    });
+    this.#killReason = undefined;
+  }
+
+  /** Must only be called when all processes of the run are dead. */
+  async #closeSessions(): Promise<void> {
+    const { flink: { configuration: { zookeeper } }, logger } = this.#options;
+    const { servers } = parseConnectString(zookeeper.quorum);
+    const { signal } = new AbortController();
+    const options = { ...accessOptions(zookeeper), timeoutMs: CLOSE_TIMEOUT_MS, signal };
+    await Promise.all(this.#sessions.map((session) =>
+      closeSession(servers, session, options).then(
+        () => logger.info("closed the ZooKeeper session of the JobManager"),
+        (error) =>
+          logger.warn("cannot close the session of the JobManager, it will expire", { error }),
+      )
+    ));
+    this.#sessionsChanged([]);
+  }
+
+  #sessionsChanged(sessions: readonly SessionCredentials[]): void {
+    this.#sessions = sessions;
+    this.#update({ sessions: sessions.map(({ id }) => formatSessionId(id)) });
+    try {
+      this.#write();
+    } catch (error) {
+      this.#options.logger.warn("cannot write the session file", { error: error as Error });
+    }
+  }
+
+  #update(change: Partial<SupervisorReport>): void {
+    this.report.set({ ...this.report.value, ...change });
+  }
+
+  #write(): void {
+    const { file, flink: { configuration: { zookeeper } } } = this.#options;
+    file.write({
+      quorum: zookeeper.quorum,
+      access: accessOf(zookeeper),
+      sessions: [...this.#ownSessions, ...this.#sessions],
+      workloads: this.#workload ? [this.#workload] : [],
+    });
+  }
+}
+
+function describeEnd(end: RunEnd): string {
+  if (end.cause === "not-started") return end.error;
+  return end.signal ?? (end.code === null ? end.cause : `exit code ${end.code}`);
+}

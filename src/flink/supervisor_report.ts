@@ -1,0 +1,110 @@
+import { joinPath, type ZooKeeper } from "zookeeper";
+import { withLimit } from "../base/async/abortable.ts";
+import { delay } from "../base/async/delay.ts";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import { parseObject } from "../base/json_document.ts";
+import type { Logger } from "../base/log/logger.ts";
+import type { ZooKeeperConfiguration } from "../config/configuration.ts";
+import { textOr } from "../diagnosis/text.ts";
+import { orGone } from "../election/candidates.ts";
+import { register } from "../election/registration.ts";
+import type { SessionSource } from "../election/services/services.ts";
+import { nodeAcl } from "../election/services/zookeeper_access.ts";
+import type { FlinkKind } from "./distribution.ts";
+
+/** What the supervisor of a Flink daemon publishes in an ephemeral node. Flink's own nodes do not name standbys. */
+export interface SupervisorReport {
+  kind: FlinkKind;
+  /** `host:port` of a JobManager, `host-N` of a TaskManager. */
+  name: string;
+  /** Null between two runs. */
+  pid: number | null;
+  restarts: number;
+  /** When and how the last run ended. */
+  lastExit: string | null;
+  /** The sessions that a JobManager has opened through the relay. */
+  sessions: readonly string[];
+  /** The ID with which the current run of a TaskManager registers. */
+  resourceId: string | null;
+}
+
+const WRITE_TIMEOUT_MS = 10_000;
+const CHECK_INTERVAL_MS = 1000;
+
+/** Keeps the node up to date, in each new session, until the signal aborts. */
+export async function publishReport(
+  report: LatestValue<SupervisorReport>,
+  { sessions, zookeeper, logger, signal }: {
+    sessions: SessionSource;
+    zookeeper: ZooKeeperConfiguration;
+    logger: Logger;
+    signal: AbortSignal;
+  },
+): Promise<void> {
+  let node:
+    | { zk: ZooKeeper; path: string; written?: SupervisorReport; hasFailed?: true }
+    | undefined;
+  while (!signal.aborted) {
+    const zk = await sessions.connected(signal);
+    if (node?.zk !== zk) {
+      node = { zk, path: joinPath(parentOf(zookeeper.namespace), crypto.randomUUID()) };
+    }
+    const { path } = node;
+    const { value } = report;
+    const write = async (signal: AbortSignal) => {
+      const data = new TextEncoder().encode(JSON.stringify(value));
+      await register(zk, { path, data, acl: nodeAcl(zookeeper) }, signal);
+      await zk.setData(path, data, { signal });
+    };
+    try {
+      if (node.written !== value) {
+        await withLimit(write, { act: "Writing", timeoutMs: WRITE_TIMEOUT_MS, signal });
+      }
+      node.written = value;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!node.hasFailed) logger.warn("cannot publish the status", { error: error as Error });
+      node.hasFailed = true;
+    }
+    await runTogether([
+      async (signal) => void await report.until((now) => now !== value, { signal }),
+      (signal) => delay(CHECK_INTERVAL_MS, { signal }),
+    ], signal);
+  }
+}
+
+/** The newest report of each daemon. After a reboot, the previous one exists until its session expires. */
+export async function readReports(
+  zk: ZooKeeper,
+  namespace: string,
+  { signal }: { signal: AbortSignal },
+): Promise<SupervisorReport[]> {
+  const parent = parentOf(namespace);
+  const { children = [] } = await orGone(zk.getChildren(parent, { signal })) ?? {};
+  const nodes = await Promise.all(
+    children.map((name) => orGone(zk.getData(joinPath(parent, name), { signal }))),
+  );
+  const reports = nodes.filter((node) => node !== undefined)
+    .sort((one, other) => Number(one.stat.czxid - other.stat.czxid))
+    .flatMap(({ data }) => decode(data) ?? []);
+  return [...new Map(reports.map((report) => [report.name, report])).values()];
+}
+
+function parentOf(namespace: string): string {
+  return joinPath(namespace, "masterd-supervisors");
+}
+
+function decode(data: Uint8Array): SupervisorReport | undefined {
+  const { kind, name, pid, restarts, lastExit, sessions, resourceId } = parseObject(data);
+  if (kind !== "jobmanager" && kind !== "taskmanager" || !Array.isArray(sessions)) return undefined;
+  return {
+    kind,
+    name: textOr("", name),
+    pid: typeof pid === "number" ? pid : null,
+    restarts: typeof restarts === "number" ? restarts : 0,
+    lastExit: textOr(null, lastExit),
+    sessions: sessions.map((session) => textOr("", session)),
+    resourceId: textOr(null, resourceId),
+  };
+}
