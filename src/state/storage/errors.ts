@@ -1,5 +1,3 @@
-import { TlsError } from "../../net/tls/errors.ts";
-
 /** Why a storage operation failed. Callers handle each kind differently. */
 export type StorageErrorKind =
   /** The blob does not exist. */
@@ -37,10 +35,4 @@ export function isStorageError(
   ...kinds: StorageErrorKind[]
 ): error is StorageError {
   return error instanceof StorageError && kinds.includes(error.kind);
-}
-
-/** The message of a failed request, with the storage's keys in advice about certificates. */
-export function describeExchange({ message, cause }: Error): string {
-  if (!(cause instanceof TlsError)) return message;
-  return message.replace(/\b(?:the|a) ((?:ca|cert)-file)\b/g, "masterd.storage.tls.$1");
 }

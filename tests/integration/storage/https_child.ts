@@ -2,8 +2,7 @@
  * Requests each URL in the arguments, and prints the response, or the kind and message of the
  * error.
  */
-import { StorageError } from "../../../src/state/storage/errors.ts";
-import { exchange } from "../../../src/net/http/client/client.ts";
+import { exchange, ExchangeError } from "../../../src/net/http/client/client.ts";
 
 const { signal } = new AbortController();
 
@@ -14,7 +13,7 @@ for (const url of Deno.args) {
     const answer = await exchange(request);
     console.log(answer.status, await answer.text());
   } catch (error) {
-    if (!(error instanceof StorageError)) throw error;
+    if (!(error instanceof ExchangeError)) throw error;
     console.log(error.kind, error.message);
   }
 }

@@ -1,41 +1,27 @@
-import {
-  isStorageError,
-  StorageError,
-  type StorageErrorKind,
-} from "../../../state/storage/errors.ts";
-import type { Bytes } from "../../../state/storage/storage.ts";
 import { type AnswerHead, hasNoBody, type Pieces, readAnswerHead, readBody } from "./answer.ts";
 import { type Connection, openConnection } from "./connection.ts";
 import { ProgressWatch } from "./progress_watch.ts";
 import { encodeHead, type HttpRequest, sendBody, SourceFailure } from "./request.ts";
+import { ExchangeError } from "./errors.ts";
 
+export { ExchangeError };
 export type { HttpRequest } from "./request.ts";
-
-/** A request without an answer, or with an incomplete one. */
-export class ExchangeError extends StorageError {
-  /** False if no byte of the request can have reached the server. */
-  readonly wasSent: boolean;
-
-  constructor(
-    kind: StorageErrorKind,
-    message: string,
-    { cause, wasSent }: { cause?: unknown; wasSent: boolean },
-  ) {
-    super(kind, message, { cause });
-    this.wasSent = wasSent;
-  }
-}
 
 /** The answer of a server. Read its body to the end or discard it: that closes the connection. */
 export interface HttpAnswer {
   status: number;
   headers: Headers;
   /** Can be read once, while it arrives. A truncated body fails. */
-  body: Bytes;
+  body: AsyncIterable<Uint8Array>;
   /** The first bytes of the body as text; 64 KiB by default. */
   text(limit?: number): Promise<string>;
   /** Closes the connection without reading the rest of the body. */
   discard(): void;
+}
+
+export interface ExchangeOptions {
+  /** Replaces each ExchangeError, including those that occur while the body is read. */
+  mapError?: (error: ExchangeError) => Error;
 }
 
 /**
@@ -50,11 +36,14 @@ export interface HttpAnswer {
  * @throws {ExchangeError} `unavailable`: no connection, or it broke; `timeout`: no progress;
  *   `misconfigured`: a header that cannot be sent
  */
-export async function exchange(request: HttpRequest): Promise<HttpAnswer> {
+export async function exchange(
+  request: HttpRequest,
+  { mapError }: ExchangeOptions = {},
+): Promise<HttpAnswer> {
   request.signal.throwIfAborted();
   using resources = new DisposableStack();
   const watch = resources.use(new ProgressWatch(request));
-  const toError = errorConverter(request, watch);
+  const toError = errorConverter(request, watch, mapError);
   let wasSent = false;
   try {
     const head = encodeHead(request);
@@ -106,24 +95,34 @@ async function sendAndReadHead(
 }
 
 /** Adds the method and URL to errors. The reason of the caller's signal stays as it is. */
-function errorConverter({ method, url }: HttpRequest, watch: ProgressWatch): ErrorConverter {
+function errorConverter(
+  { method, url }: HttpRequest,
+  watch: ProgressWatch,
+  mapError = (error: ExchangeError): Error => error,
+): ErrorConverter {
   const act = `${method} ${url.origin}${url.pathname}`;
   return (error, { wasSent }) => {
     const { signal } = watch;
-    if (signal.aborted && !isStorageError(signal.reason, "timeout")) return signal.reason;
-    if (error instanceof SourceFailure) return error.cause;
+    if (signal.aborted && !(signal.reason instanceof ExchangeError)) return signal.reason;
+    if (error instanceof SourceFailure) {
+      return error.cause instanceof ExchangeError ? mapError(error.cause) : error.cause;
+    }
     const cause = signal.aborted ? signal.reason : error;
     const isTimeout = cause instanceof DOMException && cause.name === "TimeoutError";
-    const kind = cause instanceof StorageError ? cause.kind : isTimeout ? "timeout" : "unavailable";
+    const kind = cause instanceof ExchangeError
+      ? cause.kind
+      : isTimeout
+      ? "timeout"
+      : "unavailable";
     const reason = cause instanceof Error ? cause.message : String(cause);
-    return new ExchangeError(kind, `${act}: ${reason}`, { cause, wasSent });
+    return mapError(new ExchangeError(kind, `${act}: ${reason}`, { cause, wasSent }));
   };
 }
 
 class StreamedAnswer implements HttpAnswer {
   readonly status: number;
   readonly headers: Headers;
-  readonly body: Bytes;
+  readonly body: AsyncIterable<Uint8Array>;
   readonly #resources: DisposableStack;
 
   constructor(

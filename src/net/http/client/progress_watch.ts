@@ -1,5 +1,5 @@
 import { monotonicNow } from "../../../os/clock.ts";
-import { StorageError } from "../../../state/storage/errors.ts";
+import { ExchangeError } from "./errors.ts";
 
 /** A signal that aborts with the caller's signal, or after a timeout without progress. */
 export class ProgressWatch implements Disposable {
@@ -58,7 +58,7 @@ export class ProgressWatch implements Disposable {
   #check(): void {
     const leftMs = this.#progressedAt + this.#timeoutMs - monotonicNow();
     if (leftMs > 0) return this.#arm(leftMs);
-    this.#abort(new StorageError("timeout", `no progress for ${this.#timeoutMs} ms`));
+    this.#abort(new ExchangeError("timeout", `no progress for ${this.#timeoutMs} ms`));
   }
 
   readonly #onAbort = (): void => this.#abort(this.#source.reason);

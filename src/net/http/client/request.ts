@@ -1,9 +1,8 @@
 import { abortable } from "../../../base/async/abortable.ts";
 import type { TlsClientSettings } from "../../tls/connect.ts";
-import { StorageError } from "../../../state/storage/errors.ts";
-import type { Bytes } from "../../../state/storage/storage.ts";
 import type { Connection } from "./connection.ts";
 import type { ProgressWatch } from "./progress_watch.ts";
+import { ExchangeError } from "./errors.ts";
 
 /** A request to an HTTP server. */
 export interface HttpRequest {
@@ -15,7 +14,7 @@ export interface HttpRequest {
   /** With `expect: 100-continue` the body is sent after the server's consent or after a second. */
   headers?: Readonly<Record<string, string>>;
   /** An iterable is sent in chunks, unless the header `content-length` states its length. */
-  body?: Uint8Array | Bytes;
+  body?: Uint8Array | AsyncIterable<Uint8Array>;
   /** The host to connect to, instead of that of the URL. */
   address?: string;
   /** Timeout without progress. Waiting for the source or the reader of a body does not count. */
@@ -32,7 +31,7 @@ const LAST_CHUNK = ENCODER.encode("0\r\n\r\n");
 
 /**
  * Encodes request line and headers.
- * @throws {StorageError} `misconfigured`: a header that cannot be sent
+ * @throws {ExchangeError} `misconfigured`: a header that cannot be sent
  */
 export function encodeHead({ method, url, headers = {}, body }: HttpRequest): Uint8Array {
   const fields = fieldsOf(headers);
@@ -56,7 +55,7 @@ function fieldsOf(headers: Readonly<Record<string, string>>): Headers {
   for (const [name, value] of Object.entries(headers)) {
     // A line end would allow header injection. The value may be a secret: do not show it.
     if (!/^[\t\x20-\x7e]*$/.test(value) || !/^[\w-]+$/.test(name)) {
-      throw new StorageError("misconfigured", `The value of header ${name} cannot be sent`);
+      throw new ExchangeError("misconfigured", `The value of header ${name} cannot be sent`);
     }
     fields.set(name, value);
   }
@@ -107,7 +106,7 @@ async function waitForContinue({ continued, stop, watch }: SendOptions): Promise
 }
 
 async function sendPieces(
-  body: Bytes,
+  body: AsyncIterable<Uint8Array>,
   contentLength: string | null,
   connection: Connection,
   { stop, watch }: SendOptions,
@@ -152,7 +151,10 @@ function checkLength(
   { expected, isEnd }: { expected: number | undefined; isEnd: boolean },
 ): void {
   if (expected === undefined || (isEnd ? length === expected : length <= expected)) return;
-  const cause = new StorageError("failed", `The body does not have the expected ${expected} bytes`);
+  const cause = new ExchangeError(
+    "failed",
+    `The body does not have the expected ${expected} bytes`,
+  );
   throw new SourceFailure("The source of the body has the wrong length", { cause });
 }
 

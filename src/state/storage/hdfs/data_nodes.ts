@@ -1,15 +1,11 @@
 import type { TlsFiles } from "../../../net/tls/files.ts";
-import {
-  describeExchange,
-  isStorageError,
-  StorageError,
-  type StorageErrorKind,
-} from "../errors.ts";
-import { exchange, type HttpAnswer, type HttpRequest } from "../../../net/http/client/client.ts";
+import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
+import type { HttpAnswer, HttpRequest } from "../../../net/http/client/client.ts";
 import { Attempts } from "../retry.ts";
 import { classifyError, redirectOf, UnexpectedAnswer } from "./answers.ts";
 import type { Identity } from "./identity.ts";
 import type { Act } from "./name_nodes.ts";
+import { describeExchange, storageExchange } from "../http.ts";
 
 const MAX_REDIRECTS = 5;
 const MAX_ERROR_BYTES = 256 * 1024;
@@ -81,7 +77,7 @@ export class DataNodes {
   async #exchange(call: DataNodeCall): Promise<HttpAnswer> {
     const { method, url, headers, body, signal } = call;
     try {
-      return await exchange({
+      return await storageExchange({
         method,
         url,
         timeoutMs: this.#timeoutMs,

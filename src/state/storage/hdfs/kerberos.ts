@@ -6,7 +6,6 @@ import { KerberosError } from "../../../auth/kerberos/errors.ts";
 import type { KerberosLogin } from "../../../auth/kerberos/login.ts";
 import { negotiateHeader } from "../../../auth/kerberos/spnego.ts";
 import { StorageError } from "../errors.ts";
-import { ExchangeError } from "../../../net/http/client/client.ts";
 import { parseLifetime, parseToken, readJson } from "./answers.ts";
 import { type Fields, Identity, type Refusal, withoutToken } from "./identity.ts";
 import {
@@ -16,6 +15,7 @@ import {
   type NameNodesOptions,
   RefusedError,
 } from "./name_nodes.ts";
+import { StorageExchangeError } from "../http.ts";
 
 /** Assumed if the server does not tell. Hadoop's default is a day. */
 const DEFAULT_LIFETIME_MS = 3_600_000;
@@ -201,7 +201,7 @@ class SpnegoIdentity extends Identity {
     } catch (error) {
       if (!(error instanceof KerberosError) || error.kind !== "unknown-service") throw error;
       // The other name nodes may have a principal.
-      throw new ExchangeError("unavailable", error.message, { wasSent: false });
+      throw new StorageExchangeError("unavailable", error.message, { wasSent: false });
     }
   }
 

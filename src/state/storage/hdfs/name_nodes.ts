@@ -3,16 +3,12 @@ import { delay } from "../../../base/async/delay.ts";
 import type { Logger } from "../../../base/log/logger.ts";
 import { monotonicNow } from "../../../os/clock.ts";
 import type { TlsFiles } from "../../../net/tls/files.ts";
-import {
-  describeExchange,
-  isStorageError,
-  StorageError,
-  type StorageErrorKind,
-} from "../errors.ts";
-import { exchange, ExchangeError, type HttpAnswer } from "../../../net/http/client/client.ts";
+import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
+import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import { classifyError, refusalOf, UnexpectedAnswer } from "./answers.ts";
 import type { Fields, Identity, Refusal } from "./identity.ts";
 import { operationUrl } from "./webhdfs_url.ts";
+import { describeExchange, storageExchange, StorageExchangeError } from "../http.ts";
 
 const DELAYS = { initialMs: 200, maxMs: 2000 };
 const ROUNDS_WITHOUT_ANSWER = 3;
@@ -162,7 +158,7 @@ export class NameNodes {
   async #askOne<T>(index: number, call: NameNodeCall<T>): Promise<Attempt<T>> {
     const base = this.#bases[index]!;
     try {
-      const answer = await exchange({
+      const answer = await storageExchange({
         method: call.method,
         url: operationUrl(base, call),
         headers: await this.#identity.headers(base, call),
@@ -180,7 +176,7 @@ export class NameNodes {
       const detail = this.#identity.redact(describeExchange(error));
       const isTimeout = error.kind === "timeout";
       this.#logger.debug("name node does not answer", { nameNode: base.host, reason: detail });
-      const mayHaveActed = !(error instanceof ExchangeError) || error.wasSent;
+      const mayHaveActed = !(error instanceof StorageExchangeError) || error.wasSent;
       return { kind: "failed", detail, isAlive: false, mayHaveActed, isTimeout };
     }
   }

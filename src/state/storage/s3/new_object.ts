@@ -1,8 +1,9 @@
 import { isStorageError, StorageError } from "../errors.ts";
-import { ExchangeError, type HttpAnswer } from "../../../net/http/client/client.ts";
+import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import { withRetries } from "../retry.ts";
 import type { S3Client, S3Request } from "./s3_client.ts";
 import { S3Error } from "./s3_error.ts";
+import { StorageExchangeError } from "../http.ts";
 
 const MARK_HEADER = "x-amz-meta-masterd-write";
 
@@ -116,6 +117,6 @@ function isRefused(error: unknown): boolean {
 /** True if the request may have taken effect. */
 function hasUnknownOutcome(error: unknown): boolean {
   if (!(error instanceof StorageError)) return true;
-  if (error instanceof ExchangeError && !error.wasSent) return false;
+  if (error instanceof StorageExchangeError && !error.wasSent) return false;
   return isStorageError(error, "unavailable", "timeout");
 }

@@ -1,8 +1,7 @@
 import { abortable } from "../../../base/async/abortable.ts";
 import type { Logger } from "../../../base/log/logger.ts";
 import type { TlsFiles } from "../../../net/tls/files.ts";
-import { describeExchange } from "../errors.ts";
-import { exchange, ExchangeError, type HttpAnswer } from "../../../net/http/client/client.ts";
+import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import type { S3Encryption } from "../options.ts";
 import { type RetryOptions, withRetries } from "../retry.ts";
 import type { Bytes } from "../storage.ts";
@@ -11,6 +10,7 @@ import type { Credentials, CredentialSource } from "./credentials.ts";
 import { encryptionHeaders } from "./encryption.ts";
 import { sign } from "./signing.ts";
 import { isRetriable, readError, S3Error } from "./s3_error.ts";
+import { describeExchange, storageExchange, StorageExchangeError } from "../http.ts";
 
 /** A request body that can be sent several times, with its checksums. */
 export interface Payload {
@@ -162,7 +162,7 @@ export class S3Client {
       credentials,
       { region, at: new Date(nowMs + clockOffsetMs), keys: this.#keys },
     );
-    const answer = await exchange({
+    const answer = await storageExchange({
       method,
       url,
       tls,
@@ -171,7 +171,7 @@ export class S3Client {
       ...message(signed, payload),
     })
       .catch((error) => {
-        throw error instanceof ExchangeError ? withAct(act, error) : error;
+        throw error instanceof StorageExchangeError ? withAct(act, error) : error;
       });
     this.#isMinio ||= /^minio/i.test(answer.headers.get("server") ?? "");
     if (answer.status >= 200 && answer.status < 300) return answer;
@@ -236,6 +236,6 @@ function message(signed: Record<string, string>, payload: Payload | undefined) {
   return { headers, body: payload.bytes() };
 }
 
-function withAct(act: string, error: ExchangeError): ExchangeError {
-  return new ExchangeError(error.kind, `Cannot ${act}: ${describeExchange(error)}`, error);
+function withAct(act: string, error: StorageExchangeError): StorageExchangeError {
+  return new StorageExchangeError(error.kind, `Cannot ${act}: ${describeExchange(error)}`, error);
 }

@@ -29,7 +29,7 @@ Deno.test("exchange() fails if the server closes the connection at any stage", a
     const asked = ask(server.url, { method: "PUT", body }).then((answer) => answer.text());
     await assert.rejects(
       asked,
-      { name: "StorageError", kind: "unavailable", wasSent: true },
+      { name: "ExchangeError", kind: "unavailable", wasSent: true },
       stage,
     );
   }
