@@ -143,6 +143,9 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   dashboardRoutes: dashboardRoutes(() => STATUS).filter(({ path }) => path === "/"),
   // They only refuse requests of Flink's client.
   flinkRoutes: [],
+  // They only combine the others.
+  webRoutes: [],
+  rpcRoutes: [],
   workerRoutes: workerRoutes({
     register: () => ({ kind: "registered", heartbeatIntervalMs: 1000 }),
     heartbeat: () => ({ kind: "unknown" }),
