@@ -4,11 +4,11 @@ import {
   becomeSubreaper,
   isForbidden,
   listChildren,
-  type ProcessStatus,
   readLockLimit,
   readProcess,
   reap,
   setLockLimit,
+  setLockLimitAsOwner,
   trySignal,
 } from "../../os/processes.ts";
 import {
@@ -96,7 +96,8 @@ export class ProcessTree implements AsyncDisposable {
     for (let ms = MARK_CHECKS.initialMs;; ms = Math.min(2 * ms, MARK_CHECKS.maxMs)) {
       await delay(ms, { signal }).catch(() => {});
       if (signal.aborted) return;
-      const reason = this.#markAll(search);
+      const reason = await this.#markAll(search, signal).catch((error: Error) => error.message);
+      if (signal.aborted) return;
       if (this.workload.cgroup === undefined && reason !== reported) onUntracked(reported = reason);
     }
   }
@@ -162,19 +163,18 @@ export class ProcessTree implements AsyncDisposable {
     return !this.#outsiders.has(pid) && readProcess(pid)?.session !== this.#session;
   }
 
-  #markAll(search: ProcessSearch): string | undefined {
-    try {
-      return search.find().alive.map((found) => this.#mark(found)).findLast(Boolean);
-    } catch (error) {
-      return (error as Error).message;
+  /** Returns the reason if a process could survive this one. */
+  async #markAll(search: ProcessSearch, signal: AbortSignal): Promise<string | undefined> {
+    const mark = markOf(this.workload);
+    let reason: string | undefined;
+    for (const { pid, name } of search.find().alive) {
+      if (isForbidden(pid)) reason = `this user may not kill its process ${name}`;
+      const limit = readLockLimit(pid);
+      // Another mark is that of a `masterd run` within the command.
+      if (limit === undefined || isMark(limit) || setLockLimit(pid, mark)) continue;
+      if (reason !== undefined || await setLockLimitAsOwner(pid, mark, signal)) continue;
+      if (readProcess(pid)?.isAlive) reason = `RLIMIT_LOCKS of its process ${name} cannot be set`;
     }
-  }
-
-  #mark({ pid, name }: ProcessStatus): string | undefined {
-    if (isForbidden(pid)) return `this user may not kill its process ${name}`;
-    const limit = readLockLimit(pid);
-    // Another mark is that of a `masterd run` within the command.
-    if (limit === undefined || isMark(limit) || setLockLimit(pid, markOf(this.workload))) return;
-    if (readProcess(pid)?.isAlive) return `RLIMIT_LOCKS of its process ${name} cannot be set`;
+    return reason;
   }
 }

@@ -26,7 +26,8 @@ Deno.test("a child with its own session and title dies with the daemon or the gu
 
 Deno.test("a guard restores a mark that was reset, as su does", async () => {
   await using guard = await TestGuard.start({ prefix: withoutCgroup });
-  await guard.run(`prlimit --locks=unlimited ${TITLED}; exec sleep 1000`);
+  const user = Deno.uid() === 0 ? "setpriv --reuid=65534 --regid=65534 --clear-groups" : "";
+  await guard.run(`prlimit --locks=unlimited ${user} ${TITLED}; exec sleep 1000`);
   const pids = await guard.pids("child");
   await until(() => readLockLimit(pids[0]!)!, isMark);
   guard.signal("SIGKILL");
