@@ -50,7 +50,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       ],
       ["leader --watch --json | jq --unbuffered .epoch", "Pass each change to another program"],
     ],
-    load: async () => (await import("./commands/leader.ts")).leader,
+    load: async () => (await import("./commands/leader/leader.ts")).leader,
   },
   "status": {
     summary: "Shows masters, leader and workers of the cluster and reports problems",
@@ -94,7 +94,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       ["status --wait 60 && echo healthy", "Wait until the cluster is healthy"],
       ["status --json | jq .leader", "Print the leader as JSON"],
     ],
-    load: async () => (await import("./commands/status.ts")).status,
+    load: async () => (await import("./commands/status/status.ts")).status,
   },
   "switchover": {
     summary: "Transfers leadership to another master",
@@ -130,7 +130,7 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       ["switchover", "Transfer leadership to the first standby"],
       ["switchover master2:8081 --timeout 60", "Transfer leadership to master2 within 60 s"],
     ],
-    load: async () => (await import("./commands/switchover.ts")).switchover,
+    load: async () => (await import("./commands/switchover/switchover.ts")).switchover,
   },
   "drill": {
     summary: "Tests failovers and measures their duration",
@@ -174,6 +174,6 @@ export const CLUSTER_COMMANDS: Readonly<Record<string, Command>> = {
       ["drill --rounds 20", "Measure 20 switchovers: each gap, median and maximum"],
       ["drill --rounds 5 --kill", "Measure 5 crashes of leaders on this host"],
     ],
-    load: async () => (await import("./commands/drill.ts")).drill,
+    load: async () => (await import("./commands/drill/drill.ts")).drill,
   },
 };

@@ -8,7 +8,7 @@ import { OPERATOR_COMMANDS } from "./operator_commands.ts";
 import { HELP_COMMANDS } from "./help_commands.ts";
 import { HOST_COMMANDS } from "./host_commands.ts";
 import { SCRIPT_COMMANDS } from "./script_commands.ts";
-import { STATE_COMMANDS } from "./state_commands.ts";
+import { STATE_COMMANDS } from "./commands/state/command.ts";
 import { SURVEY_COMMANDS } from "./survey_commands.ts";
 
 /** All commands, in the order of the help text. */

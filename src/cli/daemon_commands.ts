@@ -27,7 +27,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
       ],
       ["jobmanager -D env.log.level=DEBUG", "Override a configuration key"],
     ],
-    load: async () => (await import("./commands/jobmanager.ts")).jobmanager,
+    load: async () => (await import("./commands/jobmanager/jobmanager.ts")).jobmanager,
   },
   "taskmanager": {
     summary: "Runs a worker",
@@ -35,7 +35,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["taskmanager", "Run a worker in the foreground"],
     ],
-    load: async () => (await import("./commands/taskmanager.ts")).taskmanager,
+    load: async () => (await import("./commands/taskmanager/taskmanager.ts")).taskmanager,
   },
   "forward": {
     summary: "Forwards a local port to the program of the current leader",
@@ -64,7 +64,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         "Let programs on this host reach the leader at port 7001",
       ],
     ],
-    load: async () => (await import("./commands/forward.ts")).forward,
+    load: async () => (await import("./commands/forward/forward.ts")).forward,
   },
   "run": {
     summary: "Runs a program that uses ZooKeeper, and closes its sessions when it dies",
@@ -123,7 +123,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         "Run a Flink JobManager whose configuration contains the addresses 127.0.0.1:2281,127.0.0.2:2281",
       ],
     ],
-    load: async () => (await import("./commands/run.ts")).run,
+    load: async () => (await import("./commands/run/run.ts")).run,
   },
   "zookeeper": {
     summary: "Runs the embedded ZooKeeper server with conf/zoo.cfg",
@@ -149,7 +149,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["zookeeper", "Run the server in the foreground"],
     ],
-    load: async () => (await import("./commands/zookeeper.ts")).zookeeper,
+    load: async () => (await import("./commands/zookeeper/zookeeper.ts")).zookeeper,
   },
   "release": {
     summary: "Closes the ZooKeeper session of a dead daemon for immediate failover",
@@ -185,7 +185,7 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
         "Start the failover immediately after a master was killed",
       ],
     ],
-    load: async () => (await import("./commands/release.ts")).release,
+    load: async () => (await import("./commands/release/release.ts")).release,
   },
   "guard": {
     summary: "Runs a command for a daemon and kills it when the daemon dies",
@@ -213,6 +213,6 @@ export const DAEMON_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["guard", "Read requests from standard input; started by masterd only"],
     ],
-    load: async () => (await import("./commands/guard.ts")).guard,
+    load: async () => (await import("./commands/guard/guard.ts")).guard,
   },
 };

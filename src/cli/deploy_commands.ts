@@ -24,7 +24,7 @@ export const DEPLOY_COMMANDS: Readonly<Record<string, Command>> = {
       ["deploy-cluster --dry-run", "List the files that each host would receive"],
       ["deploy-cluster && masterd rolling-restart", "Apply a changed configuration"],
     ],
-    load: async () => (await import("./commands/deploy_cluster.ts")).deployCluster,
+    load: async () => (await import("./commands/deploy_cluster/deploy_cluster.ts")).deployCluster,
   },
   "upgrade": {
     summary: "Installs a tarball on all hosts and restarts the daemons one at a time",
@@ -56,6 +56,6 @@ export const DEPLOY_COMMANDS: Readonly<Record<string, Command>> = {
       ["upgrade masterd-0.2.0-linux-x86_64.tar.gz", "Upgrade a running cluster"],
       ["upgrade --no-restart masterd-0.2.0-linux-x86_64.tar.gz", "Upgrade a stopped cluster"],
     ],
-    load: async () => (await import("./commands/upgrade.ts")).upgrade,
+    load: async () => (await import("./commands/upgrade/upgrade.ts")).upgrade,
   },
 };

@@ -28,7 +28,7 @@ export const EVENT_COMMANDS: Readonly<Record<string, Command>> = {
       ["history", "List past leaderships"],
       ["history --json | jq -r '.[0].gapMs'", "Print the duration of the last failover in ms"],
     ],
-    load: async () => (await import("./commands/history.ts")).history,
+    load: async () => (await import("./commands/history/history.ts")).history,
   },
   "events": {
     summary: "Prints the event journal of the leader or of another master",
@@ -57,7 +57,7 @@ export const EVENT_COMMANDS: Readonly<Record<string, Command>> = {
       ["events master2:8081 --follow", "Print past and new events of master2"],
       ["events --follow --json | jq --unbuffered .message", "Pass events to another program"],
     ],
-    load: async () => (await import("./commands/events.ts")).events,
+    load: async () => (await import("./commands/events/events.ts")).events,
   },
   "logs": {
     summary: "Prints the logs of all hosts, ordered by time",
@@ -93,6 +93,6 @@ export const EVENT_COMMANDS: Readonly<Record<string, Command>> = {
       ["logs --follow master1 master2", "Watch two hosts"],
       ["logs -n 10000 | grep -w ERROR", "Search all hosts for errors"],
     ],
-    load: async () => (await import("./commands/logs.ts")).logs,
+    load: async () => (await import("./commands/logs/logs.ts")).logs,
   },
 };

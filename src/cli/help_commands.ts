@@ -19,6 +19,6 @@ export const HELP_COMMANDS: Readonly<Record<string, Command>> = {
         "Install it for the current fish user",
       ],
     ],
-    load: async () => (await import("./commands/completion.ts")).completion,
+    load: async () => (await import("./commands/completion/completion.ts")).completion,
   },
 };

@@ -83,7 +83,7 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
       ["init", "Configure a cluster on this host"],
       ["init host1 host2 host3 --command /opt/app/master --ready 7000", "Configure three hosts"],
     ],
-    load: async () => (await import("./commands/init.ts")).init,
+    load: async () => (await import("./commands/init/init.ts")).init,
   },
   "start-cluster": {
     summary: "Starts the masters and workers on all hosts",
@@ -104,7 +104,7 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
       ...COMMON,
     },
     examples: [["start-cluster --wait", "Start the cluster and wait for a leader"]],
-    load: async () => (await import("./commands/cluster_control.ts")).startCluster,
+    load: async () => (await import("./commands/cluster_control/cluster_control.ts")).startCluster,
   },
   "stop-cluster": {
     summary: "Stops the workers, then the standbys, then the leader",
@@ -116,7 +116,7 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     options: COMMON,
     examples: [["stop-cluster", "Stop the daemons on all hosts"]],
-    load: async () => (await import("./commands/cluster_control.ts")).stopCluster,
+    load: async () => (await import("./commands/cluster_control/cluster_control.ts")).stopCluster,
   },
   "start-zookeeper-quorum": {
     summary: "Starts the ZooKeeper servers of conf/zoo.cfg on their hosts",
@@ -124,7 +124,8 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
     notes: HOST_NOTES,
     options: COMMON,
     examples: [["start-zookeeper-quorum", "Start the servers and wait for a quorum"]],
-    load: async () => (await import("./commands/cluster_control.ts")).startZooKeeperQuorum,
+    load: async () =>
+      (await import("./commands/cluster_control/cluster_control.ts")).startZooKeeperQuorum,
   },
   "stop-zookeeper-quorum": {
     summary: "Stops the ZooKeeper servers of conf/zoo.cfg on their hosts",
@@ -132,7 +133,8 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
     notes: HOST_NOTES,
     options: COMMON,
     examples: [["stop-zookeeper-quorum", "Stop all servers"]],
-    load: async () => (await import("./commands/cluster_control.ts")).stopZooKeeperQuorum,
+    load: async () =>
+      (await import("./commands/cluster_control/cluster_control.ts")).stopZooKeeperQuorum,
   },
   "rolling-restart": {
     summary: "Restarts all daemons, one at a time; leadership moves once",
@@ -154,6 +156,7 @@ export const HOST_COMMANDS: Readonly<Record<string, Command>> = {
       ...COMMON,
     },
     examples: [["rolling-restart", "Apply a changed configuration after a deployment"]],
-    load: async () => (await import("./commands/rolling_restart.ts")).rollingRestart,
+    load: async () =>
+      (await import("./commands/rolling_restart/rolling_restart.ts")).rollingRestart,
   },
 };

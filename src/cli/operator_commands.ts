@@ -24,7 +24,7 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, Command>> = {
       ["doctor master2:8081", "Also report why master2 cannot become leader"],
       ["doctor --json | jq -r .verdict.sentence", "Print only the diagnosis"],
     ],
-    load: async () => (await import("./commands/doctor.ts")).doctor,
+    load: async () => (await import("./commands/doctor/doctor.ts")).doctor,
   },
   "pause": {
     summary: "Pauses failovers: the leader keeps running, and no standby takes over",
@@ -57,7 +57,7 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, Command>> = {
       ['pause --reason "replacing a switch"', "Disable failovers"],
       ["pause && ./maintain.sh; masterd resume", "Disable failovers while a program runs"],
     ],
-    load: async () => (await import("./commands/pause.ts")).pause,
+    load: async () => (await import("./commands/pause/pause.ts")).pause,
   },
   "resume": {
     summary: "Resumes failovers after a pause",
@@ -69,7 +69,7 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     options: { ...JSON_OUTPUT, ...COMMON },
     examples: [["resume", "Enable failovers again"]],
-    load: async () => (await import("./commands/pause.ts")).resume,
+    load: async () => (await import("./commands/pause/pause.ts")).resume,
   },
   "reset-failsafe": {
     summary: "Makes failsafe mode forget masters and other candidates that are gone for good",
@@ -89,6 +89,6 @@ export const OPERATOR_COMMANDS: Readonly<Record<string, Command>> = {
       ...COMMON,
     },
     examples: [["reset-failsafe --force", "Let a new master lead after the loss of all others"]],
-    load: async () => (await import("./commands/pause.ts")).resetFailsafe,
+    load: async () => (await import("./commands/pause/pause.ts")).resetFailsafe,
   },
 };

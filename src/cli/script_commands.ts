@@ -9,7 +9,7 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["masters", "Print conf/masters, tab-separated"],
     ],
-    load: async () => (await import("./commands/hosts.ts")).masters,
+    load: async () => (await import("./commands/hosts/hosts.ts")).masters,
   },
   "workers": {
     summary: "Prints conf/workers: host, local or remote",
@@ -24,7 +24,7 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["workers", "Print conf/workers, tab-separated"],
     ],
-    load: async () => (await import("./commands/hosts.ts")).workers,
+    load: async () => (await import("./commands/hosts/hosts.ts")).workers,
   },
   "quorum-servers": {
     summary: "Prints the servers of conf/zoo.cfg: id, host, local or remote",
@@ -32,7 +32,7 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["quorum-servers", "Print the servers of conf/zoo.cfg, tab-separated"],
     ],
-    load: async () => (await import("./commands/hosts.ts")).quorumServers,
+    load: async () => (await import("./commands/hosts/hosts.ts")).quorumServers,
   },
   "zoo-cfg": {
     summary: "Prints the complete zoo.cfg of one ZooKeeper server",
@@ -55,7 +55,7 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
       ["zoo-cfg --peer-id 1", "Print the configuration of server 1"],
       ["zoo-cfg --peer-id 1 --field clientPort", "Print only its client port"],
     ],
-    load: async () => (await import("./commands/zoo_cfg.ts")).zooCfg,
+    load: async () => (await import("./commands/zoo_cfg/zoo_cfg.ts")).zooCfg,
   },
   "daemon-script": {
     summary: "Starts or stops daemons on this host for a script in bin",
@@ -76,7 +76,7 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["daemon-script -- taskmanager.sh stop", "Stop the worker that was started last"],
     ],
-    load: async () => (await import("./commands/daemon_script.ts")).daemonScript,
+    load: async () => (await import("./commands/daemon_script/daemon_script.ts")).daemonScript,
   },
   "script-env": {
     summary: "Prints the settings for the scripts in bin",
@@ -84,6 +84,6 @@ export const SCRIPT_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["script-env", "Print directories, high availability mode and timeouts"],
     ],
-    load: async () => (await import("./commands/script_env.ts")).scriptEnv,
+    load: async () => (await import("./commands/script_env/script_env.ts")).scriptEnv,
   },
 };

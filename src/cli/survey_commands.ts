@@ -34,7 +34,7 @@ export const SURVEY_COMMANDS: Readonly<Record<string, Command>> = {
       ["clusters", "List the clusters below high-availability.zookeeper.path.root"],
       ["clusters --json", "Print them as JSON"],
     ],
-    load: async () => (await import("./commands/clusters.ts")).clusters,
+    load: async () => (await import("./commands/clusters/clusters.ts")).clusters,
   },
   "quorum-status": {
     summary: "Shows the state of each ZooKeeper server in conf/zoo.cfg",
@@ -64,7 +64,7 @@ export const SURVEY_COMMANDS: Readonly<Record<string, Command>> = {
       ["quorum-status", "Show the state of each ZooKeeper server"],
       ["quorum-status --wait 60", "Wait until there is a quorum"],
     ],
-    load: async () => (await import("./commands/quorum_status.ts")).quorumStatus,
+    load: async () => (await import("./commands/quorum_status/quorum_status.ts")).quorumStatus,
   },
   "check-config": {
     summary: "Checks the configuration and prints the effective settings",
@@ -93,6 +93,6 @@ export const SURVEY_COMMANDS: Readonly<Record<string, Command>> = {
         "Check the configuration with a different value for one key",
       ],
     ],
-    load: async () => (await import("./commands/check_config.ts")).checkConfig,
+    load: async () => (await import("./commands/check_config/check_config.ts")).checkConfig,
   },
 };

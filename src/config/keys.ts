@@ -1,11 +1,11 @@
-import { ACCESS_KEYS } from "./sections/access_keys.ts";
+import { ACCESS_KEYS } from "./sections/access.ts";
 import { parseAuthorizations } from "./values/authorization.ts";
-import { COMMAND_KEYS } from "./sections/command_keys.ts";
+import { COMMAND_KEYS } from "./sections/leader_command.ts";
 import { parsePositiveDuration } from "./values/duration.ts";
 import { parseHighAvailabilityMode } from "./values/high_availability.ts";
 import { parseHost } from "./values/host_port.ts";
-import { HTTP_KEYS } from "./sections/http_keys.ts";
-import { KERBEROS_KEYS } from "./sections/kerberos_keys.ts";
+import { HTTP_KEYS } from "./sections/http.ts";
+import { KERBEROS_KEYS } from "./sections/kerberos.ts";
 import { defaulted, optional, type ParseContext } from "./key.ts";
 import { warnOfListenAddress } from "./values/listen_address.ts";
 import { parseLogLevel } from "./values/log_level.ts";
@@ -13,8 +13,8 @@ import { parseBoolean, parseChoice, parseInteger, parsePath } from "./values/pla
 import { parseFixedPort, parsePortRange } from "./values/port_range.ts";
 import { parseQuorum } from "./values/quorum.ts";
 import { checkSshOptions, parseSshOptions } from "./values/ssh_option_syntax.ts";
-import { SERVICE_KEYS } from "./sections/service_keys.ts";
-import { STATE_KEYS } from "./sections/state_keys.ts";
+import { SERVICE_KEYS } from "./sections/service.ts";
+import { STATE_KEYS } from "./sections/storage.ts";
 import { parseStorageUrl } from "./values/storage_url.ts";
 import { parseZnodePath } from "./values/znode_path.ts";
 import { ZOOKEEPER_SECURITY_KEYS } from "./sections/zookeeper_security_keys.ts";

@@ -5,12 +5,12 @@ import type {
   HighAvailabilityConfiguration,
   ZooKeeperConfiguration,
 } from "./configuration.ts";
-import { resolveKerberos } from "./sections/kerberos_keys.ts";
+import { resolveKerberos } from "./sections/kerberos.ts";
 import { KEYS } from "./keys.ts";
-import { resolveCommands } from "./sections/resolve_commands.ts";
+import { resolveCommands } from "./sections/commands.ts";
 import { resolveHttp } from "./sections/resolve_http.ts";
-import { resolveFiles, resolveState } from "./sections/resolve_state.ts";
-import { resolveAccess } from "./sections/resolve_zookeeper_access.ts";
+import { resolveFiles, resolveState } from "./sections/state.ts";
+import { resolveAccess } from "./sections/zookeeper_access.ts";
 import type { SettingResolver } from "./setting_resolver.ts";
 import { joinZnodePath } from "./values/znode_path.ts";
 

@@ -5,7 +5,7 @@ import { MAX_WORKERS } from "../diagnosis/cluster_document.ts";
 import { reloadConfiguredCluster } from "../diagnosis/collect/configured_cluster.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
-import { serviceAddressOn } from "../config/sections/service_keys.ts";
+import { serviceAddressOn } from "../config/sections/service.ts";
 import { leaderConfinement } from "../config/command_confinement.ts";
 import { loadHighAvailability } from "../election/services/open.ts";
 import type { HighAvailabilityServices, SessionSource } from "../election/services/services.ts";

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import type { Configuration } from "../../config/configuration.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
-import { expandPublicUrl, HTTP_KEYS } from "../../config/sections/http_keys.ts";
+import { expandPublicUrl, HTTP_KEYS } from "../../config/sections/http.ts";
 import { isLoopback } from "../../config/values/locality.ts";
 import { fields } from "../../base/json_document.ts";
 import { leaderAddress } from "../../election/leadership.ts";

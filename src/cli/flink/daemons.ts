@@ -7,7 +7,7 @@ import { controlLocally, FLINK_VERBS } from "../../flink/local_control.ts";
 import { superviseFlink } from "../../flink/supervision.ts";
 import { localHost } from "../../hosts/host.ts";
 import type { CommandContext } from "../command_context.ts";
-import { runDaemonProcess } from "../commands/daemon.ts";
+import { runDaemonProcess } from "../daemon.ts";
 import { UsageError } from "../errors.ts";
 import type { Options } from "../options.ts";
 

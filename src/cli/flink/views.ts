@@ -9,15 +9,15 @@ import { FlinkCollector, type FlinkSnapshot } from "../../flink/snapshot.ts";
 import type { SupervisorReport } from "../../flink/supervisor_report.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
-import { MAX_WAIT_SECONDS } from "../commands/status.ts";
-import { targetOf } from "../commands/switchover.ts";
-import { findingLines } from "../doctor/report.ts";
+import { MAX_WAIT_SECONDS } from "../commands/status/status.ts";
+import { targetOf } from "../commands/switchover/switchover.ts";
+import { findingLines } from "../commands/doctor/report.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
 import { Interruption } from "../interruption.ts";
 import type { Options } from "../options.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
-import { showWaiting } from "../status/waiting.ts";
+import { showWaiting } from "../commands/status/waiting.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 

@@ -1,4 +1,4 @@
-import { HTTP_KEYS, type HttpConfiguration, type PortTls } from "./http_keys.ts";
+import { HTTP_KEYS, type HttpConfiguration, type PortTls } from "./http.ts";
 import type { Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 

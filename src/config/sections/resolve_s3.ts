@@ -1,6 +1,6 @@
 import type { S3Encryption, S3Options } from "../../state/storage/options.ts";
 import { parseEndpoint } from "../values/s3_endpoint.ts";
-import { S3_KEYS as KEYS } from "./s3_keys.ts";
+import { S3_KEYS as KEYS } from "./s3.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 
 const AMAZON = /\.amazonaws\./i;

@@ -1,5 +1,5 @@
 import type { Problem } from "../../config/config_error.ts";
-import { HTTP_KEYS } from "../../config/sections/http_keys.ts";
+import { HTTP_KEYS } from "../../config/sections/http.ts";
 import { TlsError } from "../../net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../net/tls/files.ts";
 import { checkServerSettings } from "../../net/listen.ts";

@@ -1,6 +1,6 @@
 import { LatestValue } from "../../base/async/latest_value.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { serviceAddressOn } from "../../config/sections/service_keys.ts";
+import { serviceAddressOn } from "../../config/sections/service.ts";
 import {
   type LeaderAddress,
   leaderAddress,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { aborted } from "../../../src/base/async/abortable.ts";
-import { openStateAccess } from "../../../src/cli/state/zookeeper_access.ts";
+import { openStateAccess } from "../../../src/cli/commands/state/zookeeper_access.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { isStateError } from "../../../src/state/errors.ts";
 import { MasterdHome } from "../daemon/masterd_home.ts";

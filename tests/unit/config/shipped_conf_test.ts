@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { COMMAND_KEYS } from "../../../src/config/sections/command_keys.ts";
+import { COMMAND_KEYS } from "../../../src/config/sections/leader_command.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
-import { STATE_KEYS } from "../../../src/config/sections/state_keys.ts";
+import { STATE_KEYS } from "../../../src/config/sections/storage.ts";
 import { checkLease } from "../../../src/diagnosis/preflight/lease_check.ts";
 import { withConfDir } from "./conf_dir.ts";
 

@@ -17,9 +17,9 @@ import { importState } from "../../../state/import.ts";
 import { brokenEntry, type StateReader } from "../../../state/state_reader.ts";
 import { asLocalFileError, LocalFileError, UsageError } from "../../errors.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
-import { openTarget } from "../../state/content_target.ts";
-import { exclusiveAccess } from "../../state/exclusive_access.ts";
-import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
+import { openTarget } from "./content_target.ts";
+import { exclusiveAccess } from "./exclusive_access.ts";
+import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";
 
 const MAX_ATTEMPTS = 10;

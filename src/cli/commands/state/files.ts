@@ -23,8 +23,8 @@ import type { StateReader } from "../../../state/state_reader.ts";
 import { StateStore } from "../../../state/state_store.ts";
 import { asLocalFileError } from "../../errors.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import { exclusiveAccess } from "../../state/exclusive_access.ts";
-import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
+import { exclusiveAccess } from "./exclusive_access.ts";
+import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
 import { styleFor } from "../../../base/text/style.ts";
 

@@ -8,10 +8,10 @@ import {
   stateCommand,
   type StateCommandContext,
   versionOption,
-} from "../../state/state_command.ts";
-import { openProgress, withProgress } from "../../state/progress.ts";
+} from "./state_command.ts";
+import { openProgress, withProgress } from "./progress.ts";
 import { counted } from "../../../diagnosis/text.ts";
-import { openTarget, type Target } from "../../state/content_target.ts";
+import { openTarget, type Target } from "./content_target.ts";
 import { UsageError } from "../../errors.ts";
 
 export interface GetRequest {

@@ -2,7 +2,7 @@ import type { EntryVersion } from "../../../state/entry.ts";
 import { checkName } from "../../../state/state_reader.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
-import { entryJson, stateCommand, type StateCommandContext } from "../../state/state_command.ts";
+import { entryJson, stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
 

@@ -2,7 +2,7 @@ import { isGenerationEntry, isPartEntry } from "../../../state/files/archive.ts"
 import type { Entry } from "../../../state/entry.ts";
 import type { EntryList } from "../../../state/state_reader.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
-import { entryJson, stateCommand, type StateCommandContext } from "../../state/state_command.ts";
+import { entryJson, stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";

@@ -9,11 +9,11 @@ import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
-import { exclusiveAccess } from "../../state/exclusive_access.ts";
-import { openProgress } from "../../state/progress.ts";
-import { stateCommand, type StateCommandContext } from "../../state/state_command.ts";
+import { exclusiveAccess } from "./exclusive_access.ts";
+import { openProgress } from "./progress.ts";
+import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";
-import { openStorageOf } from "../../state/zookeeper_access.ts";
+import { openStorageOf } from "./zookeeper_access.ts";
 
 /** Moves the state to another storage while no master runs. */
 export const move = stateCommand({ read: targetSource, act: moveTo });

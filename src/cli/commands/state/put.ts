@@ -9,11 +9,11 @@ import {
   stateCommand,
   type StateCommandContext,
   versionOption,
-} from "../../state/state_command.ts";
-import { LeaderCalls } from "../../state/leader_calls.ts";
-import { openProgress, type Progress, withProgress } from "../../state/progress.ts";
-import { findWriteOutcome } from "../../state/write_outcome.ts";
-import { openSource, type Source } from "../../state/content_source.ts";
+} from "./state_command.ts";
+import { LeaderCalls } from "./leader_calls.ts";
+import { openProgress, type Progress, withProgress } from "./progress.ts";
+import { findWriteOutcome } from "./write_outcome.ts";
+import { openSource, type Source } from "./content_source.ts";
 import { counted } from "../../../diagnosis/text.ts";
 import { UsageError } from "../../errors.ts";
 

@@ -3,13 +3,9 @@ import { isStateError, StateError } from "../../../state/errors.ts";
 import { checkName } from "../../../state/state_reader.ts";
 import { EXIT_OK, exitCodeOf } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
-import { LeaderCalls } from "../../state/leader_calls.ts";
-import {
-  stateCommand,
-  type StateCommandContext,
-  versionOption,
-} from "../../state/state_command.ts";
-import { findWriteOutcome } from "../../state/write_outcome.ts";
+import { LeaderCalls } from "./leader_calls.ts";
+import { stateCommand, type StateCommandContext, versionOption } from "./state_command.ts";
+import { findWriteOutcome } from "./write_outcome.ts";
 import { UsageError } from "../../errors.ts";
 
 export interface RemoveRequest {

@@ -4,7 +4,7 @@ import {
   parseForwardAddress,
   SERVICE_KEYS,
   serviceAddressOn,
-} from "../../../../src/config/sections/service_keys.ts";
+} from "../../../../src/config/sections/service.ts";
 import { parseVirtualIps } from "../../../../src/config/values/virtual_ip.ts";
 import { checkLease } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { checkService } from "../../../../src/diagnosis/preflight/service.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { notesOf } from "../../../../src/cli/status/report.ts";
+import { notesOf } from "../../../../src/cli/commands/status/report.ts";
 import { applyRules } from "../../../../src/diagnosis/rules/diagnosis.ts";
 import { isUnreachable } from "../../../../src/diagnosis/rules/unreachable_masters.ts";
 import { countWorkers } from "../../../../src/diagnosis/collect/worker_count.ts";

@@ -4,7 +4,7 @@ import { checkEntries } from "../../../../../src/cli/commands/state/fsck.ts";
 import type { DecodedPointer, VersionRecord } from "../../../../../src/state/pointer.ts";
 import type { StateReader } from "../../../../../src/state/state_reader.ts";
 import { MemoryStorage } from "../../../../support/memory_storage.ts";
-import { FakeRun } from "../../state/fake_run.ts";
+import { FakeRun } from "./fake_run.ts";
 
 const IDENTITY = { stateId: "0123456789abcdef0123456789abcdef", url: "memory:///state" };
 const DIRECTORY = `state-${IDENTITY.stateId}`;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { collectGarbage } from "../../../../../src/cli/commands/state/gc.ts";
 import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { FakeRun } from "../../state/fake_run.ts";
+import { FakeRun } from "./fake_run.ts";
 
 const COLLECTION = {
   removed: [{ name: "a.1.2", length: 1024 }],

@@ -3,7 +3,7 @@ import { getEntry, type GetRequest } from "../../../../../src/cli/commands/state
 import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { StateError } from "../../../../../src/state/errors.ts";
 import type { StateReader } from "../../../../../src/state/state_reader.ts";
-import { FakeRun, type FakeRunOptions, versionOf } from "../../state/fake_run.ts";
+import { FakeRun, type FakeRunOptions, versionOf } from "./fake_run.ts";
 
 const REQUEST: GetRequest = { name: "a", path: undefined, version: undefined };
 

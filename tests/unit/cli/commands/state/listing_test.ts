@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { listVersions } from "../../../../../src/cli/commands/state/history.ts";
 import { listEntries } from "../../../../../src/cli/commands/state/ls.ts";
 import type { EntryList } from "../../../../../src/state/state_reader.ts";
-import { FakeRun, versionOf } from "../../state/fake_run.ts";
+import { FakeRun, versionOf } from "./fake_run.ts";
 
 function listing(list: EntryList, isJson = false): Promise<FakeRun> {
   return FakeRun.create({ reader: { list: () => Promise.resolve(list) }, isJson });

@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import { putEntry, type PutRequest } from "../../../../../src/cli/commands/state/put.ts";
 import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { FakeRun, TOKEN, versionOf } from "../../state/fake_run.ts";
+import { FakeRun, TOKEN, versionOf } from "./fake_run.ts";
 
 const REQUEST: PutRequest = { name: "a", path: undefined, expect: undefined };
 const INPUT = [new TextEncoder().encode("con"), new TextEncoder().encode("tent")];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { removeEntries } from "../../../../../src/cli/commands/state/rm.ts";
 import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { FakeRun, versionOf } from "../../state/fake_run.ts";
+import { FakeRun, versionOf } from "./fake_run.ts";
 
 Deno.test("rm deletes each entry", async () => {
   await using leader = new FakeLeader();

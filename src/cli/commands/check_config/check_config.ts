@@ -1,0 +1,84 @@
+import { byPlace, formatPlace, formatProblem, type Problem } from "../../../config/config_error.ts";
+import { type LoadedConfiguration, readConfiguration } from "../../../config/read_configuration.ts";
+import { type LeaseSummary, summarizeLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { checkAccess } from "../../../diagnosis/preflight/access.ts";
+import { type Findings, joinFindings } from "../../../diagnosis/preflight/installation.ts";
+import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
+import { checkProtection } from "../../../diagnosis/preflight/security_warnings.ts";
+import { checkServerSecrets } from "../../../diagnosis/preflight/zookeeper_secrets.ts";
+import { describeError } from "../../../base/log/logger.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { sourceFor } from "../../configuration_files.ts";
+import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { featuresOf } from "../../permissions.ts";
+
+/** Prints the effective configuration with the origin of each value, or all problems. */
+export async function checkConfig(options: Options, context: CommandContext): Promise<number> {
+  using interruption = new Interruption();
+  const { signal } = interruption;
+  const source = sourceFor(options, context);
+  const { problems: ownProblems, ...loaded } = await readConfiguration(source);
+  context.limitTo?.(featuresOf(loaded.configuration));
+  const preflight = await runPreflight(loaded, {
+    ...source,
+    zookeeperHome: context.environment.ZOOKEEPER_HOME,
+    isIncomplete: ownProblems.length > 0,
+    signal,
+  });
+  const online = options.flag("online") ? await checkOnline(loaded, signal) : {};
+  const ofServer = preflight.zooCfg
+    ? await checkServerSecrets(preflight.zooCfg, source.confDir)
+    : [];
+  const findings = joinFindings([
+    { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
+    preflight,
+    { problems: [], warnings: [...await checkAccess(loaded), ...ofServer] },
+    online.findings ?? { problems: [], warnings: [] },
+  ]);
+  const problems = findings.problems.toSorted(byPlace);
+  const warnings = findings.warnings.toSorted(byPlace);
+  const lease = summarizeLease(loaded, preflight.zooCfg);
+  if (options.flag("json")) {
+    const placed = (list: readonly Problem[]) =>
+      list.map((problem) => ({ ...problem, place: formatPlace(problem) }));
+    context.print(JSON.stringify({
+      settings: loaded.settings,
+      lease: lease ?? null,
+      warnings: placed(warnings),
+      problems: placed(problems),
+    }));
+  } else if (problems.length === 0) {
+    for (const { key, value, origin, hasEffect } of loaded.settings) {
+      context.print(`${key}: ${value}  # ${origin}${hasEffect ? "" : ", no effect here"}`);
+    }
+    if (lease !== undefined) context.print(`# ${leaseText(lease)}`);
+  }
+  for (const warning of warnings) context.printError(`warning: ${formatProblem(warning)}`);
+  for (const problem of problems) context.printError(formatProblem(problem));
+  if (online.failure !== undefined) context.printError(`masterd: ${online.failure}`);
+  if (interruption.exitCode !== undefined) return interruption.exitCode;
+  if (problems.length > 0) return EXIT_CONFIGURATION;
+  return online.failure === undefined ? EXIT_OK : EXIT_UNREACHABLE;
+}
+
+/** Checks the configuration with the ZooKeeper servers. Returns a failure if they cannot be reached. */
+async function checkOnline(
+  loaded: LoadedConfiguration,
+  signal: AbortSignal,
+): Promise<{ findings?: Findings; failure?: string }> {
+  const { checkQuorum } = await import("../../../diagnosis/preflight/quorum.ts");
+  try {
+    return { findings: await checkQuorum(loaded, { signal }) };
+  } catch (error) {
+    return { failure: describeError(error) };
+  }
+}
+
+function leaseText(
+  { sessionTimeoutMs, heldMs, marginMs, longestStopGraceMs }: LeaseSummary,
+): string {
+  return `lease: servers grant a session timeout of ${sessionTimeoutMs} ms, with which a leader always ` +
+    `holds a lease of at least ${heldMs} ms (margin ${marginMs} ms); stop grace at most ${longestStopGraceMs} ms`;
+}

@@ -1,0 +1,162 @@
+import type { MasterRole } from "../../../diagnosis/snapshot.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { controlDaemons, stopDaemons } from "../../../hosts/cluster_control.ts";
+import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
+import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
+import { installOnNewHosts } from "../../../hosts/deploy/new_hosts.ts";
+import { createConfFromExample } from "../../../hosts/example_conf.ts";
+import {
+  configuredMasters,
+  configuredServers,
+  configuredWorkers,
+  type ServerDaemon,
+} from "../../../hosts/host.ts";
+import type { Operation } from "../../../hosts/installation.ts";
+import { findOtherUsers } from "../../../hosts/zookeeper_users.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { UsageError } from "../../errors.ts";
+import { EXIT_CONFIGURATION, EXIT_OK } from "../../exit_code.ts";
+import { runOperation } from "../../host_operation.ts";
+import { Options } from "../../options.ts";
+import { reportConfiguration } from "../hosts/hosts.ts";
+import { quorumStatus } from "../quorum_status/quorum_status.ts";
+import { MAX_WAIT_SECONDS, status } from "../status/status.ts";
+
+const QUORUM_WAIT_SECONDS = 30;
+
+/** Starts the masters and workers that are not running. */
+export async function startCluster(options: Options, context: CommandContext): Promise<number> {
+  const isWaiting = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS }) !== undefined;
+  rejectScriptSettings(options);
+  await ensureConf(options, context);
+  const loaded = await loadFor(options, context);
+  const { configuration } = loaded;
+  requireLease(loaded);
+  const code = await runOperation({ options, context, configuration }, async (operation) => {
+    const masters = await configuredMasters(configuration);
+    const workers = await configuredWorkers(configuration);
+    const servers = await managedServers(configuration, operation);
+    await reportConfiguration(options, context);
+    if (configuration.isManaged) {
+      await installOnNewHosts(await clusterHosts(configuration, operation.installation), operation);
+    }
+    // The other hosts can form a cluster without those that fail, so each step runs in any case.
+    const serverCode = await startServers(servers, { operation, context });
+    context.print(startMessage(configuration, masters.length));
+    const daemonCode = await controlDaemons("start", [...masters, ...workers], operation);
+    return serverCode || daemonCode;
+  });
+  // If a start failed, the cluster cannot become healthy.
+  return isWaiting && code === EXIT_OK ? await status(options, context) : code;
+}
+
+/** Stops all masters and workers. */
+export async function stopCluster(options: Options, context: CommandContext): Promise<number> {
+  rejectScriptSettings(options);
+  const { configuration } = await loadFor(options, context);
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    const daemons = {
+      masters: await configuredMasters(configuration),
+      workers: await configuredWorkers(configuration),
+      servers: await managedServers(configuration, operation),
+    };
+    // Without the roles, the order of the stop is not ideal, but the cluster must stop all the same.
+    const readRoles = () => currentRoles(configuration, operation).catch(() => []);
+    return await stopDaemons(daemons, {
+      ...operation,
+      readRoles,
+      findOtherUsers: () => findOtherUsers(configuration.zookeeper, operation.signal),
+    });
+  });
+}
+
+/** Starts the servers of conf/zoo.cfg. */
+export async function startZooKeeperQuorum(
+  options: Options,
+  context: CommandContext,
+): Promise<number> {
+  await ensureConf(options, context);
+  const { configuration } = await loadFor(options, context);
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    const servers = await configuredServers(operation.installation);
+    if (servers.length > 0) return await startServers(servers, { operation, context });
+    context.printError(
+      "conf/zoo.cfg has no server line, such as server.1=localhost:2888:3888. No server was started.",
+    );
+    context.printError(
+      "To run a single server on this host without such a line: bin/zookeeper.sh start 0",
+    );
+    return EXIT_CONFIGURATION;
+  });
+}
+
+/** Stops the servers of conf/zoo.cfg. */
+export async function stopZooKeeperQuorum(
+  options: Options,
+  context: CommandContext,
+): Promise<number> {
+  const { configuration } = await loadFor(options, context);
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    const servers = await configuredServers(operation.installation);
+    return await controlDaemons("stop", servers, operation);
+  });
+}
+
+async function ensureConf(options: Options, context: CommandContext): Promise<void> {
+  const { confDir } = findDirectories(options, context);
+  if (await createConfFromExample(confDir)) {
+    context.printError(`Created ${confDir} from ${confDir}.example.`);
+  }
+}
+
+async function startServers(
+  servers: readonly ServerDaemon[],
+  { operation, context }: { operation: Operation; context: CommandContext },
+): Promise<number> {
+  const code = await controlDaemons("start", servers, operation);
+  // A single server is ready when it has started; several must elect a leader first.
+  if (servers.length <= 1) return code;
+  const wait = new Map([["config-dir", [operation.installation.confDir]], ["wait", [
+    `${QUORUM_WAIT_SECONDS}`,
+  ]]]);
+  const quorumCode = await quorumStatus(new Options(wait), context);
+  operation.signal.throwIfAborted();
+  return code || quorumCode;
+}
+
+async function managedServers(
+  { isManaged, highAvailability }: Configuration,
+  { installation }: Operation,
+): Promise<ServerDaemon[]> {
+  return isManaged && highAvailability.mode.kind === "zookeeper"
+    ? await configuredServers(installation)
+    : [];
+}
+
+async function currentRoles(
+  configuration: Configuration,
+  operation: Operation,
+): Promise<readonly MasterRole[]> {
+  await using cluster = await monitorCluster(configuration, operation);
+  return await cluster.roles();
+}
+
+function startMessage(
+  { highAvailability: { mode }, zookeeper }: Configuration,
+  masters: number,
+): string {
+  if (mode.kind === "none") return "Starting cluster.";
+  const peers = ` and ${zookeeper.servers.length} peers in ZooKeeper quorum`;
+  return `Starting HA cluster with ${masters} masters${mode.kind === "zookeeper" ? peers : ""}.`;
+}
+
+/** The scripts on each host read these keys from the file, for example to find the PID files. */
+export function rejectScriptSettings(options: Options): void {
+  const property = options.list("property").find((text) => text.startsWith("env."));
+  if (property === undefined) return;
+  throw new UsageError(
+    `-D ${property}: set env.* keys in conf/flink-conf.yaml, because the stop scripts read them.`,
+  );
+}

@@ -1,0 +1,142 @@
+import type { Configuration } from "../../../config/configuration.ts";
+import { loadConfiguration } from "../../../config/read_configuration.ts";
+import { currentUser } from "../../../config/local_host.ts";
+import { programDirOf } from "../../../os/own_program.ts";
+import { VERSION } from "../../../base/version.ts";
+import { DAEMON_COMMANDS } from "../../../hosts/daemons/discovery.ts";
+import { parseScriptCall, type ScriptCall } from "../../../hosts/daemons/script_call.ts";
+import {
+  canonicalConfDir,
+  type DaemonSettings,
+  readTimeouts,
+} from "../../../hosts/daemons/settings.ts";
+import {
+  startInBackground,
+  startInForeground,
+  type StartRequest,
+} from "../../../hosts/daemons/start.ts";
+import { stopInstances } from "../../../hosts/daemons/stop.ts";
+import { OperationError } from "../../../hosts/errors.ts";
+import { sameVersionAdvice } from "../../../hosts/installation.ts";
+import { quoted } from "../../../hosts/ssh.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { sourceFor } from "../../configuration_files.ts";
+import { UsageError } from "../../errors.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { Options } from "../../options.ts";
+
+const MAX_PID = 2 ** 22;
+
+/** Does the work of the scripts that start and stop daemons on this host. */
+export async function daemonScript(options: Options, context: CommandContext): Promise<number> {
+  const call = parseScriptCall(options.list(""), context.environment);
+  if (typeof call === "string") {
+    context.printError(call);
+    return EXIT_FAILED;
+  }
+  try {
+    return await run(call, { options, context });
+  } catch (cause) {
+    // Errors of the operating system, such as a full disk, name the operation and the file.
+    if (!(cause instanceof Error && "code" in cause)) throw cause;
+    const act = call.verb.startsWith("start") ? "start" : "stop";
+    throw new OperationError(`Cannot ${act} the ${call.kind} daemon: ${cause.message}`, { cause });
+  }
+}
+
+async function run(
+  call: ScriptCall,
+  { options, context }: { options: Options; context: CommandContext },
+): Promise<number> {
+  const { verb, name, args } = call;
+  const source = sourceFor(options, context);
+  // The file may be valid only together with the -D options of start-cluster.sh.
+  const dynamicProperties = args.filter((_, index) => args[index - 1] === "-D");
+  const { configuration } = await loadConfiguration(source)
+    .catch(() => loadConfiguration({ ...source, dynamicProperties }));
+  // The scripts of a package serve any installation directory. PID files are named after its path without links.
+  const homeDir = context.package
+    ? await Deno.realPath(source.homeDir)
+    : context.environment.MASTERD_HOME;
+  const settings = await settingsFor(call, { configuration, context, homeDir });
+  requireVersion(settings);
+  if (verb === "stop" || verb === "stop-all") {
+    await stopInstances({ isAll: verb === "stop-all", name }, settings);
+    return EXIT_OK;
+  }
+  const request = { name, ...await requestFor(call, { configuration, settings, context }) };
+  if (verb === "start") return await startInBackground(request, settings);
+  // Deno cannot replace its process, so the output is shell code, which the script evaluates.
+  const printCode = (words: readonly string[]) => context.print(words.map(quoted).join(" "));
+  const output = { ...context, print: (line: string) => printCode(["printf", "%s\\n", line]) };
+  const pid = options.integer("pid", MAX_PID) ?? Deno.ppid;
+  const command = await startInForeground({ ...request, pid }, { ...settings, output });
+  if (command === undefined) return EXIT_FAILED;
+  printCode(["exec", ...command]);
+  return EXIT_OK;
+}
+
+async function settingsFor(
+  { kind, host }: ScriptCall,
+  { configuration, context, homeDir }: {
+    configuration: Configuration;
+    context: CommandContext;
+    homeDir?: string;
+  },
+): Promise<DaemonSettings> {
+  const { environment } = context;
+  const { MASTERD_BIN: program } = environment;
+  if (!homeDir || !program) throw new UsageError("only the scripts in bin can run this command");
+  const { pidDir, logDir, logMax } = configuration.env;
+  const hostname = Deno.hostname();
+  return {
+    kind,
+    homeDir,
+    package: context.package,
+    confDir: canonicalConfDir(configuration.confDir, homeDir),
+    pidDir,
+    logDir,
+    logMax,
+    program,
+    ident: environment.FLINK_IDENT_STRING || await currentUser() || `${Deno.uid()}`,
+    hostname,
+    host: environment.MASTERD_DAEMON_HOST || host || hostname,
+    environment,
+    timeouts: readTimeouts(environment, {
+      shutdownTimeoutMs: configuration.shutdownTimeoutMs,
+      hookMs: configuration.jobmanager.command?.afterStop?.timeoutMs,
+    }),
+    output: context,
+  };
+}
+
+/** Commands that start daemons on several hosts pass their own version. */
+function requireVersion(settings: DaemonSettings): void {
+  const { environment, hostname } = settings;
+  const programDir = programDirOf(settings);
+  const expected = environment.MASTERD_DAEMON_VERSION || VERSION;
+  if (expected === VERSION) return;
+  throw new OperationError(
+    `The masterd in ${programDir} on host ${hostname} is version ${VERSION}, but the cluster is started ` +
+      `with version ${expected}: ${sameVersionAdvice(settings)}`,
+  );
+}
+
+async function requestFor(
+  { kind, name, args, command }: ScriptCall,
+  { configuration: { confDir, zookeeper }, settings, context }: {
+    configuration: Configuration;
+    settings: DaemonSettings;
+    context: CommandContext;
+  },
+): Promise<StartRequest> {
+  if (command !== undefined) return { command };
+  if (kind === "zookeeper") {
+    const { prepareServer } = await import("../zoo_cfg/zoo_cfg.ts");
+    const { apacheStart } = await import("../../../hosts/daemons/apache_zookeeper.ts");
+    const options = new Options(new Map([["peer-id", [name!]], ["server", [zookeeper.server]]]));
+    const server = await prepareServer(options, context);
+    if (server !== "embedded") return await apacheStart(server, settings);
+  }
+  return { command: [settings.program, DAEMON_COMMANDS[kind], "--configDir", confDir, ...args] };
+}

@@ -1,0 +1,38 @@
+import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { clusterHosts, deployTo } from "../../../hosts/deploy/deploy.ts";
+import { OperationError } from "../../../hosts/errors.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { loadFor } from "../../configuration_files.ts";
+import { UsageError } from "../../errors.ts";
+import { runOperation } from "../../host_operation.ts";
+import type { Options } from "../../options.ts";
+
+/** Copies the installation to all other hosts, or switches them back to their previous version. */
+export async function deployCluster(options: Options, context: CommandContext): Promise<number> {
+  const [mode, otherMode] = (["dry-run", "rollback"] as const).filter((name) => options.flag(name));
+  if (otherMode !== undefined) throw new UsageError("--dry-run cannot be combined with --rollback");
+  const loaded = await loadFor(options, context);
+  requireLease(loaded);
+  const { configuration } = loaded;
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    const { installation, output } = operation;
+    const hosts = (await clusterHosts(configuration, installation)).filter(({ isLocal }) =>
+      !isLocal
+    );
+    if (hosts.length === 0) {
+      throw new OperationError(
+        `Nothing to deploy: the files in ${installation.confDir} contain no other host.`,
+      );
+    }
+    const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
+      mode,
+      isPartial: options.flag("partial"),
+    });
+    if (hasSwitched) {
+      output.print(
+        "Running daemons keep their version until you restart them with bin/rolling-restart.sh.",
+      );
+    }
+    return exitCode;
+  });
+}

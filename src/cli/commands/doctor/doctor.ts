@@ -1,0 +1,45 @@
+import { formatHostPort, parseHostPort } from "../../../config/values/host_port.ts";
+import { diagnoseCandidate } from "../../../diagnosis/rules/candidate.ts";
+import { diagnose } from "../../../diagnosis/rules/diagnosis.ts";
+import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
+import { collectEverything } from "../../../diagnosis/collect/doctor_collector.ts";
+import { createLogger } from "../../../base/log/logger.ts";
+import { openClusterStorage } from "../../../state/service/open_state.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { diagnosisJson, formatDiagnosis, isWell } from "./report.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { styleFor } from "../../../base/text/style.ts";
+
+/** Diagnoses the cluster and prints what to do about the problems. */
+export async function doctor(options: Options, context: CommandContext): Promise<number> {
+  const loaded = await loadFor(options, context);
+  const defaultPort = loaded.configuration.rest.port;
+  const name = options.parsedOperand((text) =>
+    formatHostPort(parseHostPort(text, { defaultPort }))
+  );
+  using interruption = new Interruption();
+  try {
+    const directories = findDirectories(options, context);
+    const logger = createLogger("doctor", { write: () => {} });
+    const snapshot = await collectEverything(loaded, {
+      directories,
+      zookeeperHome: context.environment.ZOOKEEPER_HOME,
+      openStorage: (session) => openClusterStorage(loaded.configuration, { session, logger }),
+      signal: interruption.signal,
+    });
+    const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
+    const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
+    context.print(
+      options.flag("json")
+        ? diagnosisJson(diagnosis)
+        : formatDiagnosis(diagnosis, styleFor(context)),
+    );
+    if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
+    return isWell(diagnosis) ? EXIT_OK : EXIT_FAILED;
+  } catch (error) {
+    return interruption.exitCodeFor(error, context);
+  }
+}

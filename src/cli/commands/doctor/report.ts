@@ -1,0 +1,106 @@
+import { commandOf, stateProblem } from "../../../diagnosis/rules/command.ts";
+import type { Finding, Severity } from "../../../diagnosis/rules/finding.ts";
+import { applyRules } from "../../../diagnosis/rules/diagnosis.ts";
+import { protectionLines } from "../../../diagnosis/rules/protection_rules.ts";
+import {
+  type ClusterSnapshot,
+  type MasterAnswer,
+  publishedLeader,
+  seenElection,
+} from "../../../diagnosis/snapshot.ts";
+import type { Style } from "../../../base/text/style.ts";
+
+export interface DoctorReport {
+  snapshot: ClusterSnapshot;
+  /** The most severe one first. If there is no problem, one finding says so. */
+  findings: readonly Finding[];
+  /** The finding about the master in the command line. */
+  candidate: Finding | undefined;
+}
+
+export function isWell({ findings, candidate }: DoctorReport): boolean {
+  return [...findings, ...(candidate ? [candidate] : [])].every(({ severity }) =>
+    severity === "ok"
+  );
+}
+
+export function formatDiagnosis(
+  { snapshot, findings, candidate }: DoctorReport,
+  style: Style,
+): string {
+  const all = [...(candidate ? [candidate] : []), ...findings];
+  return [...findingLines(all, style), ...protectionLines(snapshot)].join("\n");
+}
+
+/** Each finding with its severity and advice. */
+export function findingLines(findings: readonly Finding[], style: Style): string[] {
+  const paint: Record<Severity, (text: string) => string> = {
+    ok: style.good,
+    warning: style.doubtful,
+    critical: style.bad,
+  };
+  return findings.flatMap(({ severity, sentence, advice }) => [
+    `${paint[severity](severity)}: ${sentence}`,
+    ...(advice === null ? [] : [`  ${style.faint("what to do:")} ${advice}`]),
+  ]);
+}
+
+export function diagnosisJson(diagnosis: DoctorReport): string {
+  const { snapshot, findings, candidate } = diagnosis;
+  return JSON.stringify({
+    isWell: isWell(diagnosis),
+    clusterId: snapshot.clusterId,
+    verdict: findings[0],
+    findings,
+    prospect: candidate ?? null,
+    facts: factsJson(snapshot),
+  });
+}
+
+function factsJson(snapshot: ClusterSnapshot) {
+  const { clusterId, masters, servers, clocks, storage, host } = snapshot;
+  return {
+    clusterId,
+    election: electionJson(snapshot),
+    masters: masters.map(({ name, isListed, isRegistered, isLocal, answer }) => (
+      { name, isListed, isRegistered, isLocal, answer: answerJson(answer) }
+    )),
+    servers,
+    clocks,
+    storage,
+    host,
+    remarks: applyRules(snapshot).problems.filter(({ name }) => name === "remarks")
+      .map(({ sentence }) => sentence),
+  };
+}
+
+function electionJson(snapshot: ClusterSnapshot) {
+  const { election } = snapshot;
+  const seen = seenElection(snapshot);
+  if (seen === undefined) {
+    const { kind, cause, isRefused } = { cause: undefined, isRefused: undefined, ...election };
+    return { kind, cause, isRefused };
+  }
+  const { kind, damage, queue, refusals, pause } = seen;
+  const leader = publishedLeader(snapshot);
+  const candidates = queue?.map(({ participant, path, session, isMaster, isPublished }) => (
+    { participant, path, session, isMaster, isPublished }
+  ));
+  return { kind, leader, damage, queue: candidates, refusals, pause };
+}
+
+function answerJson(answer: MasterAnswer) {
+  if (answer.kind === "unreachable") return { kind: "silent", cause: answer.cause };
+  if (answer.kind !== "master") return answer;
+  const { status } = answer;
+  return {
+    kind: "master",
+    role: status.role,
+    version: status.node.version,
+    connection: status.connection.kind,
+    session: status.connection.sessionId,
+    command: commandOf(status),
+    protection: status.command?.protection,
+    stateProblem: stateProblem(status),
+  };
+}

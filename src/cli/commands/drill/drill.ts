@@ -1,0 +1,127 @@
+import { switchoverTimeoutMs } from "../../../config/sections/command_configuration.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { recordAction } from "../../../api/access/audit_records.ts";
+import { openHighAvailabilityServices } from "../../../election/services/open.ts";
+import { StartError } from "../../../base/start_error.ts";
+import { createLogger } from "../../../base/log/logger.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import type { CommandContext } from "../../command_context.ts";
+import {
+  type DrilledLeader,
+  type DrillResult,
+  recoveryTimeoutMs,
+  runDrill,
+  waitForLeader,
+} from "./rounds.ts";
+import { killRound } from "./kill_round.ts";
+import { DrillReport } from "./report.ts";
+import { restartByScript } from "./restart.ts";
+import { switchoverRound } from "./switchover_round.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
+import { programDirOf } from "../../../os/own_program.ts";
+import { UsageError } from "../../errors.ts";
+import { openZooKeeper } from "../../zookeeper_session.ts";
+import { targetOf } from "../switchover/switchover.ts";
+
+const MAX_ROUNDS = 10_000;
+const MAX_TIMEOUT_SECONDS = 600;
+
+interface Request {
+  rounds: number;
+  to: string | undefined;
+  shouldKill: boolean;
+  /** The timeout of one failover. */
+  timeoutMs: number | undefined;
+}
+
+/** Causes failovers and measures them, if the configuration allows it. */
+export async function drill(options: Options, context: CommandContext): Promise<number> {
+  const { configuration } = await loadFor(options, context);
+  const request = requestOf(options, configuration);
+  requireDrillAllowed(configuration);
+  const report = new DrillReport(request.rounds, { isJson: options.flag("json"), context });
+  using interruption = new Interruption();
+  const { signal } = interruption;
+  // A second signal kills the process immediately, instead of waiting for the next leader.
+  signal.addEventListener("abort", () => interruption[Symbol.dispose](), { once: true });
+  try {
+    return report.ended(await run(configuration, { request, report, options, context, signal }));
+  } catch (error) {
+    if (interruption.exitCode === undefined) throw error;
+    report.interrupted(await waitForLeader(configuration));
+    return interruption.exitCode;
+  }
+}
+
+async function run(
+  configuration: Configuration,
+  { request, report, options, context, signal }: {
+    request: Request;
+    report: DrillReport;
+    options: Options;
+    context: CommandContext;
+    signal: AbortSignal;
+  },
+): Promise<DrillResult> {
+  const { rounds, to, shouldKill } = request;
+  const timeoutMs = request.timeoutMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
+  const { namespace } = configuration.zookeeper;
+  const logger = createLogger("drill", { write: () => {} });
+  await using services = await openHighAvailabilityServices(configuration, { logger, signal });
+  await using cluster = await ClusterCollector.open(configuration, { signal });
+  const restart = restarter(configuration, options, context);
+  const kill = async (leader: DrilledLeader) => {
+    const { zookeeper } = configuration;
+    await using zk = await openZooKeeper(zookeeper, { signal });
+    await recordAction(zk, "kill in a drill", { zookeeper, detail: leader.name, signal });
+    return await killRound(leader, { services, namespace, timeoutMs, restart, signal });
+  };
+  return await runDrill({
+    cluster,
+    rounds,
+    kill: shouldKill ? kill : undefined,
+    switchOver: (leader) => switchoverRound(configuration, leader, { to, timeoutMs, signal }),
+    recoveryMs: recoveryTimeoutMs(configuration),
+    onRound: (round, end) => report.round(round, end),
+    signal,
+  });
+}
+
+export function requestOf(options: Options, { rest }: Configuration): Request {
+  const rounds = options.integer("rounds", MAX_ROUNDS) ?? 1;
+  if (rounds === 0) throw new UsageError("--rounds must be at least 1");
+  const to = targetOf(options, rest.port);
+  const shouldKill = options.flag("kill");
+  if (shouldKill && to !== undefined) {
+    throw new UsageError("--kill cannot be combined with --to: the first standby takes over");
+  }
+  const timeoutMs = options.durationMs("timeout", { maxSeconds: MAX_TIMEOUT_SECONDS });
+  return { rounds, to, shouldKill, timeoutMs };
+}
+
+export function requireDrillAllowed({ highAvailability, isDrillAllowed }: Configuration): void {
+  if (highAvailability.mode.kind !== "zookeeper") {
+    throw new StartError("A drill requires high-availability: zookeeper in the configuration");
+  }
+  if (isDrillAllowed) return;
+  throw new StartError(
+    "Drills are disabled: to allow them in this cluster, set masterd.drill.allowed: true",
+  );
+}
+
+function restarter(
+  { env: { pidDir } }: Configuration,
+  options: Options,
+  context: CommandContext,
+): (leader: DrilledLeader) => Promise<void> {
+  const namespace = options.text("zookeeperNamespace");
+  const programDir = programDirOf(findDirectories(options, context));
+  const args = [
+    ...options.list("property").flatMap((setting) => ["-D", setting]),
+    ...(namespace === undefined ? [] : ["-z", namespace]),
+  ];
+  const onFailure = (message: string) => context.printError(`masterd: ${message}`);
+  return (leader) => restartByScript(leader, { programDir, pidDir, args, onFailure });
+}

@@ -1,0 +1,107 @@
+import { withLimit } from "../../../base/async/abortable.ts";
+import type { HighAvailabilityServices } from "../../../election/services/services.ts";
+import { electionLayout } from "../../../election/layout.ts";
+import type { LeaderInformation } from "../../../election/leadership.ts";
+import { monotonicNow } from "../../../os/clock.ts";
+import type { DrilledLeader, RoundResult } from "./rounds.ts";
+import { leaderName } from "./switchover_round.ts";
+
+export interface KillRoundOptions {
+  services: HighAvailabilityServices;
+  /** The path of the cluster in ZooKeeper. */
+  namespace: string;
+  /** The timeout until there is a new leader. */
+  timeoutMs: number;
+  /** Restarts the killed master, unless a service manager does. */
+  restart: (leader: DrilledLeader) => Promise<void>;
+  kill?: (pid: number) => void;
+  isMaster?: (pid: number) => Promise<boolean>;
+  /** Has no effect after the leader was killed. */
+  signal: AbortSignal;
+}
+
+/** The timeout for reading a znode or a file in /proc. */
+const READ_TIMEOUT_MS = 5000;
+
+/** Kills the daemon of a leader on this host and waits for the next leader. */
+export async function killRound(
+  leader: DrilledLeader,
+  options: KillRoundOptions,
+): Promise<RoundResult> {
+  const obstacle = await obstacleOf(leader, options);
+  if (obstacle !== undefined) return { kind: "bad", reason: obstacle };
+  const { services, timeoutMs, kill = killProcess, restart } = options;
+  const name = `the leader ${leader.name} (pid ${leader.pid})`;
+  let isKilled = false;
+  const killNow = (pid: number) => {
+    kill(pid);
+    isKilled = true;
+  };
+  const follow = (signal: AbortSignal) => successor(services, { leader, kill: killNow, signal });
+  try {
+    const end = await withLimit(follow, { act: `The failover of ${name}`, timeoutMs });
+    if (end === undefined) return { kind: "bad", reason: `${name} had already lost leadership` };
+    const { leader: next, gapMs } = end;
+    const epoch = next.details?.epoch;
+    return { kind: "done", act: "kill", from: leader.name, to: leaderName(next), epoch, gapMs };
+  } catch (error) {
+    return { kind: "bad", reason: (error as Error).message };
+  } finally {
+    if (isKilled) await restart(leader);
+  }
+}
+
+async function obstacleOf(
+  { name, pid }: DrilledLeader,
+  { services, namespace, signal, isMaster = isJobmanager }: KillRoundOptions,
+): Promise<string | undefined> {
+  const { pause } = electionLayout(namespace);
+  const read = async (limited: AbortSignal) => {
+    const zk = await services.zookeeper?.connected(limited);
+    return await zk?.exists(pause, { signal: limited });
+  };
+  const act = "Asking ZooKeeper whether failovers are paused";
+  const paused = await withLimit(read, { act, timeoutMs: READ_TIMEOUT_MS, signal });
+  if (paused !== undefined) return "failovers are paused: no standby would take over";
+  if (await isMaster(pid)) return undefined;
+  return `process ${pid} of ${name} was not found on this host, or is not a master`;
+}
+
+/** Follows the leader, kills it, and returns its successor; undefined if it had already lost leadership. */
+async function successor(
+  services: HighAvailabilityServices,
+  { leader: { leaderSessionId, pid }, kill, signal }: {
+    leader: DrilledLeader;
+    kill: (pid: number) => void;
+    signal: AbortSignal;
+  },
+): Promise<{ leader: LeaderInformation; gapMs: number } | undefined> {
+  let killedAt: number | undefined;
+  for await (const seen of services.followLeader({ signal })) {
+    if (killedAt === undefined) {
+      if (seen?.leaderSessionId !== leaderSessionId) return undefined;
+      killedAt = monotonicNow();
+      kill(pid);
+    } else if (seen !== undefined && seen.leaderSessionId !== leaderSessionId) {
+      return { leader: seen, gapMs: monotonicNow() - killedAt };
+    }
+  }
+  throw signal.reason;
+}
+
+function killProcess(pid: number): void {
+  Deno.kill(pid, "SIGKILL");
+}
+
+// A shell reads /proc, because masterd has no permission for it. The leader can run in another container, where its
+// PID belongs to a different process or to none.
+async function isJobmanager(pid: number): Promise<boolean> {
+  const script =
+    'case "$(tr "\\0" " " <"/proc/$0/cmdline")" in *" jobmanager "*) ;; *) exit 1 ;; esac';
+  const { success } = await new Deno.Command("sh", {
+    args: ["-c", script, String(pid)],
+    stderr: "null",
+    signal: AbortSignal.timeout(READ_TIMEOUT_MS),
+  }).output();
+  return success;
+}

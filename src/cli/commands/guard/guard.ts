@@ -1,0 +1,52 @@
+import { ownProgram } from "../../../os/own_program.ts";
+import { prepareRelease, releaseSession } from "../../../supervisor/release/release_session.ts";
+import { createLogger } from "../../../base/log/logger.ts";
+import { runGuard } from "../../../supervisor/guard/guard.ts";
+import { type ByteSink, LineWriter } from "../../../base/text/lines.ts";
+import { RotatingLog } from "../../../supervisor/rotating_log.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { EXIT_OK } from "../../exit_code.ts";
+import type { Options } from "../../options.ts";
+
+// The service manager sends these signals to all processes of a unit. The guard must ignore them and wait for the
+// daemon, because it has to exit after its command to be able to kill it.
+const IGNORED_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
+
+/** The log of the daemon. Standard error would stay the old file after a rotation. */
+function logSink(path: string | undefined): ByteSink {
+  if (!path) return Deno.stderr;
+  const log = new RotatingLog(path, { maxBytes: Infinity, kept: 0, onStatus: () => {} });
+  return { write: (bytes) => log.write(bytes).then(() => bytes.length) };
+}
+
+/** Runs a command for the daemon that started this process, and kills it when the daemon requests it or dies. */
+export async function guard(options: Options, context: CommandContext): Promise<number> {
+  context.limitTo?.({ sasl: options.flag("sasl") });
+  for (const name of IGNORED_SIGNALS) Deno.addSignalListener(name, () => {});
+  const errors = new LineWriter(logSink(context.environment.MASTERD_LOG_FILE));
+  const logger = createLogger("guard", { write: (line) => errors.write(line) });
+  const sessionFile = options.text("session-file");
+  const finished = new AbortController();
+  const preparing = sessionFile && prepareRelease(sessionFile, finished.signal);
+  await runGuard({
+    input: Deno.stdin.readable,
+    output: new LineWriter(Deno.stdout),
+    logger,
+    confinement: {
+      dropsNetAdmin: options.flag("drop-net-admin"),
+      user: options.parsed("user", JSON.parse),
+      withheld: options.list("unset"),
+    },
+    afterDaemonDeath: async ({ id }, remains) => {
+      if (sessionFile === undefined) return;
+      // Each step of the release has a timeout of its own.
+      const { signal } = new AbortController();
+      await releaseSession(sessionFile, { logger, signal, guarded: { id, remains } });
+    },
+    release: { program: ownProgram(), sessionFile },
+  });
+  finished.abort();
+  await preparing;
+  await errors.flushed();
+  return EXIT_OK;
+}

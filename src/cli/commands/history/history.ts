@@ -1,0 +1,73 @@
+import type { Configuration } from "../../../config/configuration.ts";
+import { formatHostPort } from "../../../config/values/host_port.ts";
+import { withLimit } from "../../../base/async/abortable.ts";
+import type { PastLeadership } from "../../../election/history.ts";
+import { readNewestHistory } from "../../../election/history_node.ts";
+import { electionLayout } from "../../../election/layout.ts";
+import { StateError } from "../../../state/errors.ts";
+import { asStateError } from "../../../state/failure.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
+import { EXIT_OK } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { styledTitles, table } from "../../../base/text/table.ts";
+import { type Style, styleFor } from "../../../base/text/style.ts";
+import { openZooKeeper } from "../../zookeeper_session.ts";
+
+const READ_TIMEOUT_MS = 10_000;
+
+/** Prints the last leaderships from ZooKeeper, newest first. */
+export async function history(options: Options, context: CommandContext): Promise<number> {
+  const loaded = await loadFor(options, context);
+  const configuration = requireZooKeeper(loaded, "there is no history of leaderships");
+  using interruption = new Interruption();
+  const { signal } = interruption;
+  try {
+    const leaderships = await read(configuration, signal);
+    if (options.flag("json")) context.print(JSON.stringify(leaderships.map(publicPart)));
+    else if (leaderships.length === 0) context.printError("masterd: there has been no leader yet");
+    else context.print(historyTable(leaderships, styleFor(context)));
+    return EXIT_OK;
+  } catch (error) {
+    return interruption.exitCodeFor(error, context);
+  }
+}
+
+async function read(
+  { zookeeper }: Configuration,
+  signal: AbortSignal,
+): Promise<readonly PastLeadership[]> {
+  await using zk = await openZooKeeper(zookeeper, { signal });
+  const { history: path } = electionLayout(zookeeper.namespace);
+  const readNewest = (signal: AbortSignal) => readNewestHistory(zk, path, { signal });
+  const limit = { act: "Reading the history", timeoutMs: READ_TIMEOUT_MS, signal };
+  return await asStateError("read the history", () => withLimit(readNewest, limit)).catch(
+    (cause) => {
+      signal.throwIfAborted();
+      if (!(cause instanceof DOMException)) throw cause;
+      throw new StateError("unavailable", "ZooKeeper did not answer in time", { cause });
+    },
+  );
+}
+
+export function historyTable(leaderships: readonly PastLeadership[], style: Style): string {
+  const rows = leaderships.map((
+    { host, port, epoch, publishedAt, endedAt, gapMs, cause, wasKilled },
+  ) => [
+    formatHostPort({ host, port }),
+    epoch,
+    publishedAt,
+    endedAt ?? "-",
+    gapMs === null ? "-" : `${Math.round(gapMs)} ms`,
+    cause,
+    wasKilled ? "warning: its command was killed at the end" : "",
+  ]);
+  const titles = ["LED BY", "EPOCH", "FROM", "UNTIL", "GAP BEFORE", "CAUSE", ""];
+  return table(titles, rows, styledTitles(style));
+}
+
+function publicPart(leadership: PastLeadership) {
+  const { epoch, host, port, publishedAt, endedAt, gapMs, cause, wasKilled } = leadership;
+  return { epoch, host, port, publishedAt, endedAt, gapMs, cause, wasKilled };
+}

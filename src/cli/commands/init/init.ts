@@ -1,0 +1,312 @@
+import { basename, join } from "node:path";
+import { counted, listed } from "../../../diagnosis/text.ts";
+import {
+  ConfigError,
+  formatProblem,
+  type Problem,
+  ProblemList,
+} from "../../../config/config_error.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { parseDuration } from "../../../config/values/duration.ts";
+import {
+  type HostLine,
+  type HostLineOptions,
+  parseHostLines,
+} from "../../../config/syntax/host_lines.ts";
+import { parsePort } from "../../../config/values/host_port.ts";
+import { KEYS } from "../../../config/keys.ts";
+import { readConfiguration } from "../../../config/read_configuration.ts";
+import { fromDynamicProperties } from "../../../config/sources.ts";
+import { MIN_FAILOVER_MS } from "../../../diagnosis/preflight/failover_timing.ts";
+import { summarizeLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
+import { OperationError } from "../../../hosts/errors.ts";
+import { createConfFromExample } from "../../../hosts/example_conf.ts";
+import { HostCalls } from "../../../hosts/host_calls.ts";
+import {
+  compareFiles,
+  type GeneratedFile,
+  hasSecret,
+  readGenerated,
+  writeFiles,
+} from "../../../hosts/init/generated_files.ts";
+import {
+  accessFinding,
+  checkHost,
+  formatFinding,
+  type InspectedHost,
+} from "../../../hosts/init/host_checks.ts";
+import { type HostNeeds, readHostFacts } from "../../../hosts/init/host_facts.ts";
+import { hostNeeds } from "../../../hosts/init/host_needs.ts";
+import { type ClusterRequest, planCluster, WEB_PORT } from "../../../hosts/init/plan.ts";
+import { tokenFile, tokenSettings } from "../../../hosts/init/tokens.ts";
+import type { Operation } from "../../../hosts/installation.ts";
+import { quoted } from "../../../hosts/ssh.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { type Directories, findDirectories, SYSTEM } from "../../configuration_files.ts";
+import { asLocalFileError, UsageError } from "../../errors.ts";
+import { EXIT_OK } from "../../exit_code.ts";
+import { runOperation } from "../../host_operation.ts";
+import type { Options } from "../../options.ts";
+
+const KEY_OPTIONS = {
+  "command": KEYS.jobmanagerCommand,
+  "ready": KEYS.jobmanagerReady,
+  "before-start": KEYS.jobmanagerBeforeStart,
+  "after-stop": KEYS.jobmanagerAfterStop,
+  "virtual-ip": KEYS.virtualIp,
+  "worker-command": KEYS.taskmanagerCommand,
+  "storage-dir": KEYS.storageDir,
+  "zookeeper": KEYS.quorum,
+  "zookeeperNamespace": KEYS.clusterId,
+};
+const CLIENT_PORT = 2181;
+const FAILOVER_RANGE = { minMs: MIN_FAILOVER_MS, maxMs: 600_000 };
+/** As in conf/systemd. */
+const UNIT_WATCHDOG_MS = 3000;
+const CHECK_TIMEOUT_MS = 90_000;
+
+/** Checks the hosts, writes the configuration for them, and prints the next command. */
+export async function init(options: Options, context: CommandContext): Promise<number> {
+  const directories = findDirectories(options, context);
+  const { confDir } = directories;
+  const request = requestFrom(options);
+  const tokens = await tokenSettings(request, directories);
+  const previous = await readGenerated(confDir, "flink-conf.yaml");
+  const bodies = planCluster({ ...request, previous, settings: [...tokens, ...request.settings] });
+  if (options.flag("dry-run")) {
+    for (const [name, body] of Object.entries(bodies)) {
+      context.print(`==> ${join(confDir, name)} <==\n${body}`);
+    }
+    return EXIT_OK;
+  }
+  const exampleDir = context.package && join(context.package.directory, "conf.example");
+  const files = await compareFiles(bodies, confDir, { exampleDir });
+  const tokenFiles = tokens.length > 0 ? [await tokenFile(confDir)] : [];
+  const { configuration, needs } = await validate(files, {
+    ...directories,
+    ...request,
+    tokenFiles,
+    context,
+  });
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
+    // The checks can take long enough for somebody to edit a file.
+    const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
+      .filter(({ isKept }) => !isKept);
+    await warnOfChanges(configuration, { ...directories, context });
+    await createConfFromExample(confDir);
+    await writeFiles(changed, confDir);
+    const names = listed(changed.map(({ name }) => name));
+    context.print(
+      changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
+    );
+    reportServers(needs, context);
+    if (context.package) {
+      const all = [...files, ...tokenFiles];
+      for (const step of stepsWithPackage(needs, { ...directories, files: all, context })) {
+        context.print(`Next: ${step}`);
+      }
+      return EXIT_OK;
+    }
+    // start-cluster.sh copies the configuration only to hosts without an installation.
+    const installed = inspected?.filter(({ isInstalled }) => isInstalled) ?? needs;
+    const needsDeployment = installed.some(({ host }) => !host.isLocal);
+    context.print(`Next: ${nextCommand({ ...directories, needsDeployment }, context)}`);
+    return EXIT_OK;
+  });
+}
+
+function requestFrom(options: Options): ClusterRequest {
+  if (options.flag("zookeeper") && !options.flag("zookeeperNamespace")) {
+    throw new UsageError(
+      "--zookeeper needs -z ID, with an ID that no other cluster on these servers has",
+    );
+  }
+  const problems = new ProblemList();
+  const properties = fromDynamicProperties(options.list("property"), problems);
+  problems.throwIfAny();
+  const invalid = properties.find(({ key }) => !/^\w[\w.-]*$/.test(key));
+  if (invalid) throw new UsageError(`-D: ${JSON.stringify(invalid.key)} is not a key`);
+  return {
+    masters: options.operands.map((text) => parseHost(text, { suggestedPort: WEB_PORT })),
+    workers: options.list("worker").map((text) => parseHost(text, {})),
+    clientPort: options.parsed("zookeeper-port", (text) => parsePort(text, { min: 1 })) ??
+      CLIENT_PORT,
+    failoverMs: options.parsed("failover-time", (text) => parseDuration(text, FAILOVER_RANGE)),
+    settings: [
+      ...properties.map(({ key, value }) => [key, value] as const),
+      ...Object.entries(KEY_OPTIONS).filter(([option]) => options.flag(option))
+        .map(([option, key]) => [key.name, options.text(option)!] as const),
+    ],
+  };
+}
+
+function parseHost(text: string, options: HostLineOptions): HostLine {
+  try {
+    const lines = parseHostLines(text, "", options);
+    if (lines.length === 1 && !/[/#]/.test(text)) return lines[0]!;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  const form = `[USER@]HOST${options.suggestedPort ? "[:PORT]" : ""}`;
+  throw new UsageError(
+    `${
+      JSON.stringify(text)
+    } is not a host: write ${form}, one per argument, and IPv6 addresses in brackets`,
+  );
+}
+
+/** Runs the checks of check-config on a temporary copy of the files. */
+async function validate(
+  files: readonly GeneratedFile[],
+  options: Directories & {
+    clientPort: number;
+    tokenFiles: readonly GeneratedFile[];
+    context: CommandContext;
+  },
+): Promise<{ configuration: Configuration; needs: HostNeeds[] }> {
+  const { homeDir, context: { environment, printError } } = options;
+  // `su` and `sudo` can keep the TMPDIR of another user, which is not writable.
+  const create = () => Deno.makeTempDir().catch(() => Deno.makeTempDir({ dir: "/tmp" }));
+  const parent = await asLocalFileError("create a temporary directory", create);
+  try {
+    const confDir = join(parent, basename(options.confDir));
+    await writeFiles([...files, ...options.tokenFiles], confDir);
+    const loaded = await readConfiguration({
+      confDir,
+      homeDir,
+      environment,
+      dynamicProperties: options.tokenFiles.map(({ name }) =>
+        `${KEYS.tokenFile.name}=${join(confDir, name)}`
+      ),
+    });
+    const { configuration } = loaded;
+    const preflight = await runPreflight(loaded, {
+      homeDir,
+      zookeeperHome: environment.ZOOKEEPER_HOME,
+      isIncomplete: loaded.problems.length > 0,
+    });
+    const withoutPlace = ({ key, message }: Problem) => ({ key, message });
+    for (const warning of [...loaded.warnings, ...preflight.warnings]) {
+      printError(`warning: ${formatProblem(withoutPlace(warning))}`);
+    }
+    const problems = [...loaded.problems, ...preflight.problems];
+    if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
+    const usesUnits = options.package?.kind === "system" && options.confDir === SYSTEM.confDir;
+    const { heldMs = Infinity } = summarizeLease(loaded, preflight.zooCfg) ?? {};
+    if (usesUnits && heldMs <= UNIT_WATCHDOG_MS) {
+      printError(
+        "warning: systemd would kill a frozen master only after its lease; " +
+          `set WatchdogSec= to less than ${heldMs}ms with systemctl edit masterd-jobmanager@`,
+      );
+    }
+    return { configuration, needs: await hostNeeds(configuration, { ...options, usesUnits }) };
+  } finally {
+    await Deno.remove(parent, { recursive: true });
+  }
+}
+
+/** Prints the findings of all hosts, and throws if there is an error among them. */
+async function checkHosts(
+  needs: readonly HostNeeds[],
+  operation: Operation,
+): Promise<InspectedHost[]> {
+  const { output, signal } = operation;
+  const ssh = { ...operation.ssh, timeoutMs: Math.min(operation.ssh.timeoutMs, CHECK_TIMEOUT_MS) };
+  const hosts = needs.map(({ host }) => host);
+  const results: (InspectedHost | undefined)[] = [];
+  const calls = new HostCalls(operation);
+  await calls.forEach(hosts, async (host) => {
+    const index = hosts.indexOf(host);
+    const facts = await readHostFacts(needs[index]!, { ssh, signal });
+    if ("reason" in facts) return facts;
+    results[index] = { ...needs[index]!, ...facts };
+  });
+  const inspected = results.filter((result) => result !== undefined);
+  let errors = 0;
+  for (const [index, host] of hosts.entries()) {
+    const failure = calls.failureOf(host);
+    const findings = failure
+      ? [accessFinding(host, failure)]
+      : checkHost(results[index]!, inspected);
+    const count = findings.filter(({ severity }) => severity === "critical").length;
+    if (count === 0) output.print(`${host.name}: ok`);
+    for (const finding of findings) {
+      output.printError(`${host.name}: ${formatFinding(finding)}`);
+    }
+    errors += count;
+  }
+  if (errors === 0) return inspected;
+  throw new OperationError(
+    `Nothing was written. Fix the ${
+      counted(errors, "error")
+    } above and repeat the command, or add --skip-checks.`,
+  );
+}
+
+async function warnOfChanges(
+  { highAvailability: { storageDir }, zookeeper: { tickTimeMs } }: Configuration,
+  { context, ...directories }: Directories & { context: CommandContext },
+): Promise<void> {
+  const old = await readConfiguration({
+    ...directories,
+    environment: context.environment,
+    dynamicProperties: [],
+  });
+  const oldTickMs = old.configuration.zookeeper.tickTimeMs;
+  if (old.configuration.isManaged && oldTickMs !== tickTimeMs) {
+    context.printError(
+      `warning: the tick time changes from ${oldTickMs} ms to ${tickTimeMs} ms; if the cluster is running, stop it ` +
+        "and its ZooKeeper servers before the next step: leases are unsafe while servers have longer ticks than masters",
+    );
+  }
+  const oldUrl = old.configuration.highAvailability.storageDir?.url;
+  if (oldUrl === undefined || oldUrl === storageDir?.url) return;
+  context.printError(
+    `warning: the storage changes from ${oldUrl}; if it contains entries, keep it with --storage-dir, ` +
+      "or move them with `masterd state move`",
+  );
+}
+
+function reportServers(needs: readonly HostNeeds[], context: CommandContext): void {
+  const names = needs.filter(({ server }) => server).map(({ host }) => host.name);
+  if (names.length > 0) context.print(`ZooKeeper will run on ${listed(names)}.`);
+  if (names.length !== 1 || needs.length === 1) return;
+  context.printError(
+    `warning: while ${
+      names[0]
+    } is down, there is no leader; to survive the failure of any host, name three hosts`,
+  );
+}
+
+function* stepsWithPackage(
+  needs: readonly HostNeeds[],
+  { confDir, files, context }: Directories & {
+    files: readonly GeneratedFile[];
+    context: CommandContext;
+  },
+): Generator<string> {
+  const others = needs.filter(({ host }) => !host.isLocal).map(({ host }) => host.name);
+  if (others.length > 0) yield `copy ${confDir} to ${listed(others)}`;
+  const chown = files.filter(({ text }) => hasSecret(text))
+    .map(({ name }) => `chown masterd ${join(confDir, name)} && `).join("");
+  for (const { host, units } of needs) {
+    if (units) yield `${chown}systemctl enable --now ${units.join(" ")}  # on ${host.name}`;
+  }
+  if (needs.some(({ units }) => units)) return;
+  const option = confDir === join(context.workingDirectory, "conf")
+    ? ""
+    : ` --config-dir ${quoted(confDir)}`;
+  yield `masterd start-cluster --wait${option}`;
+}
+
+function nextCommand(
+  { confDir, homeDir, needsDeployment }: Directories & { needsDeployment: boolean },
+  { workingDirectory }: CommandContext,
+): string {
+  const variable = confDir === join(homeDir, "conf") ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
+  const bin = workingDirectory === homeDir ? "bin" : quoted(join(homeDir, "bin"));
+  const scripts = [...needsDeployment ? ["deploy-cluster.sh"] : [], "start-cluster.sh --wait"];
+  return scripts.map((script) => `${variable}${bin}/${script}`).join(" && ");
+}

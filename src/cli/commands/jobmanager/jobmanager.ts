@@ -1,0 +1,68 @@
+import { displayName, loadMasters } from "../../../config/syntax/conf_file.ts";
+import { ConfigError } from "../../../config/config_error.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import type { MastersEntry } from "../../../config/syntax/masters.ts";
+import { runMaster } from "../../../master/master.ts";
+import { localHostTest } from "../../../config/local_host.ts";
+import {
+  type AddressRequest,
+  type NodeAddress,
+  possibleAddresses,
+} from "../../../master/possible_addresses.ts";
+import { findDirectories } from "../../configuration_files.ts";
+import type { Options } from "../../options.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { runDaemon } from "../../daemon.ts";
+
+/** Runs a master until it stops. */
+export function jobmanager(options: Options, context: CommandContext): Promise<number> {
+  const request = { host: options.host("host"), webuiPort: options.integer("webui-port", 65535) };
+  const { confDir } = findDirectories(options, context);
+  return runDaemon("jobmanager", options, context, async (daemon) => {
+    const { configuration } = daemon;
+    const masters = await readMasters(request, configuration, confDir);
+    const addresses = findAddresses(request, { configuration, masters, confDir });
+    const sessionFile = context.environment.MASTERD_SESSION_FILE || undefined;
+    return (signal) =>
+      runMaster({
+        ...daemon,
+        addresses,
+        sessionFile,
+      }, signal);
+  });
+}
+
+/**
+ * Reads conf/masters; undefined without high availability. If the command line contains host and port, the file is not
+ * required, so an invalid file is ignored.
+ */
+async function readMasters(
+  request: AddressRequest,
+  configuration: Configuration,
+  confDir: string,
+): Promise<readonly MastersEntry[] | undefined> {
+  if (configuration.highAvailability.mode.kind === "none") return undefined;
+  const hasPort = request.webuiPort !== undefined || configuration.rest.isPortGiven;
+  const isComplete = request.host !== undefined && hasPort;
+  const reading = loadMasters(confDir, { defaultPort: configuration.rest.port });
+  return await (isComplete ? reading.catch(() => undefined) : reading);
+}
+
+function findAddresses(
+  request: AddressRequest,
+  { configuration, masters = [], confDir }: {
+    configuration: Configuration;
+    masters: readonly MastersEntry[] | undefined;
+    confDir: string;
+  },
+): NodeAddress[] {
+  const isLocal = localHostTest();
+  const addresses = possibleAddresses(request, { configuration, masters, isLocal });
+  if (addresses.length > 0) return addresses;
+  const wanted = request.webuiPort === undefined ? "" : ` with port ${request.webuiPort}`;
+  throw new ConfigError([{
+    file: displayName(confDir, "masters"),
+    message: `no line${wanted} names this host (${Deno.hostname()}): ` +
+      "add one, or give --host and --webui-port",
+  }]);
+}

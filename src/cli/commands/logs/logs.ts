@@ -1,0 +1,92 @@
+import { delay } from "../../../base/async/delay.ts";
+import { runTogether } from "../../../base/async/run_together.ts";
+import { loadSshHosts, type SshHost } from "../../../config/logins.ts";
+import { parseHost } from "../../../config/values/host_port.ts";
+import { normalHost } from "../../../config/values/locality.ts";
+import { distinctHosts, locateHosts } from "../../../hosts/host.ts";
+import { sshSettings } from "../../../hosts/ssh.ts";
+import { describeError } from "../../../base/log/logger.ts";
+import { writeLine } from "../../byte_streams.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import { readLocalLogs, type Selection } from "./local_logs.ts";
+import { formatLogLine, inOrder, type LogLine, logLineJson } from "./log_line.ts";
+import { readRemoteLogs } from "./remote_logs.ts";
+import type { Options } from "../../options.ts";
+
+const DEFAULT_LINES = 100;
+/** With `--follow`, lines that arrive within this time are sorted. */
+const SORTED_MS = 1000;
+
+/** Reads the logs of one host, and throws the reason if they cannot be read. */
+type Reader = (
+  options: { show: (line: LogLine) => void; signal: AbortSignal },
+) => Promise<void>;
+
+/** Prints the logs of all hosts in one stream. */
+export async function logs(options: Options, context: CommandContext): Promise<number> {
+  const readers = await readersFor(options, context);
+  const format = options.flag("json") ? logLineJson : formatLogLine;
+  let exitCode = EXIT_OK;
+  let waiting: LogLine[] = [];
+  const readAll = async (signal: AbortSignal) => {
+    await Promise.all(readers.map(async ({ host, read }) => {
+      await read({ show: (line) => void waiting.push(line), signal }).catch((error) => {
+        signal.throwIfAborted();
+        context.printError(`masterd: Cannot read the logs of ${host}: ${describeError(error)}`);
+        exitCode = EXIT_FAILED;
+      });
+    }));
+  };
+  const flush = async () => {
+    const lines = inOrder(waiting);
+    waiting = [];
+    for (const line of lines) if (!await writeLine(context.output, format(line))) return false;
+    return true;
+  };
+  const flushRegularly = async (signal: AbortSignal) => {
+    do await delay(SORTED_MS, { signal }); while (await flush());
+  };
+  using interruption = new Interruption();
+  const services = options.flag("follow") ? [readAll, flushRegularly] : [readAll];
+  try {
+    await runTogether(services, interruption.signal);
+    await flush();
+    return interruption.exitCode ?? exitCode;
+  } catch (error) {
+    return interruption.exitCodeFor(error, context);
+  }
+}
+
+/** The named hosts, or all hosts in conf/masters and conf/workers. The local host is read once, whatever its names. */
+async function readersFor(
+  options: Options,
+  context: CommandContext,
+): Promise<{ host: string; read: Reader }[]> {
+  const directories = findDirectories(options, context);
+  const { env: { logDir, sshOptions } } = (await loadFor(options, context)).configuration;
+  const selection: Selection = {
+    lines: options.integer("lines", 1_000_000) ?? DEFAULT_LINES,
+    isFollowing: options.flag("follow"),
+    isFlink: context.flink !== undefined,
+  };
+  const ssh = sshSettings(sshOptions, context.environment);
+  const hosts = await locateHosts(await hostsFor(options, directories.confDir));
+  return distinctHosts(hosts).map((host) => ({
+    host: host.name,
+    read: host.isLocal
+      ? (access) => readLocalLogs({ host: host.name, logDir, selection }, access)
+      : (access) => readRemoteLogs({ host, ssh, directories }, selection, access),
+  }));
+}
+
+async function hostsFor(options: Options, confDir: string): Promise<SshHost[]> {
+  const listed = await loadSshHosts(confDir);
+  if (options.operands.length === 0) return [...listed.values()];
+  return options.operands.map((name) => {
+    const host = parseHost(name);
+    return listed.get(normalHost(host)) ?? { host };
+  });
+}

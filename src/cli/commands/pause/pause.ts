@@ -1,0 +1,164 @@
+import type { ZooKeeper } from "zookeeper";
+import type { Configuration } from "../../../config/configuration.ts";
+import { recordAction } from "../../../api/access/audit_records.ts";
+import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { currentUser } from "../../../config/local_host.ts";
+import { named } from "../../../election/switchover/operation/switchover_text.ts";
+import { resetRecord } from "../../../election/failsafe/record.ts";
+import { type ElectionLayout, electionLayout } from "../../../election/layout.ts";
+import type { Pause } from "../../../election/pause.ts";
+import {
+  pauseFailovers,
+  type PauseOutcome,
+  resumeFailovers,
+} from "../../../election/pause_failovers.ts";
+import { asStateError } from "../../../state/failure.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
+import { errorMessage } from "../../errors.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { printable } from "../../../base/text/printable.ts";
+import { describePause } from "../../../diagnosis/text.ts";
+import { openZooKeeper } from "../../zookeeper_session.ts";
+
+const MAX_TIMEOUT_SECONDS = 86_400;
+const DEFAULT_TIMEOUT_MS = 30_000;
+const NO_FAILOVERS = "there are no failovers to pause";
+
+/** Pauses failovers and prints the current leader. */
+export async function pause(options: Options, context: CommandContext): Promise<number> {
+  const maxSeconds = MAX_TIMEOUT_SECONDS;
+  const timeoutMs = options.durationMs("timeout", { maxSeconds }) ?? DEFAULT_TIMEOUT_MS;
+  const configuration = requireZooKeeper(await loadFor(options, context), NO_FAILOVERS);
+  const wanted: Pause = {
+    since: new Date().toISOString(),
+    by: `${await currentUser() ?? "unknown"}@${Deno.hostname()}`,
+    reason: options.text("reason") ?? null,
+  };
+  return await inSession(configuration, context, async (zk, { layout, signal }) => {
+    const acl = nodeAcl(configuration.zookeeper);
+    const isForced = options.flag("force");
+    await recordAction(zk, "pause", {
+      zookeeper: configuration.zookeeper,
+      detail: options.text("reason"),
+      createsCluster: isForced,
+      signal,
+    });
+    const outcome = await asStateError(
+      "pause failovers",
+      () => pauseFailovers(zk, wanted, { layout, acl, isForced, timeoutMs, signal }),
+    );
+    return reportPause(outcome, { isJson: options.flag("json"), timeoutMs, context });
+  });
+}
+
+/** Ends a pause of failovers. */
+export async function resume(options: Options, context: CommandContext): Promise<number> {
+  const configuration = requireZooKeeper(await loadFor(options, context), NO_FAILOVERS);
+  return await inSession(configuration, context, async (zk, { layout, signal }) => {
+    await recordAction(zk, "resume", { zookeeper: configuration.zookeeper, signal });
+    const ended = await asStateError(
+      "resume failovers",
+      () => resumeFailovers(zk, { layout, signal }),
+    );
+    const message = ended === undefined
+      ? "failovers are not paused"
+      : `failovers are enabled again; they were paused ${describePause(ended)}`;
+    const outcome = ended === undefined ? "not-paused" : "resumed";
+    context.print(options.flag("json") ? JSON.stringify({ outcome, message }) : message);
+    return EXIT_OK;
+  });
+}
+
+/** Ends the restrictions that failsafe mode puts on failovers. */
+export async function resetFailsafe(options: Options, context: CommandContext): Promise<number> {
+  const configuration = requireZooKeeper(
+    await loadFor(options, context),
+    "there is no failsafe mode",
+  );
+  return await inSession(configuration, context, async (zk, { layout, signal }) => {
+    await recordAction(zk, "reset-failsafe", { zookeeper: configuration.zookeeper, signal });
+    const outcome = await asStateError(
+      "reset failsafe mode",
+      () => resetRecord(zk, { layout, isForced: options.flag("force"), signal }),
+    );
+    if (outcome.kind === "refused") {
+      context.printError(
+        `masterd: ${
+          printable(outcome.leader)
+        } may still lead, and then removes dead members itself; ` +
+          "if you are sure that it is stopped, add --force",
+      );
+      return EXIT_FAILED;
+    }
+    context.print("failsafe mode has forgotten all masters and candidates that do not run");
+    return EXIT_OK;
+  });
+}
+
+async function inSession(
+  { zookeeper }: Configuration,
+  context: CommandContext,
+  act: (
+    zk: ZooKeeper,
+    options: { layout: ElectionLayout; signal: AbortSignal },
+  ) => Promise<number>,
+): Promise<number> {
+  using interruption = new Interruption();
+  const { signal } = interruption;
+  try {
+    await using zk = await openZooKeeper(zookeeper, { signal });
+    return await act(zk, { layout: electionLayout(zookeeper.namespace), signal });
+  } catch (error) {
+    if (interruption.exitCode === undefined) throw error;
+    context.printError(`masterd: ${errorMessage(error)}; check the result with \`masterd status\``);
+    return interruption.exitCode;
+  }
+}
+
+function reportPause(
+  outcome: PauseOutcome,
+  { isJson, timeoutMs, context }: { isJson: boolean; timeoutMs: number; context: CommandContext },
+): number {
+  const isPaused = outcome.kind === "paused";
+  const message = pauseMessage(outcome, timeoutMs);
+  if (isJson) context.print(outcomeJson(outcome, message));
+  else if (isPaused) context.print(message);
+  else context.printError(`masterd: ${message}`);
+  return isPaused ? EXIT_OK : EXIT_TRY_AGAIN;
+}
+
+function pauseMessage(outcome: PauseOutcome, timeoutMs: number): string {
+  switch (outcome.kind) {
+    case "no-leader":
+      return `not paused: there was no leader for ${timeoutMs / 1000} s; ` +
+        "with --force there is no leader until `masterd resume`";
+    case "switchover":
+      return `not paused: a switchover was in progress for ${timeoutMs / 1000} s`;
+    case "timeout":
+      return `ZooKeeper did not answer within ${timeoutMs / 1000} s; ` +
+        "check with `masterd status` whether failovers are paused";
+    case "paused": {
+      const { pause, isNew, leader } = outcome;
+      const fact = isNew ? "failovers are paused" : "failovers were already paused";
+      const who = leader === undefined
+        ? "there is no leader, and there will be none until `masterd resume`"
+        : `${printable(named(leader))} remains the leader`;
+      return `${fact} ${describePause(pause)}; ${who}`;
+    }
+  }
+}
+
+function outcomeJson(outcome: PauseOutcome, message: string): string {
+  if (outcome.kind !== "paused") return JSON.stringify({ outcome: outcome.kind, message });
+  const { isNew, leader, pause: { since, by, reason } } = outcome;
+  const name = leader === undefined ? null : printable(named(leader));
+  return JSON.stringify({
+    outcome: isNew ? "paused" : "already-paused",
+    message,
+    paused: { since, by, reason },
+    leader: name,
+  });
+}

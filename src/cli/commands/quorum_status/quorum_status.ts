@@ -1,0 +1,121 @@
+import { delay } from "../../../base/async/delay.ts";
+import { ConfigError } from "../../../config/config_error.ts";
+import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
+import { readConfiguration } from "../../../config/read_configuration.ts";
+import type { ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
+import { localHostTest } from "../../../config/local_host.ts";
+import { stateName } from "../../../diagnosis/ensemble/server_state.ts";
+import {
+  type SurveyedServer,
+  type SurveyOptions,
+  surveyQuorum,
+} from "../../../diagnosis/ensemble/survey.ts";
+import { evaluateQuorum, type QuorumVerdict } from "../../../diagnosis/ensemble/verdict.ts";
+import { monotonicNow } from "../../../os/clock.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { findDirectories, sourceFor } from "../../configuration_files.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { styledTitles, table } from "../../../base/text/table.ts";
+import { styleFor } from "../../../base/text/style.ts";
+
+const MAX_WAIT_SECONDS = 86_400;
+/** The timeout of a request to a server. */
+const REQUEST_TIMEOUT_MS = 3000;
+/** The shortest timeout of a request, even if --wait ends earlier. */
+const MIN_REQUEST_TIMEOUT_MS = 1000;
+const INTERVAL_MS = 200;
+/** How long to wait for starting servers after the others have a quorum. */
+const JOIN_TIMEOUT_MS = 3000;
+
+/** Prints the state of each server in zoo.cfg, and which one is the leader. */
+export async function quorumStatus(options: Options, context: CommandContext): Promise<number> {
+  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS });
+  const directories = findDirectories(options, context);
+  const zooCfg = await loadZooCfg(directories.confDir, directories);
+  requireServers(zooCfg);
+  const tls = zooCfg.secureClient &&
+    (await readConfiguration(sourceFor(options, context))).configuration.zookeeper.tls;
+  using interruption = new Interruption();
+  try {
+    const status = await awaitQuorum(zooCfg, { waitMs, tls, signal: interruption.signal });
+    report(status, { isJson: options.flag("json"), context });
+    if (status.verdict.hasQuorum) return EXIT_OK;
+    return waitMs === undefined || !status.verdict.canChange ? EXIT_FAILED : EXIT_TRY_AGAIN;
+  } catch (error) {
+    return interruption.exitCodeFor(error, context);
+  }
+}
+
+interface QuorumStatus {
+  servers: readonly SurveyedServer[];
+  verdict: QuorumVerdict;
+}
+
+async function awaitQuorum(
+  zooCfg: ZooCfg,
+  { waitMs, tls, signal }: { waitMs: number | undefined } & Pick<SurveyOptions, "tls" | "signal">,
+): Promise<QuorumStatus> {
+  const isLocal = localHostTest();
+  const deadline = monotonicNow() + (waitMs ?? 0);
+  let joinDeadline = Infinity;
+  while (true) {
+    const leftMs = waitMs === undefined ? Infinity : Math.round(deadline - monotonicNow());
+    const limitMs = Math.max(MIN_REQUEST_TIMEOUT_MS, Math.min(REQUEST_TIMEOUT_MS, leftMs));
+    const servers = await surveyQuorum(zooCfg, { isLocal, limitMs, tls, signal });
+    const verdict = evaluateQuorum(zooCfg, servers);
+    const { hasQuorum, canChange, isGrowing } = verdict;
+    joinDeadline = hasQuorum ? Math.min(joinDeadline, monotonicNow() + JOIN_TIMEOUT_MS) : Infinity;
+    const isLast = monotonicNow() + INTERVAL_MS >= Math.min(deadline, joinDeadline);
+    if (hasQuorum && !isGrowing || !canChange || isLast) return { servers, verdict };
+    await delay(INTERVAL_MS, { signal });
+  }
+}
+
+function requireServers({ file, servers }: ZooCfg): void {
+  if (servers.length > 0) return;
+  const message = "contains no servers; write server.N=host for each, with unique IDs";
+  throw new ConfigError([{ file, message }]);
+}
+
+function report(
+  { servers, verdict }: QuorumStatus,
+  { isJson, context }: { isJson: boolean; context: CommandContext },
+): void {
+  if (isJson) {
+    context.print(toJson({ servers, verdict }));
+    return;
+  }
+  context.print(
+    table(["ID", "HOST", "STATE", ""], servers.map(row), styledTitles(styleFor(context))),
+  );
+  for (const warning of verdict.warnings) context.printError(`warning: ${warning}`);
+  if (verdict.hasQuorum) context.print(verdict.sentence);
+  else context.printError(`masterd: ${verdict.sentence}`);
+}
+
+function row({ id, host, address, state }: SurveyedServer): string[] {
+  const reason = "reason" in state ? `: ${state.reason}` : "";
+  return [String(id), host, stateName(state), `${address ?? ""}${reason}`.replace(/^: /, "")];
+}
+
+function toJson({ servers, verdict }: QuorumStatus): string {
+  const { hasQuorum, leader, sentence: message, warnings } = verdict;
+  return JSON.stringify({
+    hasQuorum,
+    leader: leader?.id ?? null,
+    message,
+    warnings,
+    servers: servers.map(({ id, host, isObserver, address, state }) => ({
+      id,
+      host,
+      address: address ?? null,
+      isObserver,
+      state: stateName(state),
+      reason: "reason" in state ? state.reason : undefined,
+      zxid: "zxid" in state ? state.zxid : undefined,
+      version: "version" in state ? state.version : undefined,
+    })),
+  });
+}

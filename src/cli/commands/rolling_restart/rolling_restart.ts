@@ -1,0 +1,72 @@
+import { longestStartMs, longestStopMs } from "../../../config/sections/command_configuration.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
+import { numberVariable, OperationError } from "../../../hosts/errors.ts";
+import { configuredMasters, configuredServers, configuredWorkers } from "../../../hosts/host.ts";
+import {
+  type RestartPlan,
+  RollingRestart,
+  scriptRestarter,
+} from "../../../hosts/rolling_restart.ts";
+import { SystemdUnits } from "../../../hosts/systemd_restarter.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { EXIT_OK } from "../../exit_code.ts";
+import { runOperation } from "../../host_operation.ts";
+import type { Options } from "../../options.ts";
+
+/** Restarts all daemons without downtime. */
+export async function rollingRestart(options: Options, context: CommandContext): Promise<number> {
+  const loaded = await loadFor(options, context);
+  const { configuration } = loaded;
+  if (configuration.highAvailability.mode.kind === "none") {
+    throw new OperationError(
+      "A rolling restart needs high availability. Use bin/stop-cluster.sh and bin/start-cluster.sh.",
+    );
+  }
+  requireLease(loaded);
+  const plan = await restartPlanFor({ options, context, configuration });
+  return await runOperation({ options, context, configuration }, async (operation) => {
+    await using cluster = await monitorCluster(configuration, operation);
+    const restarter = new SystemdUnits().restarter(scriptRestarter(operation), {
+      ...operation,
+      ...plan,
+    });
+    const restart = new RollingRestart({ ...operation, ...plan, cluster, restarter });
+    await restart.check();
+    try {
+      await restart.run();
+      return EXIT_OK;
+    } catch (error) {
+      if (error instanceof OperationError) operation.output.printError(`[ERROR] ${error.message}`);
+      await restart.printProgress();
+      if (error instanceof OperationError) return error.exitCode;
+      throw error;
+    }
+  });
+}
+
+/** Reads `--zookeeper`, `--force` and the daemons of the configuration. */
+export async function restartPlanFor(
+  { options, context, configuration }: {
+    options: Options;
+    context: CommandContext;
+    configuration: Configuration;
+  },
+): Promise<RestartPlan> {
+  const { jobmanager: { command }, taskmanager } = configuration;
+  const commandMs = Math.max(longestStopMs(command), longestStopMs(taskmanager.command)) +
+    longestStartMs(command);
+  return {
+    timeoutMs: 1000 *
+      (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ??
+        60 + Math.ceil(commandMs / 1000)),
+    masters: await configuredMasters(configuration),
+    workers: await configuredWorkers(configuration),
+    servers: options.flag("zookeeper")
+      ? await configuredServers(findDirectories(options, context))
+      : undefined,
+    isForced: options.flag("force"),
+  };
+}

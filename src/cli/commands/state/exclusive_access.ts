@@ -1,0 +1,61 @@
+import { joinPath, type ZooKeeper } from "zookeeper";
+import type { Configuration } from "../../../config/configuration.ts";
+import { recordAction } from "../../../api/access/audit_records.ts";
+import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { StartError } from "../../../base/start_error.ts";
+import { STATE_COMMAND } from "../../../election/candidates.ts";
+import { candidatePrefix, latchQueue } from "../../../election/latch_order.ts";
+import { electionLayout } from "../../../election/layout.ts";
+import { asStateError } from "../../../state/failure.ts";
+import type { Fence } from "../../../state/fence.ts";
+import { StateReader } from "../../../state/state_reader.ts";
+import { fencedStorage } from "../../../state/zookeeper_storage.ts";
+import type { StateCommandContext } from "./state_command.ts";
+
+/**
+ * Lets a subcommand write the state in place of a leader, and records that for the audit log.
+ * @throws {StartError} if a master takes part in the election
+ */
+export async function exclusiveAccess(
+  { access, signal }: StateCommandContext,
+  { command, detail }: { command: "move" | "import" | "restore" | "save"; detail?: string },
+): Promise<{ reader: StateReader; fence: Fence }> {
+  const { zookeeper } = access.configuration;
+  const { zk, storage } = await access.reader({ signal });
+  const act = `${command} the state`;
+  const node = await asStateError(act, () => blockElections(zk, zookeeper, { command, signal }));
+  if (node === undefined) {
+    throw new StartError(
+      `Cannot ${act} while masters are running: stop them first (bin/stop-cluster.sh); ` +
+        "`masterd status` lists them",
+    );
+  }
+  await recordAction(zk, `state ${command}`, { zookeeper, detail, signal });
+  const fence = { ...node, lost: access.lost };
+  const { namespace } = zookeeper;
+  return {
+    reader: new StateReader({ zk, namespace, storage: fencedStorage(storage, { zk, fence }) }),
+    fence,
+  };
+}
+
+/**
+ * Takes the first place in the election until the session ends, so that a master that starts meanwhile
+ * waits. Undefined if another candidate has that place.
+ */
+async function blockElections(
+  zk: ZooKeeper,
+  zookeeper: Configuration["zookeeper"],
+  { command, signal }: { command: string; signal: AbortSignal },
+): Promise<Omit<Fence, "lost"> | undefined> {
+  const { latch } = electionLayout(zookeeper.namespace);
+  const acl = nodeAcl(zookeeper);
+  await zk.createPath(latch, { mode: "container", acl, signal });
+  const { path, stat } = await zk.create(
+    joinPath(latch, candidatePrefix(crypto.randomUUID())),
+    new TextEncoder().encode(STATE_COMMAND + command),
+    { mode: "ephemeralSequential", acl, signal },
+  );
+  const [first] = latchQueue((await zk.getChildren(latch, { signal })).children).candidates;
+  return path.endsWith(`/${first}`) ? { path, epoch: stat.czxid } : undefined;
+}

@@ -1,0 +1,287 @@
+import type { ClusterStatus } from "../../../diagnosis/cluster_status.ts";
+import type { Failover } from "../../../diagnosis/collect/failovers.ts";
+import { protectionLines } from "../../../diagnosis/rules/protection_rules.ts";
+import { sharingNote } from "../../../diagnosis/rules/standby_state.ts";
+import { stateName } from "../../../diagnosis/ensemble/server_state.ts";
+import {
+  actingLeader,
+  type ClusterSnapshot,
+  type MasterAnswer,
+  masterRole,
+  type MasterSnapshot,
+  publishedLeader,
+  type ServerSnapshot,
+  withEpoch,
+} from "../../../diagnosis/snapshot.ts";
+import { counted, shortText } from "../../../diagnosis/text.ts";
+import type { WorkerCount } from "../../../diagnosis/collect/worker_count.ts";
+import { formatHostPort } from "../../../config/values/host_port.ts";
+import { ADD_COMMAND } from "../../../diagnosis/preflight/missing_command.ts";
+import type { FilesStatus } from "../../../api/status.ts";
+import { formatSize, type Paint, styledTitles, table } from "../../../base/text/table.ts";
+import { PLAIN, type Style } from "../../../base/text/style.ts";
+
+/** The tables, then the summary. */
+export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN): string {
+  return [...tables(snapshot, style), summary(snapshot)].join("\n\n");
+}
+
+/** The masters, the workers, the ZooKeeper servers, the last failovers and the saved files. */
+export function tables(
+  snapshot: ClusterSnapshot,
+  style: Style,
+): string[] {
+  const { masters, workers, servers, failovers = [] } = snapshot;
+  const files = actingLeader(snapshot)?.status.state?.files;
+  return [
+    table(MASTER_TITLES, masters.map(masterRow), masterPaint(masters, style)),
+    ...(workers === undefined ? [] : [workerTable(workers, style)]),
+    ...(servers === undefined ? [] : [serverTable(servers, style)]),
+    ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
+    ...serviceLine(snapshot),
+    ...protectionLines(snapshot),
+    ...(files === undefined ? [] : [filesLine(files)]),
+  ];
+}
+
+const MASTER_TITLES = [
+  "MASTER",
+  "ROLE",
+  "EPOCH",
+  "LEASE",
+  "SESSION",
+  "COMMAND",
+  "PID",
+  "VERSION",
+  "MEMORY",
+  "",
+];
+const ROLE_COLUMN = MASTER_TITLES.indexOf("ROLE");
+
+function masterPaint(masters: readonly MasterSnapshot[], style: Style): Paint {
+  return (cell, { column, row }) => {
+    if (row < 0) return style.heading(cell);
+    if (column !== ROLE_COLUMN) return cell;
+    const role = roleOf(masters[row]!.answer);
+    if (role === "leader") return style.good(cell);
+    if (role === "standby") return cell;
+    return role === "unreachable" || role === "foreign" ? style.bad(cell) : style.doubtful(cell);
+  };
+}
+
+/** Formats host, port and role of each master in conf/masters, in the order of the file. */
+export function formatRoles({ snapshot: { masters } }: ClusterStatus): string {
+  return masters.flatMap(({ expected, answer }) => {
+    if (expected === undefined) return [];
+    return [[expected.host, expected.linePort, masterRole(answer)].join("\t")];
+  }).join("\n");
+}
+
+export function formatJson(status: ClusterStatus): string {
+  const { snapshot, findings } = status;
+  const { clusterId, mode, election: { pause }, masters, workers, failovers } = snapshot;
+  return JSON.stringify({
+    isWell: isWell(status),
+    paused: pause ?? null,
+    clusterId,
+    highAvailability: mode,
+    leader: leaderJson(snapshot),
+    masters: masters.map(masterJson),
+    workers: workers === undefined ? null : {
+      registered: workers.registered,
+      hosts: workers.hosts,
+      others: [...workers.others].map(([host, registered]) => ({ host, registered })),
+    },
+    failovers: failovers ?? null,
+    files: actingLeader(snapshot)?.status.state?.files,
+    program: actingLeader(snapshot)?.status.program,
+    virtualIps: actingLeader(snapshot)?.status.virtualIps,
+    servers: snapshot.servers?.map(({ name, state }) => ({ name, state: stateName(state) })),
+    verdict: findings[0],
+    findings,
+    problems: isWell(status) ? [] : problemsJson(status),
+    notes: notesOf(snapshot),
+  });
+}
+
+/** A pause is shown as a warning, but the operator has asked for it, and maintenance scripts rely on exit code 0. */
+export function isWell({ problems }: ClusterStatus): boolean {
+  return problems.every(({ name }) => name === "paused");
+}
+
+function problemsJson({ snapshot, problems }: ClusterStatus): { kind: string; message: string }[] {
+  const all = problems.map(({ name, kind = name, sentence }) => ({ kind, message: sentence }));
+  if (snapshot.workers !== undefined || !snapshot.expectedWorkers) return all;
+  const message = "workers: no leader reports which are registered";
+  return [...all, { kind: "workers-unknown", message }];
+}
+
+/** The findings as `masterd doctor` prints them, without the advice. */
+export function problemLines({ findings }: ClusterStatus): string[] {
+  return findings.filter(({ severity }) => severity !== "ok")
+    .map(({ severity, sentence }) => `${severity}: ${sentence}`);
+}
+
+/** Facts that operators should know, although they are not problems. */
+export function notesOf(snapshot: ClusterSnapshot): string[] {
+  const { workers } = snapshot;
+  const idle = actingLeader(snapshot)?.status.command === null
+    ? [`the leader runs no command. ${ADD_COMMAND}`]
+    : [];
+  const assumptions = (workers?.hosts ?? []).filter(({ assumed }) => assumed.length > 0).map(
+    ({ host, assumed }) =>
+      `worker host ${host}: assumed to be the one that registered as ${assumed.join(", ")}, ` +
+      "a name that cannot be resolved here",
+  );
+  const sharing = sharingNote(snapshot);
+  return [...idle, ...(sharing === undefined ? [] : [sharing]), ...assumptions];
+}
+
+function serviceLine(snapshot: ClusterSnapshot): string[] {
+  const { program, virtualIps } = actingLeader(snapshot)?.status ?? {};
+  const parts = [
+    program && `program: ${program}`,
+    virtualIps && `virtual IP: ${virtualIps.join(", ")}`,
+  ].filter(Boolean);
+  return parts.length === 0 ? [] : [parts.join("; ")];
+}
+
+function serverTable(servers: readonly ServerSnapshot[], style: Style): string {
+  const rows = servers.map(({ name, state }) => [name, stateName(state)]);
+  return table(["ZOOKEEPER", "STATE"], rows, styledTitles(style));
+}
+
+function masterRow(master: MasterSnapshot): string[] {
+  const { name, answer } = master;
+  if (answer.kind !== "master") {
+    return [name, roleOf(answer), "-", "-", "-", "-", "-", "-", "-", remark(master)];
+  }
+  const { leader, node, role, connection, command } = answer.status;
+  const { epoch = null, leaseLeftMs = null } = role === "leader" ? leader ?? {} : {};
+  const lease = leaseLeftMs === null ? "-" : `${(leaseLeftMs / 1000).toFixed(1)} s`;
+  return [
+    ...[name, roleOf(answer), epoch ?? "-", lease, connection.kind, command?.kind ?? "-"],
+    ...[String(node.pid), node.version, memoryText(command?.memoryBytes), remark(master)],
+  ];
+}
+
+/** `120 MiB`. */
+function memoryText(bytes: number | undefined): string {
+  return bytes === undefined ? "-" : `${Math.round(bytes / 2 ** 20)} MiB`;
+}
+
+function remark({ expected, host, port, answer }: MasterSnapshot): string {
+  const remarks: string[] = [];
+  if (answer.kind === "foreign") remarks.push(answer.fact);
+  if (answer.kind === "unreachable") remarks.push(answer.cause);
+  if (expected === undefined) remarks.push("not in conf/masters");
+  else if (port !== undefined && expected.ports.length > 0 && !expected.ports.includes(port)) {
+    remarks.push(`port in conf/masters: ${expected.ports[0]}`);
+  }
+  if (answer.kind === "master" && answer.status.node.host.toLowerCase() !== host.toLowerCase()) {
+    remarks.push(`uses the host name ${answer.status.node.host}`);
+  }
+  return remarks.join("; ");
+}
+
+function roleOf(answer: MasterAnswer): string {
+  return answer.kind === "master" ? answer.status.role ?? "unknown" : answer.kind;
+}
+
+function workerTable({ hosts, others }: WorkerCount, style: Style): string {
+  const rows = hosts.map(({ host, expected, registered, assumed }) => [
+    host,
+    String(registered),
+    String(expected),
+    assumed.length === 0 ? "" : `as ${assumed.join(", ")}`,
+  ]);
+  const more = [...others].map(([host, registered]) => [
+    host,
+    String(registered),
+    "-",
+    "not in conf/workers",
+  ]);
+  const paint: Paint = (cell, { column, row }) => {
+    if (row < 0) return style.heading(cell);
+    const { registered, expected } = hosts[row] ?? { registered: 0, expected: 0 };
+    return column === 1 && registered < expected ? style.bad(cell) : cell;
+  };
+  return table(["WORKERS ON", "REGISTERED", "OF", ""], [...rows, ...more], paint);
+}
+
+function failoverTable(failovers: readonly Failover[], style: Style): string {
+  const rows = failovers.map(({ host, port, epoch, publishedAt, gapMs, cause }) => [
+    port === null ? host : formatHostPort({ host, port }),
+    epoch,
+    publishedAt,
+    gapMs === null ? "-" : `${Math.round(gapMs)} ms`,
+    cause,
+  ]);
+  return table(["LED BY", "EPOCH", "FROM", "GAP BEFORE", "CAUSE"], rows, styledTitles(style));
+}
+
+/** The leader and the number of workers, in one line. */
+export function summary(snapshot: ClusterSnapshot): string {
+  const { clusterId, expectedWorkers, workers } = snapshot;
+  const leader = actingLeader(snapshot);
+  const cluster = `cluster ${shortText(clusterId)}`;
+  if (leader === undefined) {
+    const published = publishedLeader(snapshot);
+    if (published === undefined) return `${cluster}: no leader was found`;
+    return published.isMasterd
+      ? `${cluster}: ${withEpoch(published)} is published as the leader, but does not confirm it`
+      : `${cluster}: a program other than masterd leads, at ${published.name}`;
+  }
+  const { name, status } = leader;
+  const registered = `${workers?.registered ?? 0} registered, ${expectedWorkers ?? 0} expected`;
+  const epoch = status.leader?.epoch;
+  const leads = `${name} leads${epoch ? ` (epoch ${epoch})` : ""}`;
+  return `${cluster}: ${leads}; workers: ${registered}`;
+}
+
+function filesLine({ count, bytes, saveAgeMs }: FilesStatus): string {
+  return `${counted(count, "file")} (${formatSize(bytes)}) saved ${
+    (saveAgeMs / 1000).toFixed(1)
+  } s ago`;
+}
+
+function leaderJson(snapshot: ClusterSnapshot) {
+  const acting = actingLeader(snapshot);
+  const published = snapshot.election.leader;
+  if (acting === undefined && published === undefined) return null;
+  const known = acting?.status.leader;
+  const { host, webuiPort, epoch } = published?.details ?? {};
+  return {
+    host: acting?.host ?? host ?? null,
+    port: acting?.port ?? webuiPort ?? null,
+    address: published?.address ?? known?.address ?? "",
+    leaderSessionId: published?.leaderSessionId ?? known?.leaderSessionId ?? null,
+    epoch: known?.epoch ?? (epoch === undefined ? null : String(epoch)),
+    leaseLeftMs: known?.leaseLeftMs ?? null,
+    isAnswering: acting !== undefined,
+  };
+}
+
+function masterJson(master: MasterSnapshot) {
+  const { host, port, isListed, isRegistered, answer } = master;
+  const place = { host, port: port ?? null, role: roleOf(answer) };
+  const facts = { isListed, isRegistered, remark: remark(master) || null };
+  if (answer.kind !== "master") return { ...place, epoch: null, ...facts };
+  const { role, leader, node, connection, command } = answer.status;
+  const { pid, version, startedAt, rpcPort } = node;
+  const isLeader = role === "leader";
+  return {
+    ...place,
+    epoch: isLeader ? leader?.epoch ?? null : null,
+    leaseLeftMs: isLeader ? leader?.leaseLeftMs ?? null : null,
+    pid,
+    version,
+    startedAt,
+    rpcPort,
+    connection: connection.kind,
+    command: command?.kind ?? null,
+    protection: command?.protection,
+    commandMemoryBytes: command?.memoryBytes,
+    ...facts,
+  };
+}

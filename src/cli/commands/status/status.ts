@@ -1,0 +1,89 @@
+import {
+  type ClusterStatus,
+  collectStatus,
+  waitUntilHealthy,
+} from "../../../diagnosis/cluster_status.ts";
+import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
+import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { loadFor } from "../../configuration_files.ts";
+import { UsageError } from "../../errors.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { formatJson, formatRoles, formatTables, isWell, notesOf, problemLines } from "./report.ts";
+import { styleFor } from "../../../base/text/style.ts";
+import { ProgressLine } from "../../screen.ts";
+import { showWaiting } from "./waiting.ts";
+import { watchCluster } from "./watching.ts";
+
+export const MAX_WAIT_SECONDS = 86_400;
+
+/** Prints the status of the whole cluster. */
+export async function status(options: Options, context: CommandContext): Promise<number> {
+  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS });
+  if (options.flag("watch") && (waitMs !== undefined || options.flag("roles"))) {
+    throw new UsageError("--watch cannot be combined with --wait or --roles");
+  }
+  const { configuration } = await loadFor(options, context);
+  using interruption = new Interruption();
+  const { signal } = interruption;
+  try {
+    await using cluster = await ClusterCollector.open(configuration, { signal });
+    if (options.flag("watch")) {
+      await watchCluster(cluster, { isJson: options.flag("json"), context, signal });
+      return interruption.exitCode ?? EXIT_OK;
+    }
+    const status = await collect(cluster, { waitMs, context, signal });
+    const code = exitCode(status, { waitMs, isForRoles: options.flag("roles") });
+    print(status, options, context);
+    const isQuiet = options.flag("json") || options.flag("roles") && code === EXIT_OK;
+    if (!isQuiet) printProblems(status, { waitMs, context });
+    return code;
+  } catch (error) {
+    return interruption.exitCodeFor(error, context);
+  }
+}
+
+async function collect(
+  cluster: ClusterCollector,
+  { waitMs, context, signal }: {
+    waitMs: number | undefined;
+    context: CommandContext;
+    signal: AbortSignal;
+  },
+): Promise<ClusterStatus> {
+  if (waitMs === undefined) return await collectStatus(cluster, { signal });
+  using line = new ProgressLine(context.terminal);
+  const onStatus = (status: ClusterStatus) => showWaiting(status, line);
+  return await waitUntilHealthy(cluster, { waitMs, onStatus, signal });
+}
+
+function print(status: ClusterStatus, options: Options, context: CommandContext): void {
+  if (options.flag("json")) context.print(formatJson(status));
+  else if (options.flag("roles")) context.print(formatRoles(status));
+  else {
+    context.print(formatTables(status, styleFor(context)));
+    for (const note of notesOf(status.snapshot)) context.printError(`masterd: note: ${note}`);
+  }
+}
+
+function printProblems(
+  status: ClusterStatus,
+  { waitMs, context }: { waitMs: number | undefined; context: CommandContext },
+): void {
+  for (const line of problemLines(status)) context.printError(`masterd: ${line}`);
+  if (waitMs === undefined || status.obstacles.length === 0) return;
+  context.printError(`masterd: there are still problems after ${waitMs / 1000} s`);
+}
+
+function exitCode(
+  status: ClusterStatus,
+  { waitMs, isForRoles }: { waitMs: number | undefined; isForRoles: boolean },
+): number {
+  const { snapshot, obstacles } = status;
+  if (isWell(status)) return EXIT_OK;
+  if (waitMs !== undefined) return obstacles.length === 0 ? EXIT_OK : EXIT_TRY_AGAIN;
+  if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
+  return isForRoles ? EXIT_OK : EXIT_FAILED;
+}

@@ -1,0 +1,81 @@
+import { switchoverTimeoutMs } from "../../../config/sections/command_configuration.ts";
+import { formatHostPort, parseHostPort } from "../../../config/values/host_port.ts";
+import {
+  planAndSwitchOver,
+  type PlannedSwitchover,
+} from "../../../election/switchover/operation/planned_switchover.ts";
+import type { LeaderInformation } from "../../../election/leadership.ts";
+import { MAX_SWITCHOVER_MS } from "../../../election/switchover/documents.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { loadFor } from "../../configuration_files.ts";
+import { UsageError } from "../../errors.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
+import { Interruption } from "../../interruption.ts";
+import type { Options } from "../../options.ts";
+import { rounded, switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+
+/** Transfers leadership to another master and prints the result in one line. */
+export async function switchover(options: Options, context: CommandContext): Promise<number> {
+  const maxSeconds = MAX_SWITCHOVER_MS / 1000;
+  const givenMs = options.durationMs("timeout", { maxSeconds });
+  const { configuration } = await loadFor(options, context);
+  const timeoutMs = givenMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
+  const to = targetOf(options, configuration.rest.port);
+  using interruption = new Interruption();
+  try {
+    const result = await planAndSwitchOver(configuration, {
+      to,
+      timeoutMs,
+      isForced: options.flag("force"),
+      onPlan: ({ from, target }) =>
+        context.printError(`switching over from ${from.participant} to ${target.participant}`),
+      signal: interruption.signal,
+    });
+    return report(result, timeoutMs, { isJson: options.flag("json"), context });
+  } catch (error) {
+    if (interruption.exitCode === undefined) throw error;
+    context.printError("masterd: interrupted: cancelling the switchover");
+    return interruption.exitCode;
+  }
+}
+
+/** The master in `--to` or in the operand, as `host:port`. */
+export function targetOf(options: Options, defaultPort: number): string | undefined {
+  const parse = (text: string) => formatHostPort(parseHostPort(text, { defaultPort }));
+  const [option, operand] = [options.parsed("to", parse), options.parsedOperand(parse)];
+  if (option === undefined || operand === undefined) return option ?? operand;
+  throw new UsageError(`the new leader is given twice: ${operand} and --to ${option}`);
+}
+
+function report(
+  result: PlannedSwitchover,
+  timeoutMs: number,
+  { isJson, context }: { isJson: boolean; context: CommandContext },
+): number {
+  const message = switchoverText(result, timeoutMs);
+  const isDone = result.kind === "switched" || result.kind === "leads-already";
+  if (isJson) context.print(toJson(result, message));
+  else if (isDone) context.print(message);
+  else context.printError(`masterd: ${message}`);
+  if (isDone) return EXIT_OK;
+  return result.kind === "refused" ? EXIT_FAILED : EXIT_NOT_COMPLETED;
+}
+
+function toJson(result: PlannedSwitchover, message: string): string {
+  const { kind: outcome } = result;
+  const from = "plan" in result ? result.plan.leader : undefined;
+  const leader = "leader" in result ? result.leader : undefined;
+  return JSON.stringify({
+    outcome,
+    message,
+    from: from && described(from),
+    leader: leader && described(leader),
+    gapMs: "gapMs" in result ? rounded(result.gapMs) : undefined,
+    wasKilled: "wasKilled" in result ? result.wasKilled : undefined,
+    totalMs: "totalMs" in result ? rounded(result.totalMs) : undefined,
+  });
+}
+
+function described({ address, leaderSessionId, details }: LeaderInformation) {
+  return { address, leaderSessionId, epoch: details ? String(details.epoch) : null };
+}

@@ -1,0 +1,167 @@
+import { join } from "node:path";
+import { completeZooCfg, type DataDirectories } from "../../../config/zoo_cfg/apache_server.ts";
+import { formatProblem, type Problem } from "../../../config/config_error.ts";
+import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
+import { resolveEmbeddedZooCfg } from "../../../config/zoo_cfg/embedded_server.ts";
+import { parseServerChoice } from "../../../config/values/zookeeper_server.ts";
+import { parseJavaProperties } from "../../../config/zoo_cfg/java_properties.ts";
+import { JAAS_FILE_KEY } from "../../../config/zoo_cfg/known_settings.ts";
+import { clientListener, findZooServer, type ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
+import { isWildcard } from "../../../config/values/locality.ts";
+import { reviewZooCfg } from "../../../config/zoo_cfg/warnings.ts";
+import { withoutOwnLoopback } from "../../../config/zoo_cfg/etc_hosts.ts";
+import { readEtcHosts } from "../../../config/local_host.ts";
+import {
+  claimDataDirectory,
+  isOwnDirectory,
+  replaceFile,
+} from "../../../zookeeper/server/startup/data_directory.ts";
+import { checkSecurityFiles } from "../../../zookeeper/server/startup/security.ts";
+import { chooseServer, type ServerKind } from "../../../zookeeper/server/startup/server_choice.ts";
+import { refuseEmbeddedData } from "../../../zookeeper/server/startup/embedded_directory.ts";
+import type { ApacheServer, Readiness } from "../../../hosts/daemons/apache_zookeeper.ts";
+import { findDirectories } from "../../configuration_files.ts";
+import { EXIT_OK } from "../../exit_code.ts";
+import type { Options } from "../../options.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { UsageError } from "../../errors.ts";
+import {
+  dataDirectoriesOf,
+  embeddedDirectoriesOf,
+  reportDefaultDirectory,
+  warnOfDirectory,
+} from "../zookeeper/directories.ts";
+
+/** The setting for servers with several addresses. */
+const MULTI_ADDRESS = "multiAddress.enabled";
+
+/** Prints the complete configuration of a ZooKeeper server or one of its settings, or prepares its start. */
+export async function zooCfg(options: Options, context: CommandContext): Promise<number> {
+  const { confDir, homeDir } = findDirectories(options, context);
+  const peerId = options.integer("peer-id", 255);
+  const wanted = options.text("server");
+  if (peerId === undefined && wanted === undefined) {
+    throw new UsageError("--peer-id N is missing: the N of server.N");
+  }
+  if (peerId !== undefined && options.flag("install")) {
+    for (const line of describe(await prepareServer(options, context))) context.print(line);
+    return EXIT_OK;
+  }
+  const parsed = await loadZooCfg(confDir, { homeDir });
+  const server = wanted === undefined ? "apache" : await serverOf(parsed, wanted, context);
+  if (peerId === undefined) {
+    context.print(server);
+  } else {
+    const directories = await dataDirectoriesOf(parsed, { peerId, homeDir, isInstalled: false });
+    const completed = completeForHost(parsed, { peerId, ...directories });
+    const field = options.text("field");
+    context.print(field === undefined ? completed.trimEnd() : settingOf(completed, field));
+  }
+  return EXIT_OK;
+}
+
+/** Prepares the start of the server in `--peer-id` on this host. Fails if its data directory belongs to another one. */
+export async function prepareServer(
+  options: Options,
+  context: CommandContext,
+): Promise<ApacheServer | "embedded"> {
+  const { confDir, homeDir } = findDirectories(options, context);
+  const target = { peerId: options.integer("peer-id", 255)!, homeDir, context };
+  const parsed = await loadZooCfg(confDir, { homeDir });
+  const server = await serverOf(parsed, options.text("server") ?? "apache", context);
+  if (server === "apache") return await install(parsed, target);
+  await checkEmbedded(parsed, target);
+  return server;
+}
+
+function describe(server: ApacheServer | "embedded"): string[] {
+  // The embedded server creates the ready file, like all daemons.
+  if (server === "embedded") return ["server\tembedded"];
+  const { host, port, question = "-", answer = "-" } = server.readiness;
+  return [
+    `config_file\t${server.configFile}`,
+    `ready_address\t${host}/${port}`,
+    `ready_question\t${question}`,
+    `ready_answer\t${answer}`,
+    ...server.javaOptions.map((option) => `java_option\t${option}`),
+  ];
+}
+
+function completeForHost(zooCfg: ZooCfg, server: DataDirectories & { peerId: number }): string {
+  return completeZooCfg(
+    withoutOwnLoopback(zooCfg, { ...server, etcHosts: readEtcHosts() }),
+    server,
+  );
+}
+
+async function serverOf(
+  { servers }: ZooCfg,
+  wanted: string,
+  { environment }: CommandContext,
+): Promise<ServerKind> {
+  return await chooseServer(parseServerChoice(wanted), {
+    serverCount: servers.length,
+    zookeeperHome: environment.ZOOKEEPER_HOME,
+  });
+}
+
+/** Reports problems that the server would write only to its log. The server reserves its data directory itself. */
+async function checkEmbedded(
+  zooCfg: ZooCfg,
+  { peerId, homeDir, context }: { peerId: number; homeDir: string; context: CommandContext },
+): Promise<void> {
+  const { warnings, ...embedded } = resolveEmbeddedZooCfg(zooCfg, peerId);
+  checkSecurityFiles(embedded, zooCfg.file);
+  warn([...reviewZooCfg(zooCfg), ...warnings], context);
+  const { dataDir } = await embeddedDirectoriesOf(zooCfg, { peerId, homeDir }, context);
+  if (!await isOwnDirectory(dataDir, peerId)) {
+    reportDefaultDirectory(zooCfg, { peerId, dataDir }, context);
+  }
+}
+
+function warn(problems: readonly Problem[], context: CommandContext): void {
+  for (const problem of problems) context.printError(`warning: ${formatProblem(problem)}`);
+}
+
+async function install(
+  zooCfg: ZooCfg,
+  { peerId, homeDir, context }: { peerId: number; homeDir: string; context: CommandContext },
+): Promise<ApacheServer> {
+  const directories = await dataDirectoriesOf(zooCfg, { peerId, homeDir, isInstalled: true });
+  const { dataDir, dataLogDir } = directories;
+  const completed = completeForHost(zooCfg, { peerId, ...directories });
+  warn(reviewZooCfg(zooCfg), context);
+  warnOfDirectory(zooCfg, { homeDir, dataDir }, context);
+  await refuseEmbeddedData(dataDir);
+  const { printError } = context;
+  const isNew = await claimDataDirectory(dataDir, peerId, printError);
+  if (dataLogDir !== undefined) await claimDataDirectory(dataLogDir, peerId, printError);
+  if (isNew) reportDefaultDirectory(zooCfg, { peerId, dataDir }, context);
+  const configFile = join(dataDir, "masterd-zoo.cfg");
+  await replaceFile(configFile, completed);
+  // In the file, this setting has no effect on the servers, because ZooKeeper parses them first.
+  const isMultiAddress = zooCfg.settings.get(MULTI_ADDRESS)?.toLowerCase() === "true";
+  const javaOptions = isMultiAddress ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
+  const jaasFile = zooCfg.settings.get(JAAS_FILE_KEY);
+  if (jaasFile !== undefined) javaOptions.push(`-D${JAAS_FILE_KEY}=${jaasFile}`);
+  return { configFile, javaOptions, readiness: readiness(zooCfg, peerId) };
+}
+
+// How the start script checks that the server is ready: with srvr, or for TLS only with a connection. A server that
+// has to wait for others cannot answer with its version yet.
+function readiness(zooCfg: ZooCfg, peerId: number): Readiness {
+  const plain = clientListener(zooCfg, findZooServer(zooCfg, peerId));
+  const { host, port } = plain ?? zooCfg.secureClient!;
+  const address = host === undefined || isWildcard(host) ? "localhost" : host;
+  if (plain === undefined) return { host: address, port };
+  const answer = zooCfg.servers.length <= 1 ? "Zookeeper version" : undefined;
+  return { host: address, port, question: "srvr", answer };
+}
+
+function settingOf(completed: string, field: string): string {
+  const settings = new Map(parseJavaProperties(completed).map(({ key, value }) => [key, value]));
+  const value = settings.get(field);
+  if (value !== undefined) return value;
+  const names = [...settings.keys()].join(", ");
+  throw new UsageError(`--field ${field} is not a setting of the file: it contains ${names}`);
+}

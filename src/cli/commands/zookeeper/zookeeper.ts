@@ -1,0 +1,59 @@
+import type { Problem } from "../../../config/config_error.ts";
+import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
+import {
+  type EmbeddedZooCfg,
+  resolveEmbeddedZooCfg,
+} from "../../../config/zoo_cfg/embedded_server.ts";
+import { reviewZooCfg } from "../../../config/zoo_cfg/warnings.ts";
+import { checkServerSecrets } from "../../../diagnosis/preflight/zookeeper_secrets.ts";
+import { claimDataDirectory } from "../../../zookeeper/server/startup/data_directory.ts";
+import { checkSecurityFiles } from "../../../zookeeper/server/startup/security.ts";
+import { runZooKeeperServer } from "../../../zookeeper/server/startup/zookeeper_server.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import type { Options } from "../../options.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { embeddedDirectoriesOf, reportDefaultDirectory } from "./directories.ts";
+import { runDaemonProcess } from "../../daemon.ts";
+
+const DEFAULT_PEER_ID = 0;
+
+/** Runs the embedded ZooKeeper server until it stops. */
+export async function zookeeper(options: Options, context: CommandContext): Promise<number> {
+  const { zooCfg, zooWarnings, directory } = await prepare(options, context);
+  context.limitTo?.({ serverSasl: zooCfg.sasl !== undefined });
+  const { configuration, warnings } = await loadFor(options, context);
+  const krb5Conf = configuration.kerberos.login?.krb5Conf;
+  const start = {
+    configuration,
+    warnings: [...warnings, ...zooWarnings],
+    facts: { dataDirectory: directory },
+  };
+  return await runDaemonProcess(
+    "zookeeper",
+    start,
+    context,
+    (daemon) => (signal) => runZooKeeperServer({ ...daemon, zooCfg, directory, krb5Conf }, signal),
+  );
+}
+
+/** Reserves the data directory for this server. Errors in zoo.cfg are reported first. */
+async function prepare(
+  options: Options,
+  context: CommandContext,
+): Promise<{ zooCfg: EmbeddedZooCfg; zooWarnings: readonly Problem[]; directory: string }> {
+  const { confDir, homeDir } = findDirectories(options, context);
+  const parsed = await loadZooCfg(confDir, { homeDir });
+  const wantedId = options.integer("peer-id", 255);
+  const zooCfg = resolveEmbeddedZooCfg(parsed, wantedId);
+  checkSecurityFiles(zooCfg, parsed.file);
+  const peerId = wantedId ?? parsed.servers[0]?.id ?? DEFAULT_PEER_ID;
+  const { dataDir, directory } = await embeddedDirectoriesOf(parsed, { peerId, homeDir }, context);
+  const isNew = await claimDataDirectory(dataDir, peerId, context.printError);
+  if (isNew) reportDefaultDirectory(parsed, { peerId, dataDir }, context);
+  const ofSecrets = await checkServerSecrets(parsed, confDir);
+  return {
+    zooCfg,
+    zooWarnings: [...reviewZooCfg(parsed), ...zooCfg.warnings, ...ofSecrets],
+    directory,
+  };
+}

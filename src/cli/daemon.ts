@@ -1,0 +1,111 @@
+import { runTogether, type Service } from "../base/async/run_together.ts";
+import { formatProblem, type Problem } from "../config/config_error.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { DaemonLog } from "../base/log/daemon_log.ts";
+import { requireLease } from "../diagnosis/preflight/lease_check.ts";
+import { runUntilStopped } from "../os/lifetime.ts";
+import { missingCommand } from "../diagnosis/preflight/missing_command.ts";
+import { checkProtection } from "../diagnosis/preflight/security_warnings.ts";
+import { reviewConfiguration } from "../diagnosis/preflight/start_review.ts";
+import { warnOfProcessOne } from "../os/process_one.ts";
+import { ServiceManager } from "../os/systemd/service_manager.ts";
+import { VERSION } from "../base/version.ts";
+import { createLogger, type Fields, type Logger } from "../base/log/logger.ts";
+import { findDirectories, loadFor } from "./configuration_files.ts";
+import type { Options } from "./options.ts";
+import type { CommandContext } from "./command_context.ts";
+
+export interface DaemonContext {
+  configuration: Configuration;
+  logger: Logger;
+  /** Notifies the script that started the process, if there is one. */
+  ready: (line: string) => Promise<void>;
+  serviceManager: ServiceManager;
+}
+
+/** Loads the configuration and runs a master or a worker until it stops; returns the exit code. */
+export async function runDaemon(
+  name: "jobmanager" | "taskmanager",
+  options: Options,
+  context: CommandContext,
+  daemon: (context: DaemonContext) => Service | Promise<Service>,
+): Promise<number> {
+  const loaded = await loadFor(options, context);
+  requireLease(loaded);
+  const isMaster = name === "jobmanager";
+  const { mode, clusterId } = loaded.configuration.highAvailability;
+  const start = {
+    ...loaded,
+    warnings: [
+      ...loaded.warnings,
+      ...checkProtection(loaded),
+      ...(isMaster ? missingCommand(loaded) : []),
+    ],
+    facts: { mode: mode.kind, clusterId },
+  };
+  return await runDaemonProcess(name, start, context, async (daemonContext) => {
+    const review = reviewConfiguration(loaded, {
+      ...findDirectories(options, context),
+      zookeeperHome: context.environment.ZOOKEEPER_HOME,
+      isMaster,
+      logger: daemonContext.logger,
+    });
+    const service = await daemon(daemonContext);
+    return (signal) => runTogether([service, review], signal);
+  });
+}
+
+/** The configuration of a daemon, and what it logs at startup. */
+export interface DaemonStart {
+  configuration: Configuration;
+  warnings: readonly Problem[];
+  /** Fields for the first line of the log. */
+  facts?: Fields;
+}
+
+/** Runs a daemon until it stops; returns the exit code. */
+export async function runDaemonProcess(
+  name: string,
+  start: DaemonStart,
+  context: CommandContext,
+  daemon: (context: DaemonContext) => Service | Promise<Service>,
+): Promise<number> {
+  const { configuration } = start;
+  const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
+  using log = new DaemonLog(logFile);
+  const logger = createLogger(name, { level: configuration.env.logLevel, write: log.write });
+  await using serviceManager = new ServiceManager(context.environment, logger);
+  const service = await daemon({
+    configuration,
+    logger,
+    ready: async (line) => {
+      if (readyFile) await writeReadyFile(readyFile, line);
+    },
+    serviceManager,
+  });
+  logStart(start, logger);
+  const { shutdownTimeoutMs } = configuration;
+  const services = [service];
+  if (logFile) services.push((signal) => log.follow(signal));
+  return await runUntilStopped((signal) => runTogether(services, signal), {
+    shutdownTimeoutMs,
+    logger,
+    exit: (code) => context.exit(code),
+    onStopping: () => serviceManager.stopping({ withinMs: shutdownTimeoutMs }),
+  });
+}
+
+function logStart({ warnings, facts }: DaemonStart, logger: Logger): void {
+  logger.info("starting", { version: VERSION, pid: Deno.pid, ...facts });
+  warnOfProcessOne(logger);
+  for (const warning of warnings) {
+    logger.warn("doubtful configuration", { problem: formatProblem(warning) });
+  }
+}
+
+/** Tells the start script that the daemon is ready. The file is renamed, so the script never reads a part. */
+export async function writeReadyFile(path: string, line: string): Promise<void> {
+  const temporary = `${path}.${crypto.randomUUID()}`;
+  await Deno.writeTextFile(temporary, `${line}\n`, { createNew: true });
+  await Deno.rename(temporary, path);
+}

@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import {
+  diagnosisJson,
+  formatDiagnosis,
+  isWell,
+} from "../../../../../src/cli/commands/doctor/report.ts";
+import { COLORED, PLAIN } from "../../../../../src/base/text/style.ts";
+import type { Finding, Severity } from "../../../../../src/diagnosis/rules/finding.ts";
+import { cluster } from "../../../diagnosis/snapshots.ts";
+
+function finding(severity: Severity, advice: string | null = "do it"): Finding {
+  return { name: `a-${severity}`, severity, sentence: `it is ${severity}`, advice };
+}
+
+const ILL = {
+  snapshot: cluster(),
+  findings: [finding("critical"), finding("warning", null)],
+  candidate: finding("ok", null),
+};
+
+Deno.test("formatDiagnosis() prints the candidate first, then each finding with advice", () => {
+  assert.equal(
+    formatDiagnosis(ILL, PLAIN),
+    "ok: it is ok\ncritical: it is critical\n  what to do: do it\nwarning: it is warning",
+  );
+  const colored = formatDiagnosis(ILL, COLORED);
+  assert.ok(colored.includes(`${COLORED.bad("critical")}: it is critical`));
+});
+
+Deno.test("isWell() is true only without problems, including those of the named master", () => {
+  const well = { snapshot: cluster(), findings: [finding("ok")], candidate: undefined };
+  assert.ok(isWell(well));
+  assert.ok(!isWell(ILL));
+  assert.ok(!isWell({ ...well, candidate: finding("warning") }));
+});
+
+Deno.test("diagnosisJson() contains the verdict, all findings and the facts", () => {
+  const { isWell, verdict: first, findings, prospect, facts } = JSON.parse(diagnosisJson(ILL));
+  assert.deepEqual([isWell, first, findings.length], [false, ILL.findings[0], 2]);
+  assert.deepEqual([prospect, facts.clusterId], [ILL.candidate, "/cluster_one"]);
+});
