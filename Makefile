@@ -13,20 +13,20 @@ stop: ## Stops the cluster, and ZooKeeper if this installation started it
 	@tools/run.sh stop
 
 test: ## Runs all tests, with real ZooKeeper servers; checks format, lint and types
-	@tools/test.sh
+	@tools/test/suite.sh
 
 check: ## Runs the fast tests, which need no Java
-	@tools/test.sh --fast
+	@tools/test/suite.sh --fast
 
 interop: ## Tests with Kazoo, Curator and Apache's clients, on Apache's server and the embedded one
-	@tools/interop.sh
+	@tools/test/interop.sh
 
 interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; needs Maven, a JDK, Go, Node and Python
-	@tools/interop_extra_hdfs.sh
-	@tools/interop_extra_s3.sh
-	@tools/interop_extra_zookeeper.sh
-	@tools/interop_extra_secure.sh
-	@tools/interop_extra_programs.sh
+	@tools/test/interop_extra_hdfs.sh
+	@tools/test/interop_extra_s3.sh
+	@tools/test/interop_extra_zookeeper.sh
+	@tools/test/interop_extra_secure.sh
+	@tools/test/interop_extra_programs.sh
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes several hours
 	@tools/faults.sh simulation --hours 1000
@@ -39,36 +39,36 @@ bench: build ## Compares with other ZooKeeper clients and Apache's server
 	@tools/bench.sh
 
 build: ## Builds the binary dist/masterd
-	@tools/build.sh
+	@tools/build/binary.sh
 
 launcher: ## Builds dist/package/masterd, which runs on the supported Deno like the packages
-	@tools/launcher.sh
+	@tools/build/launcher.sh
 
 dist: ## Builds the tarballs for hosts, dist/masterd-VERSION-linux-*.tar.gz
-	@tools/dist.sh
+	@tools/build/dist.sh
 
 packages: ## Builds .deb, .rpm and npm packages in dist; SIGNING_KEY=FILE signs their checksums
-	@tools/packages.sh
+	@tools/build/packages.sh
 
 test-packages: ## Installs, upgrades and removes the packages in Debian 12 with systemd; needs root
 	@tests/packages/run.sh
 
 notices: ## Generates third_party after a change of Deno or a dependency; needs cargo
-	@tools/deno.sh run --allow-all tools/notices.ts $$(tools/runtime.sh --version) 2.6.10
+	@tools/deno.sh run --allow-all tools/build/notices.ts $$(tools/runtime.sh --version) 2.6.10
 
 newest: ## Checks types and runs the unit tests with the newest Deno
-	@tools/newest.sh
+	@tools/test/newest.sh
 
 manual: ## Generates the man page and the table of configuration keys
-	@tools/deno.sh run --allow-all --no-check tools/manual.ts
+	@tools/deno.sh run --allow-all --no-check tools/docs/manual.ts
 
 pictures: ## Generates the pictures of the web page in docs/pictures; needs Chromium
 	@tools/apt.sh chromium=chromium
 	@mkdir -p docs/pictures
-	@tools/deno.sh run --no-check --allow-all tools/pictures.ts docs/pictures
+	@tools/deno.sh run --no-check --allow-all tools/docs/pictures.ts docs/pictures
 
 recording: build ## Records docs/failover.md: a cluster and its failover on a terminal
-	@tools/recording.sh
+	@tools/docs/recording.sh
 
 fmt: ## Formats the sources
 	@tools/deno.sh fmt

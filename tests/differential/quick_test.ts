@@ -4,7 +4,7 @@ import { servers } from "./servers.ts";
 const OPERATIONS = 1000;
 const REDUCTION_LIMIT_MS = 30_000;
 
-// tools/differential.sh tries random seeds.
+// tools/test/differential.sh tries random seeds.
 for (const seed of [1, 2]) {
   Deno.test(`the embedded server answers like Apache ZooKeeper: seed ${seed}`, async () => {
     await run({

@@ -23,7 +23,9 @@ export class HdfsCluster implements AsyncDisposable {
     { properties = {}, krb5Conf, resources = "." }: HdfsClusterOptions = {},
   ): Promise<HdfsCluster> {
     const jars = Deno.env.get("MASTERD_HADOOP_JARS");
-    if (!jars) throw new Error("MASTERD_HADOOP_JARS is not set: run tools/interop_extra_hdfs.sh");
+    if (!jars) {
+      throw new Error("MASTERD_HADOOP_JARS is not set: run tools/test/interop_extra_hdfs.sh");
+    }
     const directory = await Deno.makeTempDir({ prefix: "masterd-hdfs-" });
     const program = new URL("./java/HdfsCluster.java", import.meta.url).pathname;
     const process = TestProcess.start(findJava(), {

@@ -6,11 +6,13 @@ import { outputLines, serveRequests } from "../interop/requests.ts";
 
 const LEAST_LINES = 20;
 
-/** The directory where tools/interop_extra_zookeeper.sh installed the package. */
+/** The directory where tools/test/interop_extra_zookeeper.sh installed the package. */
 function packageDirectory(): string {
   const directory = Deno.env.get("MASTERD_TEST_NATIVE_CLIENT");
   if (directory !== undefined) return directory;
-  throw new Error("MASTERD_TEST_NATIVE_CLIENT: start this with tools/interop_extra_zookeeper.sh");
+  throw new Error(
+    "MASTERD_TEST_NATIVE_CLIENT: start this with tools/test/interop_extra_zookeeper.sh",
+  );
 }
 
 async function transcript(program: string, kind: ZooKeeperKind): Promise<string[]> {

@@ -17,8 +17,8 @@ trap 'shut_down; rm -rf --one-file-system -- "${work}"' EXIT
 
 # The second build has a later release number.
 build_packages() {
-  SOURCE_DATE_EPOCH=1700000000 tools/packages.sh "${work}/files/old" "${HOSTTYPE}"
-  tools/packages.sh "${work}/files/new" "${HOSTTYPE}"
+  SOURCE_DATE_EPOCH=1700000000 tools/build/packages.sh "${work}/files/old" "${HOSTTYPE}"
+  tools/build/packages.sh "${work}/files/new" "${HOSTTYPE}"
   git clone --quiet . "${work}/files/clone"
   cp tests/packages/lifecycle.sh tests/example/probes.sh "${certificates}" "${work}/files"
 }

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { run } from "./installation.ts";
 
-const script = join(import.meta.dirname!, "..", "..", "tools", "build_facts.sh");
+const script = join(import.meta.dirname!, "..", "..", "tools/build/build_facts.sh");
 
 /** A directory with the script and a source file. */
 class Directory implements AsyncDisposable {
@@ -12,8 +12,8 @@ class Directory implements AsyncDisposable {
 
   static async create(): Promise<Directory> {
     const directory = new Directory(await mkdtemp(join(tmpdir(), "masterd-facts-")));
-    await mkdir(join(directory.path, "tools"));
-    await cp(script, join(directory.path, "tools/build_facts.sh"));
+    await mkdir(join(directory.path, "tools/build"), { recursive: true });
+    await cp(script, join(directory.path, "tools/build/build_facts.sh"));
     await writeFile(join(directory.path, "main.ts"), "");
     return directory;
   }
@@ -33,7 +33,7 @@ class Directory implements AsyncDisposable {
   }
 
   async facts(environment: Record<string, string> = {}): Promise<string> {
-    const outcome = await run(join(this.path, "tools/build_facts.sh"), [], { environment });
+    const outcome = await run(join(this.path, "tools/build/build_facts.sh"), [], { environment });
     assert.deepEqual([outcome.code, outcome.errors, outcome.lines.length], [0, "", 1]);
     return outcome.lines[0]!;
   }

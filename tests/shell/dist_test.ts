@@ -22,7 +22,7 @@ output=dist/masterd
 cp binary "\${output}"
 `;
 
-/** A clone with the real tools/dist.sh, bin and conf, and a binary newer than its sources. */
+/** A clone with the real tools/build/dist.sh, bin and conf, and a binary newer than its sources. */
 class Clone implements AsyncDisposable {
   private constructor(readonly directory: string) {}
 
@@ -33,11 +33,11 @@ class Clone implements AsyncDisposable {
         "bin",
         "conf",
         "docs",
-        "tools/dist.sh",
+        "tools/build/dist.sh",
         "tools/apt.sh",
-        "tools/checksums.sh",
+        "tools/build/checksums.sh",
         "tools/runtime.sh",
-        "tools/package",
+        "tools/build/package",
         "README.md",
       ]
     ) {
@@ -49,12 +49,12 @@ class Clone implements AsyncDisposable {
     await clone.write("deno.json", JSON.stringify({ version: "1.2.3", lock: true }, undefined, 2));
     await clone.write("tools/deno.sh", '#!/bin/bash\necho "SBOM of ${*: -1}"\n', 0o755);
     await clone.write(
-      "tools/launcher.sh",
+      "tools/build/launcher.sh",
       '#!/bin/sh\nmkdir "$1"; echo "launcher for $2" >"$1/masterd"\n',
       0o755,
     );
-    await clone.write("tools/build.sh", BUILD, 0o755);
-    await clone.write("tools/build_facts.sh", `#!/bin/sh\necho "${FACTS}"\n`, 0o755);
+    await clone.write("tools/build/binary.sh", BUILD, 0o755);
+    await clone.write("tools/build/build_facts.sh", `#!/bin/sh\necho "${FACTS}"\n`, 0o755);
     await clone.write("fake/uname", '#!/bin/sh\necho "${MACHINE-x86_64}"\n', 0o755);
     await clone.write("CHANGELOG.md", "");
     await clone.write("LICENSE", "");
@@ -90,10 +90,10 @@ class Clone implements AsyncDisposable {
     assert.equal(outcome.code, 0, outcome.errors);
   }
 
-  /** Runs tools/dist.sh with a umask and a machine architecture. */
+  /** Runs tools/build/dist.sh with a umask and a machine architecture. */
   pack(environment: Record<string, string> = {}, umask = "022"): Promise<Outcome> {
     const path = `${this.path("fake")}:${Deno.env.get("PATH")}`;
-    const args = ["-c", `umask ${umask} && exec "$0"`, this.path("tools/dist.sh")];
+    const args = ["-c", `umask ${umask} && exec "$0"`, this.path("tools/build/dist.sh")];
     return run("bash", args, { environment: { PATH: path, ...environment } });
   }
 

@@ -29,7 +29,7 @@ function succeeded({ code, lines, errors }: Outcome): string {
 /** Installs the launcher as npm does, and returns the directory of its files. */
 async function install(project: string): Promise<string> {
   const directory = join(project, "node_modules/masterd/dist/npm");
-  await using build = TestProcess.start(join(repository, "tools/launcher.sh"), {
+  await using build = TestProcess.start(join(repository, "tools/build/launcher.sh"), {
     args: [directory, "none"],
   });
   assert.equal((await build.ends()).code, 0, build.text);

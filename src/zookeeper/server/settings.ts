@@ -42,7 +42,7 @@ export interface ServerSettings {
   readonly areTtlNodesAllowed: boolean;
 }
 
-// The binary has a heap of 1,000 MB (tools/build.sh). If the nodes outgrew it, the server would
+// The binary has a heap of 1,000 MB (tools/build/binary.sh). If the nodes outgrew it, the server would
 // crash, and crash again at each start, so that nobody could delete them.
 const MAX_TREE_BYTES = 750_000_000;
 

@@ -2,7 +2,7 @@ export { fromFileUrl };
 
 const root = new URL("../../../", import.meta.url);
 
-/** The entry point of masterd: its source, or the bundle created by tools/test.sh. */
+/** The entry point of masterd: its source, or the bundle created by tools/test/suite.sh. */
 export const main = new URL(Deno.env.get("MASTERD_MAIN") ?? "main.ts", root);
 
 /** The permissions of the built program. */

@@ -15,8 +15,8 @@ class Clone implements AsyncDisposable {
 
   static async create(pathDeno: string): Promise<Clone> {
     const clone = new Clone(await Deno.makeTempDir({ prefix: "masterd tools " }));
-    await Deno.mkdir(`${clone.directory}/tools`);
-    for (const name of ["deno.sh", "denort.sh", "apt.sh"]) {
+    await Deno.mkdir(`${clone.directory}/tools/build`, { recursive: true });
+    for (const name of ["deno.sh", "build/denort.sh", "apt.sh"]) {
       await Deno.copyFile(`${TOOLS}${name}`, `${clone.directory}/tools/${name}`);
     }
     const runtime = RUNTIME_SH.replace(/[0-9a-f]{64}/g, sha256("#!/bin/sh\necho pinned\n"));
@@ -98,7 +98,7 @@ Deno.test("denort.sh distinguishes an unavailable, a damaged and a valid base", 
   await clone.write("bin/curl", 'shift $(($# - 2)); cp "$2" "$1"');
   await clone.write("bin/unzip", 'cp "$2" "$5/$3"');
   const archive = `mirror/v${SUPPORTED}/denort-aarch64-unknown-linux-gnu.zip`;
-  const exitCode = async () => (await clone.call("denort.sh", ["aarch64"])).code;
+  const exitCode = async () => (await clone.call("build/denort.sh", ["aarch64"])).code;
   await clone.write(archive, "damaged");
   assert.equal(await exitCode(), 69);
   await Deno.writeTextFile(

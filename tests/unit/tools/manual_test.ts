@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import * as exitCodes from "../../../src/cli/exit_code.ts";
 import { flatCommands } from "../../../src/cli/command.ts";
 import { LISTED_COMMANDS } from "../../../src/cli/commands.ts";
-import { manual } from "../../../tools/manual.ts";
-import { manPage } from "../../../tools/manual/man_page.ts";
-import { EXIT_CODES } from "../../../tools/manual/reference.ts";
+import { manual } from "../../../tools/docs/manual.ts";
+import { manPage } from "../../../tools/docs/manual/man_page.ts";
+import { EXIT_CODES } from "../../../tools/docs/manual/reference.ts";
 
 Deno.test("the generated pages of docs are up to date", async () => {
   for (const { file, actual, expected } of await manual()) {

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import manifest from "../../../package.json" with { type: "json" };
 import { VERSION } from "../../../src/base/version.ts";
-import { readComponents } from "../../../tools/notices/components.ts";
-import { formatNotices } from "../../../tools/notices/format.ts";
-import { npmComponents } from "../../../tools/notices/sources.ts";
+import { readComponents } from "../../../tools/build/notices/components.ts";
+import { formatNotices } from "../../../tools/build/notices/format.ts";
+import { npmComponents } from "../../../tools/build/notices/sources.ts";
 
 const RUNTIME_SH = await Deno.readTextFile(new URL("../../../tools/runtime.sh", import.meta.url));
 const SUPPORTED = /SUPPORTED=(\S+)/.exec(RUNTIME_SH)![1]!;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { isGone } from "../../faults/process_tree.ts";
 import { until } from "../../support/until.ts";
 
-const STAGES = new URL("../../../tools/stages.sh", import.meta.url).pathname;
+const STAGES = new URL("../../../tools/test/stages.sh", import.meta.url).pathname;
 
 async function run(stages: string): Promise<{ code: number; lines: string[] }> {
   const script = `set -euo pipefail; source "${STAGES}"; ${stages}; summary`;

@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# Prints the Deno flags that the binary and the launcher have in common, one per line.
+set -euo pipefail
+
+"$(dirname -- "${BASH_SOURCE[0]}")/../permissions.sh"
+# A failover runs much code for the first time. Compiling it at startup makes failovers a fifth faster, for 2 MB.
+echo --v8-flags=--max-semi-space-size=1,--max-old-space-size=1000,--no-lazy,--no-flush-bytecode

@@ -1,0 +1,69 @@
+import type { Key } from "../../../src/config/key.ts";
+
+/** The sections of the reference. A key belongs to the first section with a matching prefix. */
+const SECTIONS: readonly (readonly [title: string, prefixes: readonly string[]])[] = [
+  ["High availability and ZooKeeper", ["high-availability", "masterd.zookeeper."]],
+  ["Commands of leaders and workers", [
+    "masterd.jobmanager.",
+    "masterd.taskmanager.",
+    "masterd.command.",
+  ]],
+  ["State", ["masterd.state."]],
+  ["Storage", ["masterd.storage.", "s3.", "env.hadoop."]],
+  ["Addresses and ports", ["jobmanager.", "rest."]],
+  ["Workers", ["taskmanager.", "heartbeat.", "cluster.registration."]],
+  ["Scripts, logs and other settings", [""]],
+];
+
+const LINE_WIDTH = 100;
+
+/** Describes all keys in Markdown, formatted as by `deno fmt`. */
+export function keyReference(keys: readonly Key<unknown>[]): string {
+  return SECTIONS.flatMap(([title], section) => {
+    const own = keys.filter(({ name }) => sectionOf(name) === section);
+    return own.length === 0 ? [] : [`## ${title}\n\n${own.map(describeKey).join("\n")}`];
+  }).join("\n\n");
+}
+
+function sectionOf(name: string): number {
+  return SECTIONS.findIndex(([, prefixes]) => prefixes.some((prefix) => name.startsWith(prefix)));
+}
+
+function describeKey(key: Key<unknown>): string {
+  const { description, otherNames = [], oldNames = [], environment, fallbacks = [] } = key;
+  return wrapItem([
+    `- \`${key.name}\`: ${description}`,
+    ...(key.default === undefined ? [] : [`Default: ${code(key.default)}.`]),
+    ...(fallbacks.length === 0
+      ? []
+      : [`If not set, the environment variable ${codes(fallbacks, "or")} is used.`]),
+    ...(environment === undefined
+      ? []
+      : [`The environment variable ${code(environment)} takes precedence.`]),
+    ...(key.isMap ? [`Entries can also be separate keys: ${code(`${key.name}.entry`)}.`] : []),
+    ...(otherNames.length === 0 ? [] : [`Other name: ${codes(otherNames, "or")}.`]),
+    ...(oldNames.length === 0 ? [] : [`Deprecated: ${codes(oldNames, "and")}.`]),
+    ...(key.isSensitive ? ["The value is never displayed."] : []),
+  ].join(" "));
+}
+
+/** Wraps a list item like `deno fmt`, which does not break lines inside code. */
+function wrapItem(text: string): string {
+  const lines: string[] = [];
+  for (const word of text.match(/(?:`[^`]*`|[^ `])+/g) ?? []) {
+    const line = `${lines.at(-1)} ${word}`;
+    if (lines.length > 0 && line.length <= LINE_WIDTH) lines[lines.length - 1] = line;
+    else lines.push(lines.length === 0 ? word : `  ${word}`);
+  }
+  return lines.join("\n");
+}
+
+function code(text: string): string {
+  return text === "" ? "empty" : `\`${text}\``;
+}
+
+function codes(texts: readonly string[], conjunction: "and" | "or"): string {
+  const last = texts.length - 1;
+  return [texts.slice(0, last).map(code).join(", "), code(texts[last]!)]
+    .filter((part) => part !== "").join(` ${conjunction} `);
+}

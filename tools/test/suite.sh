@@ -1,0 +1,129 @@
+#!/usr/bin/env bash
+# Runs all checks and tests. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper
+# server. --newest runs those for the newest Deno.
+set -euo pipefail
+
+tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
+readonly tools deno="${tools}/deno.sh"
+cd -- "${tools}/.."
+# shellcheck source=tools/test/stages.sh
+source "${tools}/test/stages.sh"
+readonly quick="${PWD}/.cache/quick-starts"
+
+# Lists all missing packages, not only the first.
+needed_tools() {
+  local status=0
+  "${tools}/apt.sh" shellcheck=shellcheck ssh=openssh-client setsid=util-linux ps=procps \
+    node=nodejs perl=perl-base strace=strace openssl=openssl systemd-analyze=systemd git=git \
+    /usr/sbin/sshd=openssh-server ip=iproute2 script=bsdutils zsh=zsh fish=fish \
+    groff=groff-base /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1=libfaketime \
+    /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus redis-server=redis-server \
+    /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
+    arping=iputils-arping ndptool=libndp-tools \
+    /usr/sbin/nginx=nginx /usr/share/doc/postgresql=postgresql \
+    chromium=chromium || status=1
+  "${tools}/zookeeper.sh" ensure || status=1
+  return "${status}"
+}
+
+shell_scripts() {
+  { find bin examples src tools tests -name '*.sh' -print0 && printf '.ci/run\0'; } |
+    xargs -0 --max-procs="$(nproc)" --max-args=16 shellcheck --external-sources
+}
+
+# Prepares a bundle of masterd and a class archive of Apache ZooKeeper. Both halve the start time of the hundreds of
+# daemons and servers that the tests start.
+quick_starts() {
+  "${deno}" bundle --quiet --platform deno --code-splitting --outdir "${quick}" main.ts
+  rm -f "${quick}/zookeeper.jsa"
+  "${deno}" run --no-check --allow-all tests/support/class_archive.ts "${quick}/zookeeper.jsa"
+}
+
+deno_tests() { # NAME ARGUMENT...
+  stage "$1" "${deno}" test --no-check --allow-all --parallel "${@:2}"
+}
+
+types_and_unit_tests() {
+  stage "types" "${deno}" check --frozen
+  deno_tests "unit tests" tests/unit
+}
+
+source_stages() {
+  stage "format" "${deno}" fmt --check
+  stage "lint" "${deno}" lint
+  types_and_unit_tests
+}
+
+# Runs tests that also run on Apache ZooKeeper. The arguments come first, because the test runner accepts no options
+# after a directory.
+embedded_stage() { # ARGUMENT...
+  MASTERD_TEST_ZOOKEEPER=embedded deno_tests "client, election and faults on the embedded server" "$@" \
+    tests/faults tests/integration/zookeeper tests/integration/election
+  printf '%d tests need Apache ZooKeeper and were not run on the embedded server\n' \
+    "$(grep -o 'left to Apache ZooKeeper: ' "${stage_log}" | wc -l)"
+}
+
+# The binary may contain Deno 2.6, for which sockets and TLS have code of their own.
+old_runtime_stage() {
+  [[ "${HOSTTYPE}" == x86_64 ]] || return 0
+  local old
+  old="$("${tools}/runtime.sh" x86_64 2.6.8)"
+  MASTERD_DENO="${old}" deno_tests "sockets and TLS on Deno 2.6" tests/unit/net/http/server/server{,_limits}_test.ts \
+    tests/integration/security/tls_test.ts tests/integration/zookeeper_server/limits_test.ts
+}
+
+slow_stages() {
+  local directories=(tests/faults tests/simulation tests/browser tests/integration tests/differential tests/shell)
+  stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
+  local failed_before="${failed}"
+  stage "tools" "${tools}/test/suite.sh" --needed-tools
+  # Without the tools, every test would fail for the same reason.
+  if ((failed > failed_before)); then
+    echo "Not run because of missing tools: shell scripts, integration, browser, fault, wrapper and cluster tests"
+    return
+  fi
+  stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
+  stage "quick starts" "${tools}/test/suite.sh" --quick-starts
+  export MASTERD_MAIN="${quick}/main.js"
+  # Old versions of Java do not create an archive.
+  [[ ! -e "${quick}/zookeeper.jsa" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${quick}/zookeeper.jsa"
+  # Most containers do not allow network namespaces, which only the cluster tests need.
+  if tests/cluster/can_make_hosts.sh; then
+    directories=(tests/cluster "${directories[@]}")
+  else
+    printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
+  fi
+  # In parallel, the longest first, because most tests mostly wait for sessions to expire.
+  deno_tests "integration, browser, fault, wrapper and cluster tests" "${directories[@]}"
+  embedded_stage
+  old_runtime_stage
+}
+
+# Without Deno, every other stage would fail for the same reason.
+deno_stage() {
+  stage "Deno" "${deno}" --version
+  ((failed == 0)) || summary
+}
+
+# The disk fault tests need other tools, so --fast excludes them.
+readonly quorum_tests="tests/integration/zookeeper_server"
+readonly disk_faults="${quorum_tests}/storage_faults_test.ts,${quorum_tests}/durability_faults_test.ts"
+
+main() {
+  # More jobs than cores, because tests wait more than they compute.
+  export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 4))}"
+  case "${1:-}" in
+    --needed-tools) needed_tools ;;
+    --shell-scripts) shell_scripts ;;
+    --quick-starts) quick_starts ;;
+    --newest) deno_stage && types_and_unit_tests && summary ;;
+    --fast)
+      deno_stage && source_stages &&
+        embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
+      ;;
+    "") deno_stage && source_stages && slow_stages && summary ;;
+    *) echo "Usage: tools/test/suite.sh [--fast|--newest]" >&2 && exit 64 ;;
+  esac
+}
+
+main "$@"
