@@ -22,7 +22,7 @@ export interface FlinkOperationOptions extends Operation {
 export interface FlinkFailover {
   from: string;
   to: string;
-  /** From the signal until all jobs ran again. */
+  /** From the last answer of the old leader until all jobs ran again. */
   gapMs: number;
 }
 
@@ -86,16 +86,7 @@ export class FlinkOperations {
     for (const other of ahead.map((standby) => this.#supervised(standby))) {
       await this.#restart("terminate", other);
     }
-    await this.#require(verb, daemon);
-    const startMs = monotonicNow();
-    const after = await this.#await(
-      (now) =>
-        now.leader?.leaderSessionId === before.leader?.leaderSessionId
-          ? `${leader.name} still leads`
-          : this.#jobObstacle(now),
-      MEASURING_INTERVAL_MS,
-    );
-    const gapMs = monotonicNow() - startMs;
+    const { after, gapMs } = await this.#replaceLeader(verb, { daemon, before });
     const { name } = leaderOf(after)!;
     if (to && name !== target.name) throw incomplete(`${name} leads instead of ${to}`);
     await this.#awaitReplaced(daemon, before);
@@ -125,6 +116,29 @@ export class FlinkOperations {
       await this.#restart("restart", daemon);
     }
     this.#options.output.print(`Restarted ${usable.length} of ${daemons.length} daemons.`);
+  }
+
+  /** Watches during the call, because the moment of the signal on another host is not known. */
+  async #replaceLeader(
+    verb: FlinkVerb,
+    { daemon, before }: { daemon: FlinkDaemon; before: FlinkSnapshot },
+  ): Promise<{ after: FlinkSnapshot; gapMs: number }> {
+    const failed = new AbortController();
+    const calling = this.#require(verb, daemon).catch((error) => failed.abort(error));
+    let servedAt = monotonicNow();
+    try {
+      const after = await this.#await((now) => {
+        failed.signal.throwIfAborted();
+        if (now.leader?.leaderSessionId !== before.leader?.leaderSessionId) {
+          return this.#jobObstacle(now);
+        }
+        if (this.#jobObstacle(now) === undefined) servedAt = monotonicNow();
+        return `${daemonName(daemon)} still leads`;
+      }, MEASURING_INTERVAL_MS);
+      return { after, gapMs: monotonicNow() - servedAt };
+    } finally {
+      await calling;
+    }
   }
 
   async #requireSafe(): Promise<FlinkSnapshot> {

@@ -1,172 +1,136 @@
-import { connect, type ZooKeeper } from "../../src/zookeeper/mod.ts";
-import { freePorts } from "../support/ports.ts";
-import { TestProcess } from "../support/process.ts";
+import assert from "node:assert/strict";
+import { FLINK_DAEMONS, type FlinkKind } from "../../src/flink/distribution.ts";
+import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
+import type { Host } from "../cluster/host.ts";
+import { success } from "../cluster/namespaces.ts";
+import { Network } from "../cluster/network.ts";
 import { until } from "../support/until.ts";
-import { ZooKeeperEnsemble } from "../support/zookeeper_ensemble.ts";
-import { type Crash, CrashingProgram, type Pair, required } from "./crashes.ts";
+import { required } from "./crashes.ts";
 
-const JOB_MANAGER = "org.apache.flink.runtime.entrypoint.StandaloneSessionClusterEntrypoint";
-const LIMITS = { limitMs: 180_000, intervalMs: 10 };
+export const LIMITS = { limitMs: 300_000, intervalMs: 500 };
 
-interface FlinkOptions {
-  hasMasterd: boolean;
-  /** The installation, which is not changed. */
-  home: string;
-  zk: ZooKeeper;
-  /** For configuration, PID files, logs, checkpoints and recovery data. */
-  directory: string;
-}
+/** An unpacked Flink on simulated hosts, with two JobManagers, a TaskManager, and a running ZooKeeper. */
+export class FlinkCluster implements AsyncDisposable {
+  readonly #network: Network;
 
-/** Two JobManagers, which elect a leader in ZooKeeper, a TaskManager, and a job that runs forever. */
-export class FlinkCluster implements AsyncDisposable, Pair {
-  readonly #stack = new AsyncDisposableStack();
-  readonly #ports = freePorts(2);
-  readonly #jobManagers: CrashingProgram[] = [];
-  readonly takeover = {
-    "leader": (index: number) => until(() => this.#leader(), (leader) => leader === index, LIMITS),
-    "all tasks running": (index: number) =>
-      until(() => this.#isRunning(index), (isRunning) => isRunning, LIMITS),
-  };
-
-  /** @throws {Error} if `MASTERD_FLINK_HOME` is not an installation with a job */
-  static async start(options: { hasMasterd: boolean }): Promise<FlinkCluster> {
-    const home = required("MASTERD_FLINK_HOME");
-    // Ticks of 2 s, as in production: sessions can be as long as Flink requests.
-    const ensemble = await ZooKeeperEnsemble.start({ tickTimeMs: 2000 });
-    const zk = await connect(ensemble.address, { signal: AbortSignal.timeout(30_000) });
-    const directory = await Deno.makeTempDir({ prefix: "masterd-flink-" });
-    const cluster = new FlinkCluster(ensemble, { ...options, home, zk, directory });
-    await cluster.#configure();
-    for (const index of cluster.#ports.keys()) cluster.restart(index);
-    cluster.#startTaskManager();
-    await until(() => cluster.#candidates(), (count) => count === 2, LIMITS);
-    await cluster.#submit();
+  /** Only the first host gets masterd. `MASTERD_FLINK_HOME` must be a distribution in the repository. */
+  static async prepare({ hosts }: { hosts: number }): Promise<FlinkCluster> {
+    const cluster = new FlinkCluster(await Network.start({ hosts }));
+    await Promise.all(cluster.#network.hosts.map((host) => cluster.#unpack(host)));
+    await success(["cp", required("MASTERD_BIN"), cluster.#network.host(1).path("/opt/masterd")]);
+    await cluster.run("bin/zookeeper.sh start 1");
+    await cluster.masterd("quorum-status --wait 120");
     return cluster;
   }
 
-  private constructor(readonly ensemble: ZooKeeperEnsemble, readonly options: FlinkOptions) {
-    this.#stack.defer(() => Deno.remove(options.directory, { recursive: true }));
-    this.#stack.use(ensemble);
-    this.#stack.use(options.zk);
-    this.#stack.defer(async () => {
-      await Promise.all(this.#jobManagers.map((one) => one[Symbol.asyncDispose]()));
-    });
+  private constructor(network: Network) {
+    this.#network = network;
   }
 
-  restart(index: number): void {
-    const argv = [
-      ...[this.#script("jobmanager"), "start-foreground", "localhost", String(this.#ports[index])],
-      ...["-D", "high-availability.zookeeper.quorum={zookeeper}"],
-    ];
-    this.#jobManagers[index] = new CrashingProgram(argv, {
-      zookeeper: this.ensemble.address,
-      word: JOB_MANAGER,
-      hasMasterd: this.options.hasMasterd,
-      env: this.#environment,
-    });
+  /** Runs a command in Flink's directory on the first host; returns its output and errors. */
+  async run(command: string, { code = 0 } = {}): Promise<string> {
+    const outcome = await this.#network.host(1).run(`cd /opt/flink && ${command}`, { limitS: 900 });
+    const text = `${outcome.lines.join("\n")}\n${outcome.errors}`;
+    assert.equal(outcome.code, code, `${command}\n${text}`);
+    return text;
   }
 
-  /** Waits until the job has a checkpoint and both JobManagers can lead; returns the leader. */
-  async ready(): Promise<number> {
-    await until(() => this.#candidates(), (count) => count === 2, LIMITS);
-    const leader = await this.#leader();
-    await until(() => this.#checkpoints(leader), (count) => count > 0, LIMITS);
-    return leader;
+  masterd(args: string, expected?: { code: number }): Promise<string> {
+    return this.run(`/opt/masterd ${args}`, expected);
   }
 
-  async crash(index: number, crash: Crash): Promise<void> {
-    await this.#jobManagers[index]!.crash(crash);
+  async submit(): Promise<void> {
+    await this.run(`bin/flink run --detached counting-job.jar ${this.#network.shared}/runs`);
+  }
+
+  /** Waits until the cluster is healthy and the current run of the job has a checkpoint. */
+  async settled(): Promise<FlinkSnapshot> {
+    const status = JSON.parse(await this.masterd("status --json --wait 300"));
+    await until(() => this.#runs(), ({ length }) => length > 0, LIMITS);
+    const directory = `${this.#network.shared}/checkpoints/${status.jobs[0].id}`;
+    const newest = () =>
+      Math.max(
+        0,
+        ...[...Deno.readDirSync(directory)].map(({ name }) =>
+          Number(name.slice("chk-".length)) || 0
+        ),
+      );
+    const first = newest();
+    await until(newest, (number) => number >= first + 2, { ...LIMITS, intervalMs: 100 });
+    return status;
+  }
+
+  /** Asserts that the job resumes from a new checkpoint after a fault; returns the time until its first record. */
+  async resumesAfter(fault: (status: FlinkSnapshot) => unknown): Promise<number> {
+    const status = await this.settled();
+    const before = this.#runs();
+    const startMs = Date.now();
+    await fault(status);
+    const runs = await until(() => this.#runs(), ({ length }) => length > before.length, LIMITS);
+    for (const { first } of runs.slice(before.length)) assert.ok(first > before.at(-1)!.first);
+    return runs[before.length]!.atMs - startMs;
+  }
+
+  /** The PIDs of the JVMs on all hosts. */
+  pids(kind: FlinkKind, pattern = /./): number[] {
+    return this.#network.hosts.flatMap((host) => [...host.processes()])
+      .filter(([, words]) =>
+        words.includes(`${FLINK_DAEMONS[kind].mainClass} -`) && pattern.test(words)
+      )
+      .map(([pid]) => pid);
+  }
+
+  signalLeader({ jobManagers }: FlinkSnapshot, signal: Deno.Signal): void {
+    const { port } = jobManagers.find(({ role }) => role === "leader")!;
+    Deno.kill(this.pids("jobmanager", new RegExp(`port[ =]${port}\\b`))[0]!, signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#stack.disposeAsync();
+    await this.#network[Symbol.asyncDispose]();
   }
 
-  get #environment(): Record<string, string> {
-    const { directory } = this.options;
-    return {
-      FLINK_CONF_DIR: `${directory}/conf`,
-      FLINK_LOG_DIR: `${directory}/log`,
-      FLINK_PID_DIR: `${directory}/run`,
-      TMPDIR: directory,
+  #runs(): { atMs: number; first: number }[] {
+    const text = Deno.readTextFileSync(`${this.#network.shared}/runs`);
+    return [...text.matchAll(/(\d+) (\d+)\n/g)].map(([, at, first]) => ({
+      atMs: Number(at),
+      first: Number(first),
+    }));
+  }
+
+  async #unpack(host: Host): Promise<void> {
+    const { hosts, shared } = this.#network;
+    const [source, home] = [required("MASTERD_FLINK_HOME"), host.path("/opt/flink")];
+    await Deno.mkdir(`${home}/log`, { recursive: true });
+    await success([
+      "cp",
+      "-r",
+      ...["bin", "conf", "counting-job.jar"].map((name) => `${source}/${name}`),
+      home,
+    ]);
+    await success(["cp", "-rs", `${source}/lib`, home]);
+    const name = (number: number) => hosts.length === 1 ? "localhost" : `host${number}`;
+    const shipped = await Deno.readTextFile(`${home}/conf/config.yaml`);
+    const files = {
+      "config.yaml": [
+        hosts.length === 1 ? shipped : shipped.replaceAll(": localhost", `: ${host.name}`),
+        "high-availability.type: zookeeper",
+        `high-availability.storageDir: file://${shared}/ha`,
+        `high-availability.zookeeper.quorum: ${name(1)}:2181`,
+        `execution.checkpointing.dir: file://${shared}/checkpoints`,
+      ],
+      "masters": [`${name(1)}:8081`, `${name(2)}:8082`],
+      "workers": [name(3)],
+      "zoo.cfg": [
+        "tickTime=2000",
+        "initLimit=10",
+        "syncLimit=5",
+        "dataDir=/home/zookeeper",
+        "clientPort=2181",
+        `server.1=${name(1)}:2888:3888`,
+      ],
     };
-  }
-
-  #script(name: string): string {
-    return `${this.options.home}/bin/${name}.sh`;
-  }
-
-  async #configure(): Promise<void> {
-    const { home, directory } = this.options;
-    for (const name of ["conf", "log", "run"]) await Deno.mkdir(`${directory}/${name}`);
-    for await (const { name } of Deno.readDir(`${home}/conf`)) {
-      await Deno.copyFile(`${home}/conf/${name}`, `${directory}/conf/${name}`);
+    for (const [file, lines] of Object.entries(files)) {
+      await Deno.writeTextFile(`${home}/conf/${file}`, `${lines.join("\n")}\n`);
     }
-    const settings = {
-      "high-availability.type": "zookeeper",
-      "high-availability.storageDir": `file://${directory}/ha`,
-      "high-availability.zookeeper.quorum": this.ensemble.address,
-      "high-availability.zookeeper.client.ensemble-tracker": "false",
-      "execution.checkpointing.dir": `file://${directory}/checkpoints`,
-    };
-    const lines = Object.entries(settings).map(([key, value]) => `${key}: ${value}\n`);
-    const file = `${directory}/conf/config.yaml`;
-    await Deno.writeTextFile(file, `\n${lines.join("")}`, { append: true });
   }
-
-  #startTaskManager(): void {
-    this.#stack.use(
-      TestProcess.start(this.#script("taskmanager"), {
-        args: ["start-foreground"],
-        env: this.#environment,
-      }),
-    );
-  }
-
-  async #submit(): Promise<void> {
-    const { home } = this.options;
-    await using command = TestProcess.start(`${home}/bin/flink`, {
-      args: ["run", "--detached", `${home}/counting-job.jar`],
-      env: this.#environment,
-    });
-    const { code } = await command.ends();
-    if (code !== 0) throw new Error(`Cannot submit the job:\n${command.text}`);
-  }
-
-  async #candidates(): Promise<number> {
-    const { children } = await this.options.zk.getChildren("/flink/default/leader/latch");
-    return children.length;
-  }
-
-  /** The leader's address is part of a serialized Java object. */
-  async #leader(): Promise<number> {
-    const path = "/flink/default/leader/rest_server/connection_info";
-    const text = new TextDecoder().decode((await this.options.zk.getData(path)).data);
-    const index = this.#ports.findIndex((port) => text.includes(`http://localhost:${port}`));
-    if (index === -1) throw new Error("no leader");
-    return index;
-  }
-
-  async #isRunning(index: number): Promise<boolean> {
-    const { jobs: [job] } = await this.#get<{ jobs: Job[] }>(index, "jobs/overview");
-    return job?.state === "RUNNING" && job.tasks.running === job.tasks.total;
-  }
-
-  async #checkpoints(index: number): Promise<number> {
-    const { jobs: [job] } = await this.#get<{ jobs: Job[] }>(index, "jobs/overview");
-    const path = `jobs/${job!.jid}/checkpoints`;
-    const { counts } = await this.#get<{ counts: { completed: number } }>(index, path);
-    return counts.completed;
-  }
-
-  async #get<T>(index: number, path: string): Promise<T> {
-    const response = await fetch(`http://localhost:${this.#ports[index]}/${path}`);
-    return await response.json();
-  }
-}
-
-interface Job {
-  jid: string;
-  state: string;
-  tasks: { running: number; total: number };
 }

@@ -1,0 +1,41 @@
+/** Takes part in Flink's election and answers its REST routes, for tests without Java. */
+import { existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect, parentPath } from "zookeeper";
+import { latchQueue } from "../../../src/election/latch_order.ts";
+import { electionLayout } from "../../../src/election/layout.ts";
+import { encodeLeaderInformation } from "../../../src/election/leader_format.ts";
+
+const setting = (key: string) =>
+  Deno.args.findLast((word) => word.startsWith(`${key}=`))!.slice(key.length + 1);
+const port = Number(setting("rest.bind-port"));
+const job = {
+  jid: "1",
+  name: "counting\x1b[2J",
+  state: "RUNNING",
+  tasks: { running: 1, total: 1 },
+};
+const ROUTES: Record<string, unknown> = {
+  "/jobs/overview": { jobs: [job] },
+  "/taskmanagers": { taskmanagers: [] },
+  "/jobs/1/checkpoints": { latest: { completed: null } },
+};
+
+Deno.serve({ hostname: "127.0.0.1", port }, ({ url }) => {
+  if (existsSync("deny")) return new Response("", { status: 401 });
+  return Response.json(ROUTES[new URL(url).pathname] ?? {});
+});
+
+const { latch, connectionInfo } = electionLayout("/flink/default");
+// Far longer than a test waits: only a closed session lets another one lead.
+const zk = await connect(setting("high-availability.zookeeper.quorum"), {
+  sessionTimeoutMs: 600_000,
+  signal: AbortSignal.timeout(60_000),
+});
+for (const path of [latch, parentPath(connectionInfo)]) await zk.createPath(path);
+await zk.create(`${latch}/${Deno.pid}-latch-`, new Uint8Array(), { mode: "ephemeralSequential" });
+while (
+  !latchQueue((await zk.getChildren(latch)).children).candidates[0]!.startsWith(`${Deno.pid}-`)
+) await sleep(100);
+const leader = { address: `http://127.0.0.1:${port}`, leaderSessionId: crypto.randomUUID() };
+await zk.create(connectionInfo, encodeLeaderInformation(leader), { mode: "ephemeral" });
