@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Checks that tools are installed: `apt.sh TOOL=PACKAGE...`, where TOOL is a command or the absolute path of a file.
-# As root, it installs the Debian packages of missing tools.
+# As root, it installs the Debian packages of missing tools, without starting or enabling their services.
 set -euo pipefail
 
 readonly LOCK_LIMIT_S=240 POLICY=/usr/sbin/policy-rc.d
+own_policy=
+enabled_before=
 
 is_installed() {
   if [[ "$1" == /* ]]; then [[ -e "$1" ]]; else command -v "$1" >/dev/null; fi
@@ -19,10 +21,27 @@ missing_packages() {
 # Packages must not start their services. Debian runs this file before it starts one; exit code 101 forbids it.
 prevent_service_starts() {
   [[ ! -e "${POLICY}" && ! -L "${POLICY}" ]] || return 0
-  trap 'rm -f "${POLICY}"' EXIT
+  own_policy="${POLICY}"
   printf '#!/bin/sh\nexit 101\n' >"${POLICY}"
   chmod 755 "${POLICY}"
 }
+
+# Prints the services that start at boot: links of systemd, and names of SysV scripts.
+enabled_services() {
+  compgen -G '/etc/systemd/system/*.wants/*' || true
+  # Without the number, which changes when a new service must start earlier.
+  compgen -G '/etc/rc2.d/S*' | sed 's|.*/S..||' || true
+}
+
+# Debian enables the services of new packages, and has no setting against it. Upgrades do not enable them again.
+restore_services() {
+  local service
+  while read -r service; do
+    echo "Disabling ${service}"
+    if [[ "${service}" == /* ]]; then rm -f -- "${service}"; else update-rc.d "${service}" disable || true; fi
+  done < <(enabled_services | grep -vxF -- "${enabled_before}")
+  rm -f -- "${own_policy}"
+} >&2
 
 install() {
   local lock
@@ -30,6 +49,8 @@ install() {
   # apt-get fails if another one is running, for example for another clone.
   { exec {lock}</var/lib/apt/lists && flock -w "${LOCK_LIMIT_S}" "${lock}"; } || return
   echo "Installing with apt: $*"
+  enabled_before="$(enabled_services)"
+  trap restore_services EXIT
   prevent_service_starts
   apt-get -qq update
   # Shows one line per downloaded and installed package, because this can take minutes.

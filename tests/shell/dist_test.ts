@@ -9,14 +9,15 @@ const ARCHIVE = "masterd-1.2.3-linux-x86_64.tar.gz";
 const ARM64_ARCHIVE = "masterd-1.2.3-linux-arm64.tar.gz";
 const TIME = "1700000000";
 const FACTS = "commit=1;";
-const BINARY = `#!/bin/sh\nprintf "masterd 1.2.3\\ncommit 1\\n"\n# ${FACTS}base=denort 2.6.10\n`;
-/**
- * Records its arguments and builds the binary, unless a file `no-base` contains an exit code.
- */
+const BINARY = `#!/bin/sh\nprintf "masterd 1.2.3\\ncommit 1\\n"\n# ${FACTS}base=official denort\n`;
+/** Fails if a file `no-base` contains an exit code. */
+const DENORT = `#!/usr/bin/env bash
+[[ ! -e no-base ]] || { echo "No base of a binary for $1" >&2; exit "$(<no-base)"; }
+`;
+/** Records its arguments and builds the binary. */
 const BUILD = `#!/usr/bin/env bash
 set -euo pipefail
 echo "$@" >>calls
-[[ ! -e no-base ]] || { echo "No base of a binary for $1" >&2; exit "$(<no-base)"; }
 output=dist/masterd
 [[ "$1" == x86_64 ]] || output+="-$1"
 cp binary "\${output}"
@@ -54,6 +55,7 @@ class Clone implements AsyncDisposable {
       0o755,
     );
     await clone.write("tools/build/binary.sh", BUILD, 0o755);
+    await clone.write("tools/build/denort.sh", DENORT, 0o755);
     await clone.write("tools/build/build_facts.sh", `#!/bin/sh\necho "${FACTS}"\n`, 0o755);
     await clone.write("fake/uname", '#!/bin/sh\necho "${MACHINE-x86_64}"\n', 0o755);
     await clone.write("CHANGELOG.md", "");
@@ -213,24 +215,28 @@ Deno.test("dist.sh builds a binary only if there is none or it is older than its
   assert.deepEqual(await clone.calls(), ["aarch64", "x86_64"]);
 });
 
-Deno.test("dist.sh rebuilds a binary that was built from another commit", async () => {
+Deno.test("dist.sh rebuilds a binary that was built from another commit or on another base", async () => {
   await using clone = await Clone.create();
   await clone.write("dist/masterd", BINARY.replace(FACTS, "commit=0;"), 0o755);
   await clone.pack();
   assert.deepEqual(await clone.calls(), ["x86_64", "aarch64"]);
+  await clone.write("dist/masterd", BINARY.replace("official denort", "denort 2.6.10"), 0o755);
+  await clone.pack();
+  assert.deepEqual(await clone.calls(), ["x86_64", "aarch64", "x86_64"]);
 });
 
-Deno.test("dist.sh packs the launcher if there is no base for a binary, or on request", async () => {
+Deno.test("dist.sh packs the launcher if there is no official base, or on request", async () => {
   await using clone = await Clone.create();
   const read = async (archive: string, name: string) =>
     (await clone.tar("-xOzf", archive, `masterd-1.2.3/${name}`)).join();
   await clone.write("no-base", "69");
   assert.equal((await clone.pack()).code, 0);
   assert.equal(await read(ARM64_ARCHIVE, "masterd"), "launcher for aarch64");
-  assert.equal(await read(ARCHIVE, "third_party/sbom.cdx.json"), "SBOM of 2.6.10");
+  assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
+  await rm(clone.path("no-base"));
   await clone.pack({ PROGRAM: "launcher" });
   assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
-  assert.notEqual(await read(ARCHIVE, "third_party/sbom.cdx.json"), "SBOM of 2.6.10");
+  assert.match(await read(ARCHIVE, "third_party/sbom.cdx.json"), /^SBOM of [\d.]+$/);
 });
 
 Deno.test("dist.sh signs the checksums with SIGNING_KEY, and leaves no outdated signature", async () => {
@@ -248,7 +254,7 @@ Deno.test("dist.sh signs the checksums with SIGNING_KEY, and leaves no outdated 
   await assert.rejects(stat(clone.path("dist/SHA256SUMS.sig")));
 });
 
-Deno.test("dist.sh fails and leaves nothing if a build fails", async () => {
+Deno.test("dist.sh fails and leaves nothing if the base is damaged", async () => {
   await using clone = await Clone.create();
   await clone.write("no-base", "1");
   await rm(clone.path("dist/masterd"));

@@ -253,13 +253,12 @@ test("a signature with RSA-PSS is accepted", async ({ issue, path }) => {
   await server.visit({ caFile: issuer.certFile });
 });
 
-test("a rejected client is not accepted when it resumes its session", async ({ caFile, issue }) => {
-  if (!CHECKS_CLIENT_CERTIFICATES) return;
-  await using server = startEcho({
-    ...await issue("server"),
-    caFile,
-    requiresClientCertificate: true,
-  });
+test("a server rejects the resumed session of a rejected client, or does not start", async ({ caFile, issue }) => {
+  const tls = { ...await issue("server"), caFile, requiresClientCertificate: true };
+  if (!CHECKS_CLIENT_CERTIFICATES) {
+    return assert.throws(() => startEcho(tls), /cannot check client/);
+  }
+  await using server = startEcho(tls);
   const { certFile, keyFile } = await issue("expired", { days: -1 });
   const options = ["-tls1_2", "-reconnect", "-cert", certFile, "-key", keyFile];
   // Fails if the server closes the connection first.

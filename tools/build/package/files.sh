@@ -9,12 +9,12 @@ umask 022
 readonly SHIPPED=(bin conf docs examples README.md CHANGELOG.md SECURITY.md LICENSE third_party/NOTICES)
 
 # Copies only files known to git, so that no private file of a clone is published.
-copy_shipped_files() { # DIRECTORY DENO_VERSION
+copy_shipped_files() { # DIRECTORY
   mkdir -p "$1/third_party"
   git ls-files -z "${SHIPPED[@]}" | xargs -0 cp --parents --target-directory="$1"
   # A tarball that is unpacked over an installation must not replace its configuration.
   mv -- "$1/conf" "$1/conf.example"
-  tools/deno.sh run --quiet --allow-read tools/build/sbom.ts "$2" >"$1/third_party/sbom.cdx.json"
+  tools/deno.sh run --quiet --allow-read tools/build/sbom.ts "$(tools/runtime.sh --version)" >"$1/third_party/sbom.cdx.json"
 }
 
 project_version() { sed -n 's/^  "version": "\(.*\)",$/\1/p' deno.json; }
