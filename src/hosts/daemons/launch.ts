@@ -4,6 +4,8 @@ import { OperationError } from "../errors.ts";
 import { type Instance, updatePidFile } from "./pid_file.ts";
 import { readProcesses } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf, ownPidFile } from "./settings.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import launchScript from "./launch.sh" with { type: "text" };
 
 export interface Launch {
   readonly name: string;
@@ -11,40 +13,6 @@ export interface Launch {
 }
 
 const LAUNCH_TIMEOUT_MS = 30_000;
-
-/**
- * Becomes the daemon, without the variables and open files of its callers.
- *
- * - The watch must be a child of the daemon. It has its own session, so that Ctrl-C stops only the daemon.
- * - The soft limit of open files in a login shell is too low for a server.
- * - In the background, it prints the PID of the watch and waits for a line, which it gets when it is in the PID file.
- *   So an interrupted start leaves no daemon that is missing there.
- */
-const LAUNCH_SCRIPT = `
-export MASTERD_HOME=$1
-program_dir=$2 session_file=$3 ready_file=$4 log_file=$5
-shift 5
-unset MASTERD_SCRIPT_ENV "\${!MASTERD_DAEMON_@}"
-for descriptor in /proc/$$/fd/*; do
-  descriptor=\${descriptor##*/}
-  ((descriptor <= 2)) || exec {descriptor}<&-
-done
-ulimit -S -n "$(ulimit -H -n)"
-cd -- "$MASTERD_HOME" || exit
-[[ -z $log_file ]] || exec 3>&1 >>"$log_file" 2>&1 || exit
-if [[ -n $session_file ]]; then
-  export MASTERD_SESSION_FILE=$session_file
-  MASTERD_LOG_FILE=$log_file setsid setpriv --pdeathsig USR1 -- "$program_dir/bin/lib/session-watch.sh" $$ "$session_file" </dev/null 3>&- &
-fi
-if [[ -n $log_file ]]; then
-  export MASTERD_READY_FILE=$ready_file MASTERD_LOG_FILE=$log_file
-  echo "$!" >&3
-  exec 3>&-
-  read -r _ || exit
-  exec </dev/null
-  trap '' HUP
-fi
-exec "$@"`;
 
 /** Starts a daemon in its own session and adds it to the PID file. Needs the lock. */
 export async function launchInBackground(
@@ -86,7 +54,7 @@ function shellArguments(name: string, settings: DaemonSettings): string[] {
   return [
     "--norc",
     "-pc",
-    LAUNCH_SCRIPT,
+    withoutComments(launchScript),
     "masterd",
     settings.homeDir,
     programDirOf(settings),

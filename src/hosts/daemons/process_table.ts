@@ -2,6 +2,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { withLimit } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { OperationError } from "../errors.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import findScript from "./find_processes.sh" with { type: "text" };
 
 /** The start time, in clock ticks since boot, distinguishes a process from a later one with the same PID. */
 export interface ProcessId {
@@ -26,34 +28,9 @@ export const POLL_INTERVAL_MS = 40;
 /** Reading the arguments of a process blocks while it waits for a dead network file system. */
 const READ_TIMEOUT_MS = 20_000;
 
-/**
- * Prints fields that end with NUL and begin with a letter for their meaning. Processes in containers are left out: they
- * have more PIDs than this shell, another root directory or another network.
- */
-const FIND_SCRIPT = `
-read_status() {
-  while read -r -a words; do
-    case $words in Uid:) uid=\${words[1]} ;; NSpid:) depth=\${#words[@]} ;; esac
-  done <"$1/status"
-}
-print_fields() {
-  while IFS= read -r -d '' field; do printf '%s\\0' "$1$field"; done <"$2"
-}
-type grep xargs >/dev/null || exit
-read_status /proc/self
-own_depth=$depth
-printf '%s\\n' /proc/[0-9]*/cmdline | xargs grep -lszxF -e "$1" | while IFS=/ read -r _ _ pid _; do
-  cd "/proc/$pid" && read_status . && [[ $depth == "$own_depth" ]] || continue
-  [[ ! -e root || root -ef / && ns/net -ef /proc/self/ns/net ]] || continue
-  printf '%s\\0' "S$(<stat)" "U$uid" "C$(<cgroup)"
-  print_fields A cmdline
-  print_fields E environ || printf 'D\\0'
-done 2>/dev/null
-exit 0`;
-
 /** Finds the processes of this host that have one of the words as an argument. */
 export async function findProcesses(words: readonly string[]): Promise<ProcessDetails[]> {
-  const text = await readProc(FIND_SCRIPT, [words.join("\n")]);
+  const text = await readProc(withoutComments(findScript), [words.join("\n")]);
   return `\0${text}`.split("\0S").flatMap((record) => {
     const [stat, ...fields] = record.split("\0");
     const status = parseStat(stat!);

@@ -12,6 +12,8 @@ import {
   type SshSettings,
   stopShell,
 } from "../ssh.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import stepLoopScript from "./step_loop.sh" with { type: "text" };
 
 /** A step has failed or the connection was lost. The session has ended. */
 export class StepError extends Error {
@@ -36,18 +38,9 @@ const SIGNAL_DELAY_MS = 100;
 const MAX_OUTPUT = 32 * 1024 * 1024;
 const encoder = new TextEncoder();
 
-/**
- * A step ends with a zero byte, so one that arrives incompletely is not run. The first failure ends the shell, so the
- * unread input of a step is never taken for the next step.
- */
 function stepLoop({ homeDir, ssh }: SessionOptions): string {
-  return `set -euo pipefail; shopt -s nullglob; export LC_ALL=C; exec 3<&0 </dev/null
-home=$(realpath -m -- ${quoted(homeDir)})
-while IFS= read -r -d '' -t ${ssh.timeoutMs / 1000} -u 3 step; do
-  [[ -n $step ]] || continue
-  eval "$step"
-  printf '${END_OF_STEP.replaceAll("\0", "\\0")}'
-done`;
+  const args = [homeDir, `${ssh.timeoutMs / 1000}`, END_OF_STEP.replaceAll("\0", "")];
+  return `set -- ${args.map(quoted).join(" ")}\n${withoutComments(stepLoopScript)}`;
 }
 
 /** A shell on a host that runs one step after another. Its locks and traps last until the connection ends. */

@@ -5,6 +5,7 @@ import type { Plan } from "./plan.ts";
 import { explained, forPaths, type ShellSession } from "./shell_session.ts";
 import { type Layout, readLayout, readRecordedSums } from "./survey.ts";
 import { repairCommands } from "./versions.ts";
+import claimScript from "./claim_staging.sh" with { type: "text" };
 
 const LOCK_TIMEOUT_S = 3;
 const BINARY_TIMEOUT_S = 30;
@@ -17,12 +18,7 @@ export async function lockInstallation(
   session: ShellSession,
   staging: string,
 ): Promise<boolean> {
-  const claim = await session.run(`created=("$home/versions"); [[ -e $home ]] || created+=("$home")
-claimed=()
-trap : TERM # ends only the running command, so that it cannot interrupt the cleanup
-trap 'trap "" TERM; rm -rf -- "\${claimed[@]}"; rmdir -- "\${created[@]}" 2>/dev/null || true' EXIT
-mkdir -p -m 755 -- "$home/versions"; cd -- "$home"
-if mkdir ${staging}; then claimed=("$home/${staging}"); else [[ -d ${staging} ]]; printf shared; fi`);
+  const claim = await session.run(`staging=${quoted(staging)}\n${claimScript}`);
   if (claim === "shared") return false;
   await takeLock(session, "exec 4<versions; flock");
   await session.run(repairCommands(await readLayout(session), staging).join("\n"));

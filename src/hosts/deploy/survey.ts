@@ -1,6 +1,8 @@
 import { quoted } from "../ssh.ts";
 import { type Manifest, parseSums, PARTS } from "./manifest.ts";
 import { forPaths, type ShellSession } from "./shell_session.ts";
+import fileSystemScript from "./file_system.sh" with { type: "text" };
+import commandLinesScript from "./command_lines.sh" with { type: "text" };
 
 /** The installation directory of a host, which may not exist yet. */
 export interface Layout {
@@ -42,24 +44,17 @@ export interface HostProcess {
   readonly command: string;
 }
 
-const FILE_SYSTEM = `near=$home; until [[ -e $near ]]; do near=$(dirname -- "$near"); done
-printf '%s\\0' "$home" "$(cat /proc/sys/kernel/random/boot_id) $HOSTNAME $(stat -c %d:%i -- "$near") $home" \
-  "$([[ -w $near ]] && echo yes)" "$(stat -f -c "$UID %S %b %f %a" -- "$near")"`;
-
 const ENTRIES = `find {,versions/*/}{${PARTS}} current previous versions versions/* -maxdepth 0 ` +
   `-printf '%p\\0%l\\0' \\( -type d ! -writable -printf 'yes\\0' -o -printf '\\0' \\)`;
 
 const EXECUTABLES =
   `find /proc/[0-9]*/ -maxdepth 1 -name exe -printf '%H\\0%l\\0' 2>/dev/null || true`;
-const COMMAND_LINES = `for process in /proc/[0-9]*/; do
-  { mapfile -d '' -n 2 words <"$process/cmdline"; } 2>/dev/null || continue
-  printf '%s\\0' "$process" "\${words[0]-}" "\${words[1]-}"
-done`;
 
 export async function readLayout(session: ShellSession): Promise<Layout> {
-  const [home = "", identity = "", writable, space = ""] = (await session.run(FILE_SYSTEM)).split(
-    "\0",
-  );
+  const [home = "", identity = "", writable, space = ""] = (await session.run(fileSystemScript))
+    .split(
+      "\0",
+    );
   const [uid, blockSize, blocks, free, available] = space.split(" ").map(Number);
   const rows = await session.rows<[string, string, string]>(ifPresent(ENTRIES), 3);
   return {
@@ -106,7 +101,7 @@ export async function readRecordedSums(
 
 export async function readProcesses(session: ShellSession): Promise<HostProcess[]> {
   const executables = new Map(await session.rows<[string, string]>(EXECUTABLES, 2));
-  const rows = await session.rows<[string, string, string]>(COMMAND_LINES, 3);
+  const rows = await session.rows<[string, string, string]>(commandLinesScript, 3);
   return rows.map(([directory, program, command]) => (
     {
       pid: directory.split("/")[2]!,

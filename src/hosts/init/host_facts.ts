@@ -4,6 +4,8 @@ import requireProgram from "../../supervisor/launch/require_program.sh" with { t
 import { DEBIAN_HOME } from "../daemons/apache_zookeeper.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted, runShell, type ShellOptions } from "../ssh.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import factsScript from "./host_facts.sh" with { type: "text" };
 
 /** What the daemons of a host need. */
 export interface HostNeeds {
@@ -49,50 +51,18 @@ export interface HostFacts {
 
 /** Distinguishes facts from the output of a login profile. */
 const MARK = "masterd-fact";
-
-/** Changes nothing, and needs no masterd on the host. */
-const SCRIPT = `
-fact() { echo "${MARK} $*"; }
-existing() { local path=$1; until [[ -e $path ]]; do path=$(dirname -- "$path"); done; echo "$path"; }
-${requireProgram}
-refuse() { exit 1; }
-echo
-fact time "$(date +%s)"
-fact identity "$(</proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net) $(uname -n)"
-fact uid "$EUID"
-fact user "$(id -un 2>/dev/null)"
-fact architecture "$(uname -m)"
-fact libc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
-fact free "$(stat -f -c '%a %S' -- "$(existing "$home")")"
-fact addresses "$(hostname -I 2>/dev/null)"
-for name in "\${names[@]}"; do
-  fact name "$name" $(timeout 15 getent ahosts "$name" | cut -d ' ' -f 1 | sort -u) &
-  lookups+=($!)
-done
-wait "\${lookups[@]}"
-grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | while read -r _ address _; do fact port "\${address#*:}"; done
-for directory in "\${directories[@]}"; do
-  parent=$(existing "$directory")
-  [[ -d $parent && -w $parent ]] || fact unwritable "$directory"
-done
-for program in "\${programs[@]}"; do (require_program "$program") || fact missing "$program"; done
-(require_program "\${JAVA_HOME:+$JAVA_HOME/bin/}java") && fact java yes
-library=\${ZOOKEEPER_HOME:-${DEBIAN_HOME}}/lib
-[[ $library = ${DEBIAN_HOME}/lib ]] && library=${DEBIAN_ZOOKEEPER}
-if [[ -e $library ]]; then fact apache installed; elif [[ -n \${ZOOKEEPER_HOME:-} ]]; then fact apache invalid home; fi
-[[ -e $home/bin/config.sh ]] && fact installed yes
-for data in "$home"/state/zookeeper-*; do [[ -d $data ]] && fact server "\${data##*-}"; done
-true`;
+const CONSTANTS = { mark: [MARK], debian_home: [DEBIAN_HOME], debian_library: [DEBIAN_ZOOKEEPER] };
 
 /** Inspects a host in one call. */
 export async function readHostFacts(
   { host, homeDir, names, directories, programs }: HostNeeds,
   { ssh, signal }: ShellOptions,
 ): Promise<HostFacts | HostFailure> {
-  const lists = Object.entries({ home: [homeDir], names, directories, programs })
+  const lists = Object.entries({ ...CONSTANTS, home: [homeDir], names, directories, programs })
     .map(([name, words]) => `${name}=(${words.map(quoted).join(" ")})`);
+  const script = [...lists, withoutComments(requireProgram + factsScript)].join("\n");
   const calledMs = Date.now();
-  const { output, failure } = await runShell(host, lists.join("\n") + SCRIPT, { ssh, signal });
+  const { output, failure } = await runShell(host, script, { ssh, signal });
   return failure ?? parseFacts(output, { calledMs, answeredMs: Date.now() });
 }
 

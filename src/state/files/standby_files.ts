@@ -11,6 +11,8 @@ import { readManifest, readSavedFiles } from "./archive_reader.ts";
 import { fingerprint, type LocalFile, measure } from "./local_files.ts";
 import { type LocalPath, nearestDirectory, wouldLoseContent } from "./local_path.ts";
 import { originalsText } from "./takeover.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import firstDenied from "./first_denied.sh" with { type: "text" };
 
 export interface StandbyFilesOptions {
   paths: readonly LocalPath[];
@@ -25,9 +27,6 @@ const INTERVAL_MS = 10_000;
 const SHORT_INTERVAL_MS = 2000;
 const CHECK_LIMIT_MS = 120_000;
 const MAX_TESTED_FILES = 200;
-/** The shell asks the kernel, which also knows of read-only mounts, ACLs and capabilities. */
-const FIRST_DENIED =
-  'for p; do if [ -d "$p" ]; then [ -w "$p" ]; else [ -r "$p" ] || [ ! -e "$p" ]; fi || { printf %s "$p"; break; }; done';
 
 /** Checks regularly whether this standby could restore the last save, and what it would lose by that. */
 export async function watchStandbyFiles(
@@ -115,7 +114,13 @@ async function checkAccess(
   // A restore changes the mode of its own directories as needed.
   const isLocked = root?.stat.isDirectory && isOwn(root) && !(root.stat.mode! & 0o200);
   const directory = isLocked ? [] : [nearestDirectory(root?.path ?? dirname(path))];
-  const args = ["-c", FIRST_DENIED, "sh", ...directory, ...foreign.map(({ path }) => path)];
+  const args = [
+    "-c",
+    withoutComments(firstDenied),
+    "sh",
+    ...directory,
+    ...foreign.map(({ path }) => path),
+  ];
   const { stdout } = await new Deno.Command("sh", { args, signal }).output();
   if (stdout.length === 0) return;
   throw new Error(

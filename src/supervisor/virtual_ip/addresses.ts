@@ -8,6 +8,9 @@ import { normalHost } from "../../config/values/locality.ts";
 import type { VirtualIp } from "../../config/values/virtual_ip.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { Argv } from "../command_options.ts";
+import { withoutComments } from "../launch/shell.ts";
+import lifetimeScript from "./lifetime.sh" with { type: "text" };
+import batchScript from "./ip_batch.sh" with { type: "text" };
 
 /**
  * How long an address can outlast its lifetime. After any change of an address, the kernel does not look for expired
@@ -24,32 +27,6 @@ const REMOVE_ATTEMPTS = 3;
 /** Users other than root often lack these directories in their PATH. */
 const WITH_SBIN = "PATH=$PATH:/usr/sbin:/sbin";
 
-/** Runs each argument as a command of `ip`. Failover waits for every process, so one handles all addresses. */
-const BATCH_SCRIPT = `IFS='
-'
-commands="$*"
-exec ip -oneline -batch - <<END
-$commands
-END
-`;
-
-/**
- * A lifetime is relative, so a daemon that is frozen after calculating one would add the address for too long. This
- * script therefore reads the clock before it asks for the remaining centiseconds, and subtracts the time until the
- * answer. It prints the lifetime, or nothing if less than a second is left.
- * Its arguments are commands of `ip`, to which it appends the lifetime.
- */
-const ADD_SCRIPT = `
-read -r asked _ </proc/uptime && echo && read -r left && read -r now _ </proc/uptime || exit
-seconds=$(((left - \${now%.*}\${now#*.} + \${asked%.*}\${asked#*.}) / 100))
-[ "$seconds" -ge 1 ] || exit 0
-echo "$seconds"
-for command; do
-  case $command in *preferred_lft) command="$command $seconds" ;; esac
-  shift && set -- "$@" "$command valid_lft $seconds"
-done
-${BATCH_SCRIPT}`;
-
 /**
  * Adds or renews addresses, so that the kernel removes them before the deadline, a time of `monotonicNow()`. Returns
  * their lifetime in milliseconds, or 0 if the deadline is too close and nothing was changed.
@@ -64,7 +41,7 @@ export async function addAddresses(
     const flags = isIPv6(ip.address) ? "nodad noprefixroute preferred_lft 0" : "preferred_lft";
     return `address replace ${words(ip)} ${flags}`;
   });
-  const seconds = await runScript(ADD_SCRIPT, commands, {
+  const seconds = await runScript(lifetimeScript + batchScript, commands, {
     answer: () => {
       const leftMs = Math.max(0, deadline() - monotonicNow() - EXPIRY_SLACK_MS);
       return `${Math.floor(Math.min(leftMs, MAX_LIFETIME_S * 1000) / 10)}\n`;
@@ -144,7 +121,7 @@ function words({ address, prefixLength, device }: VirtualIp): string {
 }
 
 async function runIp(commands: readonly string[]): Promise<string> {
-  return commands.length === 0 ? "" : await runScript(BATCH_SCRIPT, commands);
+  return commands.length === 0 ? "" : await runScript(batchScript, commands);
 }
 
 function run(argv: Argv, signal?: AbortSignal): Promise<string> {
@@ -157,9 +134,10 @@ async function runScript(
   args: readonly string[],
   { answer, signal }: { answer?: () => string; signal?: AbortSignal } = {},
 ): Promise<string> {
+  const program = `${WITH_SBIN}\n${withoutComments(script)}`;
   // It dies with this process, so that it cannot add an address that was removed after a crash.
   const child = new Deno.Command("setpriv", {
-    args: ["--pdeathsig", "KILL", "--", "sh", "-c", `${WITH_SBIN}\n${script}`, "sh", ...args],
+    args: ["--pdeathsig", "KILL", "--", "sh", "-c", program, "sh", ...args],
     detached: true,
     stdin: answer ? "piped" : "null",
     stdout: "piped",

@@ -1,0 +1,31 @@
+#!/bin/bash
+# Becomes the daemon, without the variables and open files of its callers.
+#
+# - The watch must be a child of the daemon. It has its own session, so that Ctrl-C stops only the daemon.
+# - The soft limit of open files in a login shell is too low for a server.
+# - In the background, it prints the PID of the watch and waits for a line, which it gets when it is in the PID file.
+#   So an interrupted start leaves no daemon that is missing there.
+export MASTERD_HOME=$1
+program_dir=$2 session_file=$3 ready_file=$4 log_file=$5
+shift 5
+unset MASTERD_SCRIPT_ENV "${!MASTERD_DAEMON_@}"
+for descriptor in "/proc/$$/fd"/*; do
+  descriptor=${descriptor##*/}
+  ((descriptor <= 2)) || exec {descriptor}<&-
+done
+ulimit -S -n "$(ulimit -H -n)"
+cd -- "$MASTERD_HOME" || exit
+[[ -z $log_file ]] || exec 3>&1 >>"$log_file" 2>&1 || exit
+if [[ -n $session_file ]]; then
+  export MASTERD_SESSION_FILE=$session_file
+  MASTERD_LOG_FILE=$log_file setsid setpriv --pdeathsig USR1 -- "$program_dir/bin/lib/session-watch.sh" $$ "$session_file" </dev/null 3>&- &
+fi
+if [[ -n $log_file ]]; then
+  export MASTERD_READY_FILE=$ready_file MASTERD_LOG_FILE=$log_file
+  echo "$!" >&3
+  exec 3>&-
+  read -r _ || exit
+  exec </dev/null
+  trap '' HUP
+fi
+exec "$@"
