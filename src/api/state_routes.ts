@@ -1,8 +1,6 @@
-import { AnySignal } from "../base/async/any_signal.ts";
 import type { Entry } from "../state/entry.ts";
 import { StateError } from "../state/errors.ts";
 import {
-  concatenate,
   readJson,
   refusePart,
   refuseTooLong,
@@ -21,6 +19,8 @@ import {
   versionDocument,
 } from "./state_answers.ts";
 import type { StateCall, StateCalls } from "./state_calls.ts";
+import { concatenate } from "../base/bytes.ts";
+import { TimeLimit } from "../base/async/time_limit.ts";
 
 interface StateRoutesOptions {
   /**
@@ -203,15 +203,9 @@ async function untilChanged(
   },
   waitMs: number,
 ): Promise<void> {
-  const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), waitMs);
-  using either = new AnySignal([call.signal, limit.signal]);
-  try {
-    for await (const entry of calls.follow(name, { ...call, signal: either.signal })) {
-      if (isChange(entry, headers)) return;
-    }
-  } finally {
-    clearTimeout(timer);
+  using limit = new TimeLimit({ ms: waitMs, signal: call.signal });
+  for await (const entry of calls.follow(name, { ...call, signal: limit.signal })) {
+    if (isChange(entry, headers)) return;
   }
 }
 

@@ -2,6 +2,7 @@ import type { Pause } from "../election/pause.ts";
 import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
 import { StorageError } from "../state/storage/errors.ts";
+import { isTimeoutError } from "../base/async/abortable.ts";
 
 const MAX_TEXT = 255;
 
@@ -13,7 +14,7 @@ export function shortText(text: string, maxLength = MAX_TEXT): string {
 
 /** Why a request failed, in one line for operators. */
 export function failureText(error: unknown): string {
-  if (error instanceof DOMException && error.name === "TimeoutError") return "no answer in time";
+  if (isTimeoutError(error)) return "no answer in time";
   // The messages of these errors include their causes.
   const isComplete = error instanceof StateError || error instanceof StorageError;
   const text = isComplete ? error.message : describeError(error);

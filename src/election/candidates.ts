@@ -1,4 +1,4 @@
-import { isZkError, joinPath, type Watcher, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, type Watcher, type ZooKeeper } from "zookeeper";
 import { latchQueue } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { leaderAddress, type LeaderDetails } from "./leadership.ts";
@@ -81,14 +81,4 @@ export async function readChildren(
   options: { watch?: Watcher; signal: AbortSignal },
 ): Promise<readonly string[]> {
   return (await orGone(zk.getChildren(path, options)))?.children ?? [];
-}
-
-/** Undefined if the node does not exist. */
-export async function orGone<T>(read: Promise<T>): Promise<T | undefined> {
-  try {
-    return await read;
-  } catch (error) {
-    if (isZkError(error, "NoNode")) return undefined;
-    throw error;
-  }
 }

@@ -2,6 +2,7 @@ import {
   type Acl,
   getDataIfExists,
   isZkError,
+  orGone,
   parentPath,
   retryOnConnectionLoss,
   TransactionError,
@@ -111,11 +112,7 @@ async function readVersion(
   { zk, path, logger }: HistoryKeeper,
   signal: AbortSignal,
 ): Promise<WrittenHistory | undefined> {
-  const node = await retryOnConnectionLoss(() => zk.getData(path, { signal }), { signal }).catch(
-    (error) => {
-      if (!isZkError(error, "NoNode")) throw error;
-    },
-  );
+  const node = await orGone(retryOnConnectionLoss(() => zk.getData(path, { signal }), { signal }));
   if (node === undefined) return undefined;
   const { data, stat: { version } } = node;
   const document = decodeHistory(data);

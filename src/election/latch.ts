@@ -10,6 +10,7 @@ import {
 } from "zookeeper";
 import { candidatePrefix, latchQueue } from "./latch_order.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
+import { readChildren } from "./candidates.ts";
 
 /** A candidate's ephemeral node in the queue. */
 export interface LatchNode {
@@ -91,7 +92,7 @@ export async function waitForTurn<T>(
     changes.reset();
     // A server answers the requests of a session in order, so that both need only one round trip.
     const [children, next] = await retryOnConnectionLoss(
-      () => Promise.all([childrenOf(zk, latch, signal), readNext()]),
+      () => Promise.all([readChildren(zk, latch, { signal }), readNext()]),
       { signal },
     );
     const { candidates, foreign } = latchQueue(children);
@@ -132,26 +133,13 @@ async function findOwn(
   return await retryOnConnectionLoss(async () => {
     // After a reconnection, the new server may lag behind the one that created the node.
     await zk.sync(latch, { signal });
-    const children = await childrenOf(zk, latch, signal);
+    const children = await readChildren(zk, latch, { signal });
     const name = children.find((child) => child.startsWith(prefix));
     if (name === undefined) return undefined;
     const path = joinPath(latch, name);
     const stat = await zk.exists(path, { signal });
     return stat?.ephemeralOwner === zk.credentials.id ? toNode(path, stat) : undefined;
   }, { signal });
-}
-
-async function childrenOf(
-  zk: ZooKeeper,
-  latch: string,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  try {
-    return (await zk.getChildren(latch, { signal })).children;
-  } catch (error) {
-    if (isZkError(error, "NoNode")) return [];
-    throw error;
-  }
 }
 
 // Watches by reading the data: a watch set by `exists` would remain if the node is gone.

@@ -3,6 +3,7 @@ import {
   ChangeListener,
   isZkError,
   joinPath,
+  orGone,
   parentPath,
   retryOnConnectionLoss,
   TransactionError,
@@ -10,7 +11,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../base/async/abortable.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { LeaderInformation } from "./leadership.ts";
 import { encodePause, type Pause, readPause } from "./pause.ts";
@@ -58,7 +59,7 @@ export async function pauseFailovers(
   try {
     return await withLimit(attempts, { act: "Pausing", timeoutMs, signal });
   } catch (error) {
-    const isLate = error instanceof DOMException && error.name === "TimeoutError";
+    const isLate = isTimeoutError(error);
     if (!isLate || signal.aborted) throw error;
     return { kind: isKnown(obstacle.last) ? obstacle.last : "timeout" };
   }
@@ -103,10 +104,8 @@ export async function resumeFailovers(
     return await readPause(zk, path, { watch: () => {}, signal });
   }, { signal });
   if (pause === undefined) return undefined;
-  await retryOnConnectionLoss(() => zk.delete(path, { signal }), { signal }).catch((error) => {
-    // An earlier attempt or another client has already deleted it.
-    if (!isZkError(error, "NoNode")) throw error;
-  });
+  // An earlier attempt or another client may already have deleted it.
+  await orGone(retryOnConnectionLoss(() => zk.delete(path, { signal }), { signal }));
   return pause;
 }
 

@@ -1,5 +1,13 @@
-import { type Acl, isZkError, joinPath, parentPath, type Watcher, type ZooKeeper } from "zookeeper";
-import { orGone, readChildren } from "./candidates.ts";
+import {
+  type Acl,
+  isZkError,
+  joinPath,
+  orGone,
+  parentPath,
+  type Watcher,
+  type ZooKeeper,
+} from "zookeeper";
+import { readChildren } from "./candidates.ts";
 import { parseObject } from "../base/json_document.ts";
 
 /** The registration of a master. */

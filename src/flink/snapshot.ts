@@ -1,4 +1,4 @@
-import { joinPath, resolveHost, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, resolveHost, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { createLogger } from "../base/log/logger.ts";
@@ -7,7 +7,6 @@ import { isLoopback } from "../config/values/locality.ts";
 import { stateOf } from "../diagnosis/ensemble/server_state.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
 import { failureText, isSameName, shortText } from "../diagnosis/text.ts";
-import { orGone } from "../election/candidates.ts";
 import { latchQueue } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import { decodeLeaderInformation, type PublishedLeader } from "../election/leader_format.ts";

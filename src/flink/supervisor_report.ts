@@ -1,4 +1,4 @@
-import { joinPath, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
@@ -7,7 +7,6 @@ import { parseObject } from "../base/json_document.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { textOr } from "../diagnosis/text.ts";
-import { orGone } from "../election/candidates.ts";
 import { register } from "../election/registration.ts";
 import type { SessionSource } from "../election/services/services.ts";
 import { nodeAcl } from "../election/services/zookeeper_access.ts";

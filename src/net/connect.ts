@@ -1,7 +1,6 @@
 import { lookup } from "node:dns";
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
-import { connectTcp } from "./tls/socket.ts";
 
 /**
  * Connects to the first address of a host name that accepts. `Deno.connect` tries only one address, for
@@ -47,4 +46,26 @@ export function resolve(hostname: string): Promise<string[]> {
       else resolve(addresses.map(({ address }) => address));
     });
   });
+}
+
+const GIVE_UP_MS = 50;
+
+/** Connects without Nagle's delay. Deno 2.9 leaks a socket that opens while its signal aborts. */
+export async function connectTcp(
+  { signal, ...address }: { hostname: string; port: number; signal: AbortSignal },
+): Promise<Deno.TcpConn> {
+  signal.throwIfAborted();
+  const giveUp = new AbortController();
+  const connecting = Deno.connect({ ...address, signal: giveUp.signal });
+  try {
+    const tcp = await abortable(connecting, signal);
+    tcp.setNoDelay(true);
+    return tcp;
+  } catch (error) {
+    // A server that answers at all almost always does so before that.
+    const timer = setTimeout(() => giveUp.abort(), GIVE_UP_MS);
+    await connecting.then((tcp) => tcp.close(), () => {});
+    clearTimeout(timer);
+    throw error;
+  }
 }

@@ -1,5 +1,6 @@
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { ifExists } from "./files.ts";
 
 /** Files that a package manager has installed. Configuration and state are in other directories. */
 export interface InstalledPackage {
@@ -26,13 +27,9 @@ export function ownPackage(): InstalledPackage | undefined {
   const program = builtProgram();
   if (program === undefined || Deno.build.standalone) return undefined;
   const directory = dirname(program);
-  try {
-    const kind = Deno.readTextFileSync(join(directory, "PACKAGE")).trim();
-    return { kind: kind === "npm" ? kind : "system", directory };
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
+  const kind = ifExists(() => Deno.readTextFileSync(join(directory, "PACKAGE")).trim());
+  if (kind === undefined) return undefined;
+  return { kind: kind === "npm" ? kind : "system", directory };
 }
 
 /** The directory with `masterd` and `bin`. */

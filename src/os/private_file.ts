@@ -1,4 +1,5 @@
-import { withLimit } from "../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../base/async/abortable.ts";
+import { ifExists } from "./files.ts";
 
 /** The result of opening a file that only its owner can read and write. */
 export type PrivateFile =
@@ -33,12 +34,7 @@ export function openPrivateFile(
 
 /** Whether this file is still at the path. */
 export function isAt(path: string, info: Deno.FileInfo): boolean {
-  try {
-    return isSameFile(Deno.lstatSync(path), info);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return false;
-    throw error;
-  }
+  return ifExists(() => isSameFile(Deno.lstatSync(path), info)) ?? false;
 }
 
 function objection(info: Deno.FileInfo): string | undefined {
@@ -70,7 +66,7 @@ export async function lockWithin(
     await withLimit(() => file.lock(true), { act: "Locking", timeoutMs: limitMs, signal });
     return true;
   } catch (error) {
-    if (error instanceof DOMException && error.name === "TimeoutError") return false;
+    if (isTimeoutError(error)) return false;
     throw error;
   }
 }

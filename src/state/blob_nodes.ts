@@ -1,7 +1,7 @@
 import {
   type Acl,
-  isZkError,
   joinPath,
+  orGone,
   retryOnConnectionLoss,
   type TransactionStep,
   type ZooKeeper,
@@ -118,10 +118,5 @@ async function ifExists<T>(
   read: () => Promise<T>,
   options: { signal: AbortSignal },
 ): Promise<T | undefined> {
-  try {
-    return await retryOnConnectionLoss(read, options);
-  } catch (error) {
-    if (isZkError(error, "NoNode")) return undefined;
-    throw error;
-  }
+  return await orGone(retryOnConnectionLoss(read, options));
 }

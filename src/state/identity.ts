@@ -1,4 +1,4 @@
-import { isZkError, type NodeData, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { type NodeData, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { isStorageError, StorageError } from "./storage/errors.ts";
 import type { Bytes, Storage } from "./storage/storage.ts";
 import { StateError } from "./errors.ts";
@@ -109,12 +109,7 @@ export async function readRoot(
   path: string,
   options: { signal: AbortSignal },
 ): Promise<NodeData | undefined> {
-  try {
-    return await retryOnConnectionLoss(() => zk.getData(path, options), options);
-  } catch (error) {
-    if (isZkError(error, "NoNode")) return undefined;
-    throw error;
-  }
+  return await orGone(retryOnConnectionLoss(() => zk.getData(path, options), options));
 }
 
 function decodeIdentity(data: Uint8Array, path: string): StateIdentity {

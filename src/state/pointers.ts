@@ -2,6 +2,7 @@ import {
   isZkError,
   joinPath,
   type NodeData,
+  orGone,
   retryOnConnectionLoss,
   ZkError,
   type ZooKeeper,
@@ -61,13 +62,8 @@ async function entryNames(
   path: string,
   options: { signal: AbortSignal },
 ): Promise<string[]> {
-  try {
-    const { children } = await retryOnConnectionLoss(() => zk.getChildren(path, options), options);
-    return [...children].sort();
-  } catch (error) {
-    if (isZkError(error, "NoNode")) return [];
-    throw error;
-  }
+  const node = await orGone(retryOnConnectionLoss(() => zk.getChildren(path, options), options));
+  return node?.children.toSorted() ?? [];
 }
 
 type ReadNode = NodeData | ZkError;

@@ -7,7 +7,7 @@ import {
   ZkError,
   type ZooKeeper,
 } from "zookeeper";
-import { untilAborted, withLimit } from "../base/async/abortable.ts";
+import { isTimeoutError, untilAborted, withLimit } from "../base/async/abortable.ts";
 import { Semaphore } from "../base/async/semaphore.ts";
 import { TokenBucket } from "../base/async/token_bucket.ts";
 import { StorageError, type StorageErrorKind } from "./storage/errors.ts";
@@ -266,7 +266,7 @@ const ERROR_KINDS: Readonly<Partial<Record<ZkError["code"], StorageErrorKind>>> 
 };
 
 function toStorageError(error: unknown): unknown {
-  if (error instanceof DOMException && error.name === "TimeoutError") {
+  if (isTimeoutError(error)) {
     return new StorageError("timeout", error.message, { cause: error });
   }
   if (!(error instanceof ZkError)) return error;

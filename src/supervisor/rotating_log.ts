@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { ignoreMissing } from "../os/files.ts";
 
 const LINE_END = 10;
 
@@ -70,9 +71,11 @@ export class RotatingLog implements AsyncDisposable {
     const { kept } = this.#options;
     if (kept === 0) return await Deno.remove(this.#path);
     for (let number = kept - 1; number > 0; number--) {
-      await renameIfThere(`${this.#path}.${number}`, `${this.#path}.${number + 1}`);
+      await Deno.rename(`${this.#path}.${number}`, `${this.#path}.${number + 1}`).catch(
+        ignoreMissing,
+      );
     }
-    await renameIfThere(this.#path, `${this.#path}.1`);
+    await Deno.rename(this.#path, `${this.#path}.1`).catch(ignoreMissing);
   }
 
   #report(error: Error | undefined): void {
@@ -96,12 +99,4 @@ async function openToAppend(path: string): Promise<OpenFile> {
   const file = await Deno.open(path, { create: true, append: true });
   const { size, ino } = await file.stat();
   return { file, size, inode: ino };
-}
-
-async function renameIfThere(from: string, to: string): Promise<void> {
-  try {
-    await Deno.rename(from, to);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
 }

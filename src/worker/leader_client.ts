@@ -1,4 +1,4 @@
-import { withLimit } from "../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../base/async/abortable.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import { type Answer, call, type CallOptions, rpcOrigin } from "../api/client/call.ts";
 import type { TlsClientSettings } from "../net/tls/connect.ts";
@@ -71,7 +71,7 @@ export class LeaderClient {
       return outcomeOf(await withLimit(step, { act: `${request.method} ${url}`, ...options }));
     } catch (error) {
       if (options.signal?.aborted) throw options.signal.reason;
-      if (error instanceof DOMException && error.name === "TimeoutError") {
+      if (isTimeoutError(error)) {
         return { kind: "timeout" };
       }
       return { kind: "failed", error: error as Error };

@@ -43,6 +43,7 @@ export { readWatched, untilAnswered, WakeUp } from "./client/deprecated.ts";
 export {
   InvalidArgumentError,
   isZkError,
+  orGone,
   type RefusalKind,
   RefusedError,
   ZkError,
@@ -71,7 +72,6 @@ export {
   type ResolveHost,
   resolveHost,
   type Socket,
-  writeAll,
 } from "./client/transport.ts";
 export type { Watcher, WatchEvent } from "./client/watches.ts";
 export {
@@ -83,3 +83,5 @@ export {
   WatcherType,
 } from "./wire/constants.ts";
 export type { Acl, Id, Stat } from "./wire/records.ts";
+
+export { writeAll } from "../base/bytes.ts";

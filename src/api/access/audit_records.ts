@@ -1,11 +1,11 @@
 import {
+  ChangeListener,
   getDataIfExists,
   isFinal,
   isZkError,
   joinPath,
+  orGone,
   retryOnConnectionLoss,
-  untilAnswered,
-  WakeUp,
   type ZooKeeper,
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
@@ -93,9 +93,7 @@ async function append(
   await zk.create(joinPath(audit, "record-"), data, { mode: "persistentSequential", acl, signal });
   const { children } = await zk.getChildren(audit, { signal });
   for (const name of recordNames(children).slice(0, -KEPT_RECORDS)) {
-    await zk.delete(joinPath(audit, name), { signal }).catch((error) => {
-      if (!isZkError(error, "NoNode")) throw error;
-    });
+    await orGone(zk.delete(joinPath(audit, name), { signal }));
   }
 }
 
@@ -116,13 +114,15 @@ export class AuditRecordReader {
 
   /** Runs until the session ends or the signal aborts. */
   async follow(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
-    using wakeUp = new WakeUp(zk);
+    using listener = new ChangeListener(zk);
     while (!signal.aborted) {
-      wakeUp.reset();
-      await untilAnswered(() => this.#readNew(zk, { watch: wakeUp.wake, signal }), { signal });
+      listener.reset();
+      await retryOnConnectionLoss(() => this.#readNew(zk, { watch: listener.notify, signal }), {
+        signal,
+      });
       // Throws if the session has ended, because its watches no longer exist.
       if (isFinal(zk.state)) await zk.connected({ signal });
-      await wakeUp.next(signal);
+      await listener.next(signal);
     }
   }
 

@@ -25,6 +25,7 @@ import {
   useKrb5Conf,
 } from "./gssapi.ts";
 import type { KerberosLogin, KerberosService } from "./login.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
 
 export interface StepOptions {
   readonly signal: AbortSignal;
@@ -84,20 +85,15 @@ export abstract class SecurityContext implements Disposable {
   async step(token: Uint8Array, options: StepOptions): Promise<Uint8Array> {
     const { signal, timeoutMs = STEP_TIMEOUT_MS } = options;
     signal.throwIfAborted();
-    const late = Promise.withResolvers<never>();
     const problem = `Cannot authenticate with Kerberos: no reply within ${timeoutMs} ms`;
-    const timer = setTimeout(
-      () => late.reject(new KerberosError("unreachable-kdc", problem)),
-      timeoutMs,
-    );
+    const reason = new KerberosError("unreachable-kdc", problem);
+    using limit = new TimeLimit({ ms: timeoutMs, reason, signal });
     try {
       const reply = calls.run(this.key, () => this.#step(token));
-      return await abortable(Promise.race([reply, late.promise]), signal);
+      return await abortable(reply, limit.signal);
     } catch (error) {
       this[Symbol.dispose]();
       throw error;
-    } finally {
-      clearTimeout(timer);
     }
   }
 

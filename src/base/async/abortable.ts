@@ -1,7 +1,8 @@
-import { AnySignal } from "./any_signal.ts";
+import { TimeLimit } from "./time_limit.ts";
 
 /** Waits for the promise, but not longer than the signal: then rejects with the signal's reason. */
-export function abortable<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
+export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  if (signal === undefined) return promise;
   if (signal.aborted) {
     promise.catch(() => {});
     return Promise.reject(signal.reason);
@@ -47,13 +48,12 @@ export async function withLimit<T>(
   options: { act: string; timeoutMs: number; signal?: AbortSignal },
 ): Promise<T> {
   const { act, timeoutMs, signal } = options;
-  const limit = new AbortController();
-  const late = new DOMException(`${act} took longer than ${timeoutMs} ms`, "TimeoutError");
-  const timer = setTimeout(() => limit.abort(late), timeoutMs);
-  using either = new AnySignal(signal ? [signal, limit.signal] : [limit.signal]);
-  try {
-    return await abortable(Promise.resolve(step(either.signal)), either.signal);
-  } finally {
-    clearTimeout(timer);
-  }
+  const reason = new DOMException(`${act} took longer than ${timeoutMs} ms`, "TimeoutError");
+  using limit = new TimeLimit({ ms: timeoutMs, reason, signal });
+  return await abortable(Promise.resolve(step(limit.signal)), limit.signal);
+}
+
+/** True for the errors of `withLimit()` and `AbortSignal.timeout()`. */
+export function isTimeoutError(error: unknown): error is DOMException & { name: "TimeoutError" } {
+  return error instanceof DOMException && error.name === "TimeoutError";
 }

@@ -14,3 +14,8 @@ export function delay(ms: number, options: { signal: AbortSignal }): Promise<voi
     signal.addEventListener("abort", onAbort, { once: true });
   });
 }
+
+/** Resolves after `ms`, or as soon as the signal aborts. */
+export function sleep(ms: number, signal: AbortSignal): Promise<void> {
+  return delay(ms, { signal }).catch(() => {});
+}

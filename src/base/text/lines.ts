@@ -1,3 +1,5 @@
+import { writeAll } from "../bytes.ts";
+
 const MAX_LINE_LENGTH = 1024 * 1024;
 
 /** Yields the lines of a stream as they arrive; drops text after the last line break. */
@@ -55,8 +57,7 @@ export class LineWriter {
 
   async #write(bytes: Uint8Array): Promise<void> {
     try {
-      let rest = bytes;
-      while (rest.length > 0) rest = rest.subarray(await this.#sink.write(rest));
+      await writeAll(this.#sink, bytes);
     } catch (error) {
       this.#broken.abort(error);
     } finally {

@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { StartError } from "../../base/start_error.ts";
 import { isStateError } from "../../state/errors.ts";
@@ -83,7 +83,7 @@ async function* oneByte(): AsyncGenerator<Uint8Array, void, void> {
 }
 
 function kindOf(error: unknown): "unreachable" | "wrong" | "failing" {
-  const isLate = error instanceof DOMException && error.name === "TimeoutError";
+  const isLate = isTimeoutError(error);
   if (isLate || isStorageError(error, "unavailable", "timeout")) return "unreachable";
   const isWrong = error instanceof StartError || isStorageError(error, "misconfigured") ||
     isStateError(error, "wrong-storage", "broken");

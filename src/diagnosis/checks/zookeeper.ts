@@ -4,8 +4,8 @@ import {
   joinPath,
   parentPath,
   RefusedError,
+  retryOnConnectionLoss,
   TransactionError,
-  untilAnswered,
   type ZooKeeper,
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
@@ -89,7 +89,7 @@ export async function creationRefusal(
 ): Promise<Refusal | undefined> {
   const probe = joinPath(path, `doctor-${crypto.randomUUID()}`);
   try {
-    await untilAnswered(() =>
+    await retryOnConnectionLoss(() =>
       zk.multi([
         { kind: "create", path: probe, mode: "ephemeral" },
         { kind: "check", path: `${probe}/none` },

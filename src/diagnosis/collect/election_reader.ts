@@ -1,9 +1,9 @@
 import {
+  ChangeListener,
   isZkError,
   joinPath,
+  retryOnConnectionLoss,
   type Stat,
-  untilAnswered,
-  WakeUp,
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
@@ -36,34 +36,34 @@ export class ElectionReader implements Disposable {
   readonly #zk: ZooKeeper;
   readonly #layout: ElectionLayout;
   // Shared by all reads: a new watcher for each read would stay registered until the next change.
-  readonly #wakeUp: WakeUp;
+  readonly #listener: ChangeListener;
   #latchNodes: Nodes = new Map();
   #masterNodes: Nodes = new Map();
 
   constructor(zk: ZooKeeper, layout: ElectionLayout) {
     this.#zk = zk;
     this.#layout = layout;
-    this.#wakeUp = new WakeUp(zk);
+    this.#listener = new ChangeListener(zk);
   }
 
   /** Reads all nodes and sets the watches for `changed()`. */
   async read(signal: AbortSignal): Promise<Candidates> {
-    return await untilAnswered(() => this.#read(signal), { signal });
+    return await retryOnConnectionLoss(() => this.#read(signal), { signal });
   }
 
   /** Resolves when something has changed since the start of the last read. */
   changed(signal: AbortSignal): Promise<void> {
-    return this.#wakeUp.next(signal);
+    return this.#listener.next(signal);
   }
 
   [Symbol.dispose](): void {
-    this.#wakeUp[Symbol.dispose]();
+    this.#listener[Symbol.dispose]();
   }
 
   async #read(signal: AbortSignal): Promise<Candidates> {
-    this.#wakeUp.reset();
+    this.#listener.reset();
     const { latch, masters, connectionInfo, history: historyPath } = this.#layout;
-    const options = { watch: this.#wakeUp.wake, signal };
+    const options = { watch: this.#listener.notify, signal };
     const refusals: Refusal[] = [];
     const [latchNames, masterNames, information, history] = await Promise.all([
       this.#children(latch, refusals, options),

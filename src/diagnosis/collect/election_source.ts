@@ -1,4 +1,4 @@
-import { isZkError, untilAnswered, WakeUp, type ZooKeeper } from "zookeeper";
+import { ChangeListener, isZkError, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../election/services/open.ts";
@@ -70,7 +70,7 @@ export class ElectionSource implements AsyncDisposable {
     }
     const zk = await services.zookeeper.connected(signal);
     // The server of this session may lag behind the others.
-    await untilAnswered(() => zk.sync(this.#layout.latch, { signal }), { signal });
+    await retryOnConnectionLoss(() => zk.sync(this.#layout.latch, { signal }), { signal });
     if (this.#reading?.zk !== zk) {
       this.#reading?.[Symbol.dispose]();
       this.#reading = new Reading(zk, this.#layout);
@@ -85,13 +85,13 @@ class Reading implements Disposable {
   readonly #layout: ElectionLayout;
   readonly #candidates: ElectionReader;
   // Shared by all reads: a new watcher for each read would stay registered until the next change.
-  readonly #leaderChange: WakeUp;
+  readonly #leaderChange: ChangeListener;
 
   constructor(zk: ZooKeeper, layout: ElectionLayout) {
     this.zk = zk;
     this.#layout = layout;
     this.#candidates = new ElectionReader(zk, layout);
-    this.#leaderChange = new WakeUp(zk);
+    this.#leaderChange = new ChangeListener(zk);
   }
 
   async read(signal: AbortSignal): Promise<ElectionFacts> {
@@ -99,7 +99,9 @@ class Reading implements Disposable {
     const [candidates, published, pause] = await Promise.all([
       this.#candidates.read(signal),
       this.#readLeader(signal),
-      untilAnswered(() => readPause(this.zk, path, { watch: () => {}, signal }), { signal }),
+      retryOnConnectionLoss(() => readPause(this.zk, path, { watch: () => {}, signal }), {
+        signal,
+      }),
     ]);
     const { since, by, reason } = pause ?? {};
     return {
@@ -129,7 +131,7 @@ class Reading implements Disposable {
       change.reset();
       let damage: string | undefined;
       const onCorrupt = (error: Error) => damage = shortText(error.message);
-      const options = { layout: this.#layout, watch: change.wake, onCorrupt, signal };
+      const options = { layout: this.#layout, watch: change.notify, onCorrupt, signal };
       let leader: LeaderInformation | undefined;
       try {
         leader = await readLeader(this.zk, options);
@@ -139,7 +141,7 @@ class Reading implements Disposable {
       }
       signal.throwIfAborted();
       // After a change or a lost connection, this may be neither the old nor the new leader.
-      const isDisturbed = change.isWoken || this.zk.state.kind !== "connected";
+      const isDisturbed = change.hasChanged || this.zk.state.kind !== "connected";
       if (leader?.details !== undefined || !isDisturbed) {
         return {
           ...(leader === undefined ? {} : { leader: printableLeader(leader) }),

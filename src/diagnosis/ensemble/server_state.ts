@@ -1,5 +1,5 @@
 import { openServer, type OpenSocket, RefusedError } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { connect } from "../../net/connect.ts";
@@ -88,7 +88,7 @@ export async function stateOf(
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof RefusedError) return { kind: "unknown", reason: error.message };
-    const isLate = error instanceof DOMException && error.name === "TimeoutError";
+    const isLate = isTimeoutError(error);
     const reason = isLate ? `no answer within ${timeoutMs / 1000} s` : describeError(error);
     state = { kind: "unreachable", reason };
     isClosed = isClosedByPeer(error) || error instanceof TlsError;

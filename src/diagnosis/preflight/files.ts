@@ -15,6 +15,7 @@ import { readTokens } from "../../api/access/token_file.ts";
 import { StartError } from "../../base/start_error.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import type { Installation } from "./installation.ts";
+import { ignoreMissing } from "../../os/files.ts";
 
 /** Something that a daemon needs, and the reason if it cannot be used. */
 interface Need {
@@ -153,11 +154,6 @@ async function directoryProblem(path: string): Promise<string | undefined> {
 }
 
 async function statOf(path: string): Promise<Deno.FileInfo | undefined> {
-  try {
-    return await Deno.stat(path);
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    // For example, a parent is a file, or this user has no permission: the daemon would fail in the same way.
-    throw error;
-  }
+  // If a parent is a file, or this user has no permission, the daemon would fail in the same way.
+  return await Deno.stat(path).catch(ignoreMissing);
 }

@@ -1,4 +1,4 @@
-import { isZkError, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
+import { orGone, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
 import { type Candidate, isForeign, STATE_COMMAND } from "../candidates.ts";
 import { fields, parseObject } from "../../base/json_document.ts";
 import type { ElectionLayout } from "../layout.ts";
@@ -80,13 +80,8 @@ export async function readRecord(
   path: string,
   options: { watch?: Watcher; signal: AbortSignal },
 ): Promise<{ record?: FailsafeRecord; version?: number }> {
-  try {
-    const { data, stat: { version } } = await zk.getData(path, options);
-    return { record: decodeRecord(data), version };
-  } catch (error) {
-    if (isZkError(error, "NoNode")) return {};
-    throw error;
-  }
+  const node = await orGone(zk.getData(path, options));
+  return node ? { record: decodeRecord(node.data), version: node.stat.version } : {};
 }
 
 /**

@@ -2,7 +2,7 @@ import { LatestValue } from "../../base/async/latest_value.ts";
 import { ConfigError } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LeaderInformation, Leadership } from "../leadership.ts";
-import type { Logger } from "../../base/log/logger.ts";
+import { asError, type Logger } from "../../base/log/logger.ts";
 import { builtProgram } from "../../os/own_program.ts";
 import type { ConnectionState, HighAvailabilityServices } from "./services.ts";
 
@@ -79,7 +79,7 @@ async function rejectMissingFile(specifier: string, url: URL): Promise<void> {
 
 async function importFactory(specifier: string, url: URL): Promise<ServicesFactory> {
   const module = await import(url.href).catch((cause) => {
-    throw moduleError(specifier, `cannot be loaded: ${messageOf(cause)}`, cause);
+    throw moduleError(specifier, `cannot be loaded: ${asError(cause).message}`, cause);
   });
   const factory: unknown = module[FACTORY_NAME];
   if (factory === undefined) {
@@ -102,7 +102,7 @@ async function createServices(
   try {
     services = await factory(configuration, options);
   } catch (cause) {
-    throw moduleError(specifier, `failed in ${FACTORY_NAME}: ${messageOf(cause)}`, cause);
+    throw moduleError(specifier, `failed in ${FACTORY_NAME}: ${asError(cause).message}`, cause);
   }
   const missing = ["campaign", "followLeader"].filter((name) => !hasFunction(services, name));
   if (missing.length === 0) return services as ModuleServices;
@@ -163,8 +163,4 @@ function moduleError(specifier: string, fact: string, cause?: unknown): ConfigEr
     message: `the factory module ${name} ${fact}`,
   };
   return new ConfigError([problem], { cause });
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

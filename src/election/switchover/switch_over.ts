@@ -1,15 +1,13 @@
 import {
   type Acl,
-  isZkError,
   joinPath,
-  type NodeData,
+  orGone,
   parentPath,
   retryOnConnectionLoss,
   TransactionError,
   type ZooKeeper,
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
-import { AnySignal } from "../../base/async/any_signal.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
@@ -29,6 +27,7 @@ import {
   type SwitchoverPlan,
   type SwitchoverRefusal,
 } from "./plan.ts";
+import { withTimeout } from "../../base/async/time_limit.ts";
 
 export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced"> {
   layout: ElectionLayout;
@@ -167,7 +166,7 @@ async function findConflict(
   own: SwitchoverRequest,
   signal: AbortSignal,
 ): Promise<SwitchoverRefusal | undefined> {
-  const node = await readNode(zk, path, signal);
+  const node = await orGone(zk.getData(path, { signal }));
   // The other switchover has ended in the meantime.
   if (node === undefined) return { kind: "changing" };
   const other = node.stat.ephemeralOwner === 0n ? undefined : decodeRequest(node.data);
@@ -206,16 +205,11 @@ async function withTimeLimit<T>(
   signal: AbortSignal,
   act: (signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-  const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), limitMs);
-  using either = new AnySignal([signal, limit.signal]);
+  const reason = new DOMException("The time is over", "AbortError");
   try {
-    return await act(either.signal);
+    return await withTimeout({ ms: limitMs, reason, signal }, act);
   } catch (error) {
-    if (error !== limit.signal.reason) throw error;
-    return undefined;
-  } finally {
-    clearTimeout(timer);
+    if (error !== reason) throw error;
   }
 }
 
@@ -224,24 +218,12 @@ async function removeRequest(zk: ZooKeeper, layout: ElectionLayout, id: string):
   const { request, ready } = layout.switchover;
   await withLimit(async (signal) => {
     await retryOnConnectionLoss(async () => {
-      const requestNode = await readNode(zk, request, signal);
+      const requestNode = await orGone(zk.getData(request, { signal }));
       if (requestNode && decodeRequest(requestNode.data)?.id === id) {
         await zk.delete(request, { signal });
       }
-      const readyNode = await readNode(zk, ready, signal);
+      const readyNode = await orGone(zk.getData(ready, { signal }));
       if (readyNode && decodeReady(readyNode.data) === id) await zk.delete(ready, { signal });
     }, { signal });
   }, { act: "Removing the request", timeoutMs: REMOVAL_LIMIT_MS }).catch(() => {});
-}
-
-async function readNode(
-  zk: ZooKeeper,
-  path: string,
-  signal: AbortSignal,
-): Promise<NodeData | undefined> {
-  try {
-    return await zk.getData(path, { signal });
-  } catch (error) {
-    if (!isZkError(error, "NoNode")) throw error;
-  }
 }

@@ -4,6 +4,7 @@ import { withLimit } from "../../base/async/abortable.ts";
 import { OperationError } from "../errors.ts";
 import type { ProcessId } from "./process_table.ts";
 import { type DaemonSettings, instanceName } from "./settings.ts";
+import { ignoreMissing } from "../../os/files.ts";
 
 /** A daemon. Its line in the PID file has PID, start time, name, host, and PID and start time of the watch. */
 export interface Instance extends ProcessId {
@@ -91,9 +92,4 @@ export async function updatePidFile(
 function formatLine({ pid, startTime, name, host, watch }: Instance): string {
   const watchFields = watch ? [watch.pid, watch.startTime] : [];
   return `${[pid, startTime, name, host.replace(/\s/g, " "), ...watchFields].join("\t")}\n`;
-}
-
-/** Throws the error, unless it says that a file does not exist. */
-export function ignoreMissing(error: Error & { code?: string }): undefined {
-  if (error.code !== "ENOENT") throw error;
 }

@@ -1,8 +1,9 @@
 import { rm } from "node:fs/promises";
 import { withLimit } from "../../base/async/abortable.ts";
-import { filesIn, ignoreMissing, type Instance } from "./pid_file.ts";
+import { filesIn, type Instance } from "./pid_file.ts";
 import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
+import { ignoreMissing } from "../../os/files.ts";
 
 export const KILL_TIMEOUT_MS = 5000;
 

@@ -6,11 +6,12 @@ import { OperationError } from "../errors.ts";
 import { quoted } from "../ssh.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";
 import { launchInBackground, launchInForeground } from "./launch.ts";
-import { ignoreMissing, type Instance, lockPidDirectory } from "./pid_file.ts";
+import { type Instance, lockPidDirectory } from "./pid_file.ts";
 import { POLL_INTERVAL_MS } from "./process_table.ts";
 import { cleanUpAfter } from "./remains.ts";
 import { type DaemonSettings, instanceFile, logFileOf, ownPidFile } from "./settings.ts";
 import { stopInstance } from "./stop.ts";
+import { ignoreMissing } from "../../os/files.ts";
 
 export interface StartRequest {
   /** By default the smallest free number. */

@@ -1,4 +1,4 @@
-import { isFinal, untilAnswered, WakeUp, type ZooKeeper } from "zookeeper";
+import { ChangeListener, isFinal, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { aborted } from "../../base/async/abortable.ts";
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
@@ -119,15 +119,15 @@ async function watchPause(
   { path, pause }: { path: string; pause: LatestValue<Pause | undefined> },
   signal: AbortSignal,
 ): Promise<void> {
-  using wakeUp = new WakeUp(zk);
-  const options = { watch: wakeUp.wake, signal };
+  using listener = new ChangeListener(zk);
+  const options = { watch: listener.notify, signal };
   while (!signal.aborted) {
-    wakeUp.reset();
-    const found = await untilAnswered(() => readPause(zk, path, options), { signal });
+    listener.reset();
+    const found = await retryOnConnectionLoss(() => readPause(zk, path, options), { signal });
     pause.set(unlessSame(pause.value, found));
     // Throws if the session has ended, because its watches no longer exist.
     if (isFinal(zk.state)) await zk.connected({ signal });
-    await wakeUp.next(signal);
+    await listener.next(signal);
   }
 }
 

@@ -1,4 +1,3 @@
-import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { MAX_WORKERS } from "../../diagnosis/cluster_document.ts";
@@ -8,6 +7,7 @@ import { failureText } from "../../diagnosis/text.ts";
 import { HiddenMasterError, type WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { monotonicNow } from "../../os/clock.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
 
 /** The result of the last request to the leader; `unasked`: there is no leader, or no other master. */
 export type LeaderAnswer = MasterView["leaderAnswer"];
@@ -73,14 +73,8 @@ async function untilOther<T>(
   known: T,
   { limitMs, signal }: { limitMs: number; signal: AbortSignal },
 ): Promise<void> {
-  const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), Math.max(0, limitMs));
-  using either = new AnySignal([signal, limit.signal]);
-  try {
-    for await (const now of value.changes({ signal: either.signal })) {
-      if (now !== known) return;
-    }
-  } finally {
-    clearTimeout(timer);
+  using limit = new TimeLimit({ ms: Math.max(0, limitMs), signal });
+  for await (const now of value.changes({ signal: limit.signal })) {
+    if (now !== known) return;
   }
 }

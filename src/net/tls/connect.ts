@@ -4,7 +4,8 @@ import { abortable } from "../../base/async/abortable.ts";
 import { CHECKS_CLIENT_CERTIFICATES, closedInHandshake, explainTlsError } from "./errors.ts";
 import { readCredentials, type TlsFiles } from "./files.ts";
 import { type PeerRules, verifyPeer } from "./peer.ts";
-import { type ByteSocket, connectTcp, NodeSocket, plainSocket, TlsTransport } from "./socket.ts";
+import { type ByteSocket, NodeSocket, plainSocket, TlsTransport } from "./socket.ts";
+import { connectTcp } from "../connect.ts";
 
 export interface TlsServerAddress {
   /** The IP address to connect to. */

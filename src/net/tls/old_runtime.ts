@@ -1,6 +1,7 @@
 // What servers need on Deno 2.6, which the compiled binary may contain.
 import type { Credentials } from "./files.ts";
-import { type ByteSocket, writeAll } from "./socket.ts";
+import type { ByteSocket } from "./socket.ts";
+import { writeAll } from "../../base/bytes.ts";
 
 const MAX_STUCK_PER_ADDRESS = 64;
 const COPY_BYTES = 32 * 1024;

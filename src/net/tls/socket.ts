@@ -2,34 +2,13 @@ import process from "node:process";
 import type { Duplex } from "node:stream";
 import { setImmediate } from "node:timers";
 import type { TLSSocket } from "node:tls";
-import { abortable } from "../../base/async/abortable.ts";
 import { explainTlsError } from "./errors.ts";
+import { writeAll } from "../../base/bytes.ts";
 
 /** The part of Deno.Conn that plain and encrypted connections share. */
 export type ByteSocket = Pick<Deno.Conn, "read" | "write" | "closeWrite" | "close">;
 
-const GIVE_UP_MS = 50;
 const READ_BYTES = 64 * 1024;
-
-/** Connects without Nagle's delay. Deno 2.9 leaks a socket that opens while its signal aborts. */
-export async function connectTcp(
-  { signal, ...address }: { hostname: string; port: number; signal: AbortSignal },
-): Promise<Deno.TcpConn> {
-  signal.throwIfAborted();
-  const giveUp = new AbortController();
-  const connecting = Deno.connect({ ...address, signal: giveUp.signal });
-  try {
-    const tcp = await abortable(connecting, signal);
-    tcp.setNoDelay(true);
-    return tcp;
-  } catch (error) {
-    // A server that answers at all almost always does so before that.
-    const timer = setTimeout(() => giveUp.abort(), GIVE_UP_MS);
-    await connecting.then((tcp) => tcp.close(), () => {});
-    clearTimeout(timer);
-    throw error;
-  }
-}
 
 /** A TCP connection without Nagle's delay, which can be closed repeatedly. */
 export function plainSocket(tcp: Deno.TcpConn): ByteSocket {
@@ -40,10 +19,6 @@ export function plainSocket(tcp: Deno.TcpConn): ByteSocket {
     closeWrite: () => tcp.closeWrite(),
     close: () => tcp[Symbol.dispose](),
   };
-}
-
-export async function writeAll(socket: ByteSocket, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length;) at += await socket.write(bytes.subarray(at));
 }
 
 /**

@@ -9,10 +9,11 @@ import type { LeaderState, RecoveryOutcome } from "../service/leader_state.ts";
 import { MANIFEST_ENTRY, MAX_FILES, partsOf } from "./archive.ts";
 import { ArchiveStore, type Entries } from "./archive_store.ts";
 import { hasShrunk } from "./generations.ts";
-import { fingerprint, ifExists, type LocalFile } from "./local_files.ts";
+import { fingerprint, type LocalFile } from "./local_files.ts";
 import { LostPathError } from "./local_path.ts";
 import { isSupported, maxFileBytes, type Packed, Packer } from "./packer.ts";
 import { NewerFilesError, type Takeover, takeOver, type TakeoverOptions } from "./takeover.ts";
+import { ifExists } from "../../os/files.ts";
 
 export interface LeaderFilesOptions extends Omit<TakeoverOptions, "reader" | "backupDir"> {
   configuration: FilesConfiguration;

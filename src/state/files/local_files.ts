@@ -4,6 +4,7 @@ import { delay } from "../../base/async/delay.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { CommandUser } from "../../supervisor/launch/command_user.ts";
 import { MAX_BYTES, MAX_FILES, type SavedFile } from "./archive.ts";
+import { ifExists } from "../../os/files.ts";
 
 /** A file, directory or anything else on this host. */
 export interface LocalFile {
@@ -166,14 +167,4 @@ async function readStart(file: Deno.FsFile, maxBytes: number): Promise<Buffer> {
 
 function attributesOf(name: string, { mode, uid, gid }: Deno.FileInfo): SavedFile {
   return { name, mode: mode! & 0o7777, uid: uid!, gid: gid! };
-}
-
-/** Returns undefined if the file does not exist. */
-export function ifExists<T>(access: () => T): T | undefined {
-  try {
-    return access();
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return undefined;
-    throw error;
-  }
 }

@@ -10,13 +10,13 @@ import {
   type FileOptions,
   fingerprint,
   forEachFile,
-  ifExists,
   type LocalFile,
   measure,
   realRoot,
   scan,
 } from "./local_files.ts";
 import { isEqual } from "./restore.ts";
+import { ifExists, replaceFile } from "../../os/files.ts";
 
 /** How the files of a host relate to the saves. */
 export interface Lineage {
@@ -100,8 +100,7 @@ export class LocalPath {
     this.#unwritten = { ...this.record, ...changes };
     try {
       Deno.mkdirSync(dirname(this.#recordFile), { recursive: true, mode: 0o700 });
-      Deno.writeTextFileSync(`${this.#recordFile}.new`, JSON.stringify(this.#unwritten));
-      Deno.renameSync(`${this.#recordFile}.new`, this.#recordFile);
+      replaceFile(this.#recordFile, JSON.stringify(this.#unwritten));
       this.#unwritten = undefined;
     } catch (error) {
       this.#options.logger.warn("cannot record which files this host has", {

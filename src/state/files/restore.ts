@@ -5,12 +5,12 @@ import type { SavedFile } from "./archive.ts";
 import {
   type FileOptions,
   forEachFile,
-  ifExists,
   type LocalFile,
   realRoot,
   scan,
   SMALL_BYTES,
 } from "./local_files.ts";
+import { ifExists } from "../../os/files.ts";
 
 /** Without the set-user-ID and set-group-ID bits: stored data must not grant privileges. */
 const RESTORED_BITS = 0o1777;

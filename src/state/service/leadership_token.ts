@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { digestOf } from "../../auth/tokens.ts";
+import { ignoreMissing, replaceFile } from "../../os/files.ts";
 
 /** Gives the command access to the state during one leadership. */
 export class LeadershipToken implements AsyncDisposable {
@@ -25,33 +26,16 @@ export class LeadershipToken implements AsyncDisposable {
   write(ownerId?: number): void {
     const { path } = this;
     Deno.mkdirSync(dirname(path), { recursive: true });
-    // Overwriting the old file would follow a symbolic link and keep a wrong mode.
-    const newPath = `${path}.${crypto.randomUUID()}`;
-    try {
-      Deno.writeTextFileSync(newPath, `${this.#token}\n`, { createNew: true, mode: 0o600 });
-      if (ownerId !== undefined) Deno.chownSync(newPath, ownerId, null);
-      Deno.renameSync(newPath, path);
-    } catch (error) {
-      remove(newPath).catch(() => {});
-      throw error;
-    }
+    replaceFile(path, `${this.#token}\n`, { mode: 0o600, ownerId });
   }
 
   /** Deletes the file of a dead master. Its token is no longer valid. */
   static async forget(path: string): Promise<void> {
-    await remove(path).catch(() => {});
+    await Deno.remove(path).catch(ignoreMissing).catch(() => {});
   }
 
   /** Deletes the file. The token becomes invalid even if that fails. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await remove(this.path).catch(() => {});
-  }
-}
-
-async function remove(path: string): Promise<void> {
-  try {
-    await Deno.remove(path);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
+    await Deno.remove(this.path).catch(ignoreMissing).catch(() => {});
   }
 }

@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { abortable, isTimeoutError, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import {
   type LeaderPlace,
@@ -244,7 +244,7 @@ export function toCallError(error: unknown, { leader, ended }: FailureContext): 
   }
   // An aborted call had no effect. A write with an unknown outcome fails with a different error.
   if (ended?.aborted && error === ended.reason) return notLeading(leader, error);
-  if (error instanceof DOMException && error.name === "TimeoutError") {
+  if (isTimeoutError(error)) {
     return new StateError("unavailable", error.message, { cause: error });
   }
   return error;

@@ -1,4 +1,3 @@
-import { AnySignal } from "../../base/async/any_signal.ts";
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -6,6 +5,7 @@ import { monotonicNow } from "../../os/clock.ts";
 import { type Listener, listListeners } from "../../net/listeners.ts";
 import { portOf } from "./network_probe.ts";
 import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
 
 /** How the readiness and the health of a command are checked. */
 export interface HealthOptions {
@@ -56,24 +56,21 @@ export async function findForeignListeners(
 /** Checks until the command is ready or the timeout expires; returns whether it is ready. */
 export async function becomesReady(context: ProbeContext, signal: AbortSignal): Promise<boolean> {
   const { health: { target, readyTimeoutMs }, logger } = context;
-  const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), readyTimeoutMs);
-  using _ = { [Symbol.dispose]: () => clearTimeout(timer) };
-  using either = new AnySignal([signal, late.signal]);
+  using limit = new TimeLimit({ ms: readyTimeoutMs, signal });
   const pauses = backoff(READY_PAUSES);
   let error = new Error(`The first check of ${describeProbe(target)} has not finished`);
   let lastCheckPendingMs: number | undefined;
-  while (!either.signal.aborted) {
+  while (!limit.signal.aborted) {
     const startedAt = monotonicNow();
     try {
-      await check(context, either.signal);
+      await check(context, limit.signal);
       return true;
     } catch (failure) {
       // A check that was interrupted does not know why the command is not ready.
-      if (either.signal.aborted) lastCheckPendingMs = Math.round(monotonicNow() - startedAt);
+      if (limit.signal.aborted) lastCheckPendingMs = Math.round(monotonicNow() - startedAt);
       else error = failure as Error;
     }
-    await delay(pauses.next().value, { signal: either.signal }).catch(() => {});
+    await delay(pauses.next().value, { signal: limit.signal }).catch(() => {});
   }
   signal.throwIfAborted();
   logger.error("the command was not ready in time", { readyTimeoutMs, error, lastCheckPendingMs });

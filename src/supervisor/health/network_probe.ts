@@ -1,8 +1,11 @@
 import { abortable } from "../../base/async/abortable.ts";
 import { connectTls } from "../../net/tls/connect.ts";
-import { type ByteSocket, connectTcp } from "../../net/tls/socket.ts";
-import { connectFirst, resolve } from "../../net/connect.ts";
+import type { ByteSocket } from "../../net/tls/socket.ts";
+import { connectFirst, connectTcp, resolve } from "../../net/connect.ts";
 import { type Listener, listenersOf, listListeners } from "../../net/listeners.ts";
+import { ProtocolError, readStatus } from "../../net/http/client/answer.ts";
+import { Connection } from "../../net/http/client/connection.ts";
+import { encodeHead } from "../../net/http/client/request.ts";
 
 export interface PortTarget {
   readonly kind: "tcp";
@@ -25,7 +28,7 @@ export interface NetworkProbeOptions {
   signal: AbortSignal;
 }
 
-const MAX_LINE_LENGTH = 64 * 1024;
+const HEADERS = { "user-agent": "masterd", "accept": "*/*" };
 
 /** Succeeds if the port accepts a connection. */
 export async function probeTcp(target: PortTarget, options: NetworkProbeOptions): Promise<void> {
@@ -38,14 +41,18 @@ export async function probeTcp(target: PortTarget, options: NetworkProbeOptions)
  */
 export async function probeHttp(target: UrlTarget, options: NetworkProbeOptions): Promise<void> {
   const { signal } = options;
-  const connection = await open(target, options);
-  using _ = closedBy(connection, signal);
+  const connection = new Connection(await open(target, options), { signal, progressed() {} });
   try {
-    await writeAll(connection, requestBytes(new URL(target.url)));
-    requireSuccess(await readStatusLine(connection));
+    await connection.write(
+      encodeHead({ method: "GET", url: new URL(target.url), headers: HEADERS }),
+    );
+    const status = await readStatus(connection);
+    if (status < 200 || status > 299) throw new Error(`The response is ${status}`);
   } catch (error) {
     signal.throwIfAborted();
-    throw error;
+    throw error instanceof ProtocolError ? new Error("The response is not HTTP") : error;
+  } finally {
+    connection.close();
   }
 }
 
@@ -76,57 +83,4 @@ async function open(
       ? await connectTls({ address, port, serverName: host }, { caFile: target.caFile, signal })
       : await connectTcp({ hostname: address, port, signal });
   }, { signal });
-}
-
-/** Closes the connection at the end of its scope, or as soon as the signal aborts. */
-function closedBy(connection: ByteSocket, signal: AbortSignal): Disposable {
-  let isOpen = true;
-  const close = () => {
-    if (isOpen) connection.close();
-    isOpen = false;
-  };
-  signal.addEventListener("abort", close, { once: true });
-  if (signal.aborted) close();
-  return {
-    [Symbol.dispose]() {
-      signal.removeEventListener("abort", close);
-      close();
-    },
-  };
-}
-
-function requestBytes(target: URL): Uint8Array {
-  const lines = [
-    `GET ${target.pathname}${target.search} HTTP/1.1`,
-    `host: ${target.host}`,
-    "user-agent: masterd",
-    "accept: */*",
-    "connection: close",
-    "",
-    "",
-  ];
-  return new TextEncoder().encode(lines.join("\r\n"));
-}
-
-async function writeAll(connection: ByteSocket, bytes: Uint8Array): Promise<void> {
-  let written = 0;
-  while (written < bytes.length) written += await connection.write(bytes.subarray(written));
-}
-
-async function readStatusLine(connection: ByteSocket): Promise<string> {
-  const decoder = new TextDecoder();
-  const chunk = new Uint8Array(4096);
-  let text = "";
-  while (!text.includes("\r\n") && text.length < MAX_LINE_LENGTH) {
-    const count = await connection.read(chunk);
-    if (count === null) break;
-    text += decoder.decode(chunk.subarray(0, count), { stream: true });
-  }
-  return text.split("\r\n", 1)[0]!;
-}
-
-function requireSuccess(statusLine: string): void {
-  const status = /^HTTP\/1\.[01] (\d{3})(?: |$)/.exec(statusLine)?.[1];
-  if (status === undefined) throw new Error("The response is not HTTP");
-  if (!status.startsWith("2")) throw new Error(`The response is ${status}`);
 }

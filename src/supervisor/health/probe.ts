@@ -1,5 +1,4 @@
 import { abortable, withLimit } from "../../base/async/abortable.ts";
-import { AnySignal } from "../../base/async/any_signal.ts";
 import type { Argv } from "../command_options.ts";
 import { confined, type Confinement } from "../launch/confinement.ts";
 import {
@@ -9,6 +8,7 @@ import {
   probeTcp,
   type UrlTarget,
 } from "./network_probe.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
 
 /** The port, URL or command of a health check. */
 export type ProbeTarget =
@@ -25,17 +25,13 @@ export interface ProbeOptions extends NetworkProbeOptions {
 /** Checks once: rejects with the problem, after the timeout, or with the signal's reason. */
 export async function probe(target: ProbeTarget, options: ProbeOptions): Promise<void> {
   const { timeoutMs, signal } = options;
-  const late = new AbortController();
-  const limit = () => late.abort(new Error(`No answer within ${timeoutMs} ms`));
-  const timer = setTimeout(limit, timeoutMs);
-  using either = new AnySignal([signal, late.signal]);
+  const reason = new Error(`No answer within ${timeoutMs} ms`);
+  using limit = new TimeLimit({ ms: timeoutMs, reason, signal });
   try {
-    await ask(target, { ...options, signal: either.signal });
+    await ask(target, { ...options, signal: limit.signal });
   } catch (cause) {
     signal.throwIfAborted();
     throw new Error(`The check of ${describeProbe(target)} failed`, { cause });
-  } finally {
-    clearTimeout(timer);
   }
 }
 

@@ -2,10 +2,10 @@ import { monotonicNow } from "../../os/clock.ts";
 import type { Login, PreparedLogin } from "./authentication.ts";
 import type { Server } from "./connect_string.ts";
 import type { Connection } from "./connection.ts";
-import { withTimeout } from "./deadline.ts";
 import { isZkError, RefusedError } from "./errors.ts";
 import { ErrorCode } from "../wire/constants.ts";
 import { operations } from "../wire/operations.ts";
+import { withTimeout } from "../../base/async/time_limit.ts";
 
 /** A session does not wait longer for the credentials of a login that it may not need. */
 const OPTIONAL_LOGIN_MS = 1000;

@@ -1,6 +1,6 @@
 import type { ZooKeeper } from "./client.ts";
 import type { NodeData } from "./client_options.ts";
-import { isZkError } from "./errors.ts";
+import { orGone } from "./errors.ts";
 import type { Watcher } from "./watches.ts";
 
 /**
@@ -59,11 +59,6 @@ export async function getDataIfExists(
   { watch, signal }: { watch: Watcher; signal: AbortSignal },
 ): Promise<NodeData | undefined> {
   if (await zk.exists(path, { watch, signal }) === undefined) return undefined;
-  try {
-    return await zk.getData(path, { signal });
-  } catch (error) {
-    // The node was deleted after `exists()`, which triggers the watch.
-    if (isZkError(error, "NoNode")) return undefined;
-    throw error;
-  }
+  // If the node is deleted after `exists()`, that triggers the watch.
+  return await orGone(zk.getData(path, { signal }));
 }

@@ -9,7 +9,7 @@ import {
   type VersionOptions,
 } from "./client_options.ts";
 import { parseConnectString } from "./connect_string.ts";
-import { isZkError, toErrorCode, ZkError } from "./errors.ts";
+import { isZkError, orGone, toErrorCode, ZkError } from "./errors.ts";
 import { Chroot, parentPath, validatePath } from "./paths.ts";
 import { Session } from "./session.ts";
 import type { SessionCredentials } from "./session_options.ts";
@@ -194,12 +194,7 @@ export class ZooKeeper implements AsyncDisposable {
 
   /** The stat of a node, or undefined if it does not exist; the watch is set in both cases. */
   async exists(path: string, options: ReadOptions = {}): Promise<Stat | undefined> {
-    try {
-      return (await this.#read(operations.exists, path, options, watchOfExists)).stat;
-    } catch (error) {
-      if (isZkError(error, "NoNode")) return undefined;
-      throw error;
-    }
+    return (await orGone(this.#read(operations.exists, path, options, watchOfExists)))?.stat;
   }
 
   /** The data and stat of a node. */

@@ -1,18 +1,21 @@
 import type { Authentication, Login, PreparedLogin } from "./authentication.ts";
 import type { ClientOptions } from "./client_options.ts";
 import { formatServer, type Server } from "./connect_string.ts";
-import { abortable, sleep, withTimeout } from "./deadline.ts";
 import { isZkError, RefusedError, toErrorCode } from "./errors.ts";
 import { authenticationChannel } from "./open_connection.ts";
 import { type Call, callError } from "./pending_calls.ts";
 import { ServerList } from "./server_list.ts";
 import type { SessionCredentials } from "./session_options.ts";
-import { openServer, resolveHost, type Socket, writeAll } from "./transport.ts";
+import { openServer, resolveHost, type Socket } from "./transport.ts";
 import { FrameSplitter } from "../wire/frame_splitter.ts";
 import { JuteReader, ProtocolError } from "../wire/jute_reader.ts";
 import { JuteWriter } from "../wire/jute_writer.ts";
 import { operations } from "../wire/operations.ts";
 import { connectRequest, connectResponse, replyHeader, requestHeader } from "../wire/records.ts";
+import { writeAll } from "../../base/bytes.ts";
+import { abortable } from "../../base/async/abortable.ts";
+import { withTimeout } from "../../base/async/time_limit.ts";
+import { sleep } from "../../base/async/delay.ts";
 
 /** `ended`: the session had expired or was closed before. */
 export type CloseOutcome = "closed" | "ended";

@@ -3,7 +3,7 @@ import { formatServer, type Server } from "./connect_string.ts";
 import { asError, RefusedError, ZkError } from "./errors.ts";
 import { type Call, callError, PendingCalls } from "./pending_calls.ts";
 import { type ConnectionTimeouts, connectionTimeouts } from "./timing.ts";
-import { FrameWriter, type Socket, writeAll } from "./transport.ts";
+import { FrameWriter, type Socket } from "./transport.ts";
 import { ErrorCode, SpecialXid } from "../wire/constants.ts";
 import { FrameSplitter, FrameTooLargeError } from "../wire/frame_splitter.ts";
 import { JuteReader } from "../wire/jute_reader.ts";
@@ -18,6 +18,7 @@ import {
   requestHeader,
   watcherEvent,
 } from "../wire/records.ts";
+import { writeAll } from "../../base/bytes.ts";
 
 /**
  * Maximum sizes of frames in bytes. By default, servers accept 1,048,575 bytes, but do not limit

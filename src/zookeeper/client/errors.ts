@@ -77,3 +77,13 @@ export class InvalidArgumentError extends Error {
 export function asError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error), { cause: error });
 }
+
+/** Undefined if the node does not exist. */
+export async function orGone<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request;
+  } catch (error) {
+    if (isZkError(error, "NoNode")) return undefined;
+    throw error;
+  }
+}

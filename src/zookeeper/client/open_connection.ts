@@ -2,7 +2,6 @@ import { monotonicNow } from "../../os/clock.ts";
 import type { AuthenticationChannel } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { Connection, type FrameLimits, type Notification } from "./connection.ts";
-import { abortable, withTimeout } from "./deadline.ts";
 import { RefusedError } from "./errors.ts";
 import { NEW_SESSION } from "./session_options.ts";
 import type { ExplainClose, OpenSocket, ResolveHost } from "./transport.ts";
@@ -10,6 +9,8 @@ import type { WatchTable } from "./watches.ts";
 import { SpecialXid } from "../wire/constants.ts";
 import { operations } from "../wire/operations.ts";
 import type { ConnectRequest, ConnectResponse } from "../wire/records.ts";
+import { abortable } from "../../base/async/abortable.ts";
+import { withTimeout } from "../../base/async/time_limit.ts";
 
 /** How to connect to one server. */
 export interface ConnectionOptions {

@@ -4,7 +4,6 @@ import type { Authentication } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { ServerList } from "./server_list.ts";
 import type { Connection } from "./connection.ts";
-import { abortable, sleep, withTimeout } from "./deadline.ts";
 import { asError, isZkError, RefusedError, ZkError } from "./errors.ts";
 import {
   authenticationChannel,
@@ -27,6 +26,9 @@ import {
 import { connectTimeoutFor, reconnectPauseMs } from "./timing.ts";
 import { operations } from "../wire/operations.ts";
 import type { Acl, ConnectResponse } from "../wire/records.ts";
+import { abortable } from "../../base/async/abortable.ts";
+import { withTimeout } from "../../base/async/time_limit.ts";
+import { sleep } from "../../base/async/delay.ts";
 
 /** A request with a signal that stops waiting for the reply. */
 export type SessionCall<Request, Response> = Call<Request, Response> & { signal?: AbortSignal };

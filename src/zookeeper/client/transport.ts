@@ -1,8 +1,10 @@
-import { lookup } from "node:dns";
 import { isIP } from "node:net";
 import type { Server } from "./connect_string.ts";
-import { abortable, withTimeout } from "./deadline.ts";
 import { RefusedError } from "./errors.ts";
+import { concatenate, writeAll } from "../../base/bytes.ts";
+import { connectTcp, resolve } from "../../net/connect.ts";
+import { abortable } from "../../base/async/abortable.ts";
+import { withTimeout } from "../../base/async/time_limit.ts";
 
 /** An open byte stream to a server. */
 export interface Socket {
@@ -38,24 +40,11 @@ export type ResolveHost = (hostname: string) => Promise<readonly string[]>;
  * Opens a plain TCP connection with TCP_NODELAY, because requests are small and each waits for its
  * reply.
  */
-export async function openTcpSocket(
+export function openTcpSocket(
   { hostname, port }: Server,
   { signal }: Parameters<OpenSocket>[1],
 ): Promise<Socket> {
-  signal.throwIfAborted();
-  const giveUp = new AbortController();
-  const connecting = Deno.connect({ hostname, port, signal: giveUp.signal });
-  try {
-    const socket = await abortable(connecting, signal);
-    socket.setNoDelay(true);
-    return socket;
-  } catch (error) {
-    // Deno 2.9 leaks a socket that opens while its signal aborts, so a server gets time to answer.
-    const timer = setTimeout(() => giveUp.abort(), 50);
-    await connecting.then((socket) => socket.close(), () => {});
-    clearTimeout(timer);
-    throw error;
-  }
+  return connectTcp({ hostname, port, signal });
 }
 
 /**
@@ -63,13 +52,7 @@ export async function openTcpSocket(
  * only the first, and fail if a server that is reachable by IPv4 has a broken IPv6 route.
  */
 export function resolveHost(hostname: string): Promise<readonly string[]> {
-  if (isIP(hostname) !== 0) return Promise.resolve([hostname]);
-  return new Promise((resolve, reject) => {
-    lookup(hostname, { all: true }, (error, addresses) => {
-      if (error !== null) reject(error);
-      else resolve(addresses.map(({ address }) => address));
-    });
-  });
+  return isIP(hostname) === 0 ? resolve(hostname) : Promise.resolve([hostname]);
 }
 
 /**
@@ -127,23 +110,8 @@ export class FrameWriter {
     while (this.#waiting.length > 0) {
       const frames = this.#waiting;
       this.#waiting = [];
-      await writeAll(this.#socket, frames.length === 1 ? frames[0]! : concat(frames));
+      await writeAll(this.#socket, frames.length === 1 ? frames[0]! : concatenate(frames));
     }
     this.#isWriting = false;
   }
-}
-
-/** Writes all bytes; one call to the socket may write only a part. */
-export async function writeAll(socket: Socket, bytes: Uint8Array): Promise<void> {
-  for (let rest = bytes; rest.length > 0;) rest = rest.subarray(await socket.write(rest));
-}
-
-function concat(frames: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const whole = new Uint8Array(frames.reduce((sum, frame) => sum + frame.length, 0));
-  let at = 0;
-  for (const frame of frames) {
-    whole.set(frame, at);
-    at += frame.length;
-  }
-  return whole;
 }

@@ -7,6 +7,7 @@ import {
   replyHeader,
   requestHeader,
 } from "../wire/records.ts";
+import { concatenate } from "../../base/bytes.ts";
 
 /** What the relay learns from the bytes that it passes on. */
 export interface ConnectionEvents {
@@ -124,7 +125,7 @@ class FirstFrame {
   /** Returns the payload once, as soon as it is complete. */
   add(chunk: Uint8Array): Uint8Array | undefined {
     if (this.#bytes === undefined) return undefined;
-    const bytes = concat(this.#bytes, chunk.subarray(0, HEADER_BYTES + MAX_HANDSHAKE_BYTES));
+    const bytes = concatenate([this.#bytes, chunk.subarray(0, HEADER_BYTES + MAX_HANDSHAKE_BYTES)]);
     this.#bytes = bytes;
     if (bytes.length < HEADER_BYTES) return undefined;
     const length = new DataView(bytes.buffer).getInt32(0);
@@ -148,7 +149,7 @@ class LastFrame {
 
   add(chunk: Uint8Array): void {
     const size = HEADER_BYTES + this.#payloadBytes;
-    this.#bytes = (chunk.length < size ? concat(this.#bytes, chunk) : chunk).slice(-size);
+    this.#bytes = (chunk.length < size ? concatenate([this.#bytes, chunk]) : chunk).slice(-size);
   }
 
   /** The payload, if the stream ends with a frame of this size. */
@@ -157,13 +158,6 @@ class LastFrame {
     const isFrame = new JuteReader(this.#bytes).readInt() === this.#payloadBytes;
     return isFrame ? this.#bytes.subarray(HEADER_BYTES) : undefined;
   }
-}
-
-function concat(first: Uint8Array, second: Uint8Array): Uint8Array<ArrayBuffer> {
-  const whole = new Uint8Array(first.length + second.length);
-  whole.set(first);
-  whole.set(second, first.length);
-  return whole;
 }
 
 // Each byte becomes one character, so that a chunk may start or end within a character.

@@ -3,6 +3,7 @@ import { ProtocolError } from "../wire/jute_reader.ts";
 import type { CommitBarrier, Waiter } from "./commit_barrier.ts";
 import { FrameReader } from "./frame_reader.ts";
 import { SendQueue } from "./send_queue.ts";
+import { writeAll } from "../../base/bytes.ts";
 
 /** Above this number of unsent bytes, nothing more is read from the client. */
 const READ_PAUSE_BYTES = 1024 * 1024;
@@ -233,7 +234,7 @@ export class ClientSocket implements Waiter {
       while (this.#sendQueue.releasedBytes > 0) {
         const bytes = this.#sendQueue.take();
         this.#inFlightBytes = bytes.length;
-        for (let at = 0; at < bytes.length;) at += await this.#socket.write(bytes.subarray(at));
+        await writeAll(this.#socket, bytes);
         this.#inFlightBytes = 0;
         this.#sendQueue.recycle(bytes);
         this.#onProgress();

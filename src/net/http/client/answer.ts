@@ -11,11 +11,16 @@ const LINE_FEED = 10;
 const LATIN1 = new TextDecoder("latin1");
 
 /** Reads one line without its end, at most `limit` bytes long. */
-async function readLine(connection: Source, limit: number): Promise<string> {
+async function readLine(
+  connection: Source,
+  limit: number,
+  { needsEnd = true } = {},
+): Promise<string> {
   let line = "";
   while (true) {
     const bytes = await connection.peek();
     if (bytes === null) {
+      if (!needsEnd) return line;
       throw new ProtocolError("the server closed the connection without an answer");
     }
     const end = bytes.indexOf(LINE_FEED);
@@ -47,6 +52,11 @@ export async function readAnswerHead(
     if (status === 101) throw new ProtocolError("the server switched to another protocol");
     if (status === 100) onContinue();
   }
+}
+
+/** Reads only the status, so that the rest of the answer may be invalid or missing. */
+export async function readStatus(connection: Source): Promise<number> {
+  return parseStatus(await readLine(connection, MAX_HEAD_BYTES, { needsEnd: false }));
 }
 
 /** Reads `name: value` lines up to an empty one (RFC 9112, 5); also the trailer of a chunked body. */

@@ -3,6 +3,7 @@ import { type Connection, openConnection } from "./connection.ts";
 import { ProgressWatch } from "./progress_watch.ts";
 import { encodeHead, type HttpRequest, sendBody, SourceFailure } from "./request.ts";
 import { ExchangeError } from "./errors.ts";
+import { isTimeoutError } from "../../../base/async/abortable.ts";
 
 export { ExchangeError };
 export type { HttpRequest } from "./request.ts";
@@ -108,7 +109,7 @@ function errorConverter(
       return error.cause instanceof ExchangeError ? mapError(error.cause) : error.cause;
     }
     const cause = signal.aborted ? signal.reason : error;
-    const isTimeout = cause instanceof DOMException && cause.name === "TimeoutError";
+    const isTimeout = isTimeoutError(cause);
     const kind = cause instanceof ExchangeError
       ? cause.kind
       : isTimeout

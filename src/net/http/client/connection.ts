@@ -1,23 +1,25 @@
-import { lookup } from "node:dns";
 import { abortable, withLimit } from "../../../base/async/abortable.ts";
 import { connectTls, type TlsClientSettings } from "../../tls/connect.ts";
 import { TlsError } from "../../tls/errors.ts";
-import { type ByteSocket, connectTcp } from "../../tls/socket.ts";
+import type { ByteSocket } from "../../tls/socket.ts";
 import type { ProgressWatch } from "./progress_watch.ts";
+import { connectTcp, resolve } from "../../connect.ts";
 
 const READ_BYTES = 65_536;
 // A write to node:tls shows no progress until it is complete.
 const WRITE_BYTES = 262_144;
 
+type Watch = Pick<ProgressWatch, "signal" | "progressed">;
+
 /** A TCP or TLS connection to a server. Reports progress to the watch and closes when that aborts. */
 export class Connection {
   readonly #socket: ByteSocket;
-  readonly #watch: ProgressWatch;
+  readonly #watch: Watch;
   readonly #buffer = new Uint8Array(READ_BYTES);
   #unread = this.#buffer.subarray(0, 0);
   #isClosed = false;
 
-  constructor(socket: ByteSocket, watch: ProgressWatch) {
+  constructor(socket: ByteSocket, watch: Watch) {
     this.#socket = socket;
     this.#watch = watch;
     watch.signal.addEventListener("abort", this.close);
@@ -68,7 +70,7 @@ export async function openConnection(
   const hostname = url.hostname.replace(/^\[(.*)\]$/, "$1");
   const isSecure = url.protocol === "https:";
   const port = Number(url.port || (isSecure ? 443 : 80));
-  const addresses = await abortable(addressesOf(chosen ?? hostname), watch.signal);
+  const addresses = await abortable(resolve(chosen ?? hostname), watch.signal);
   const timeoutMs = watch.timeoutMs / addresses.length;
   let failure: unknown;
   for (const address of addresses) {
@@ -89,15 +91,6 @@ export async function openConnection(
     }
   }
   throw failure;
-}
-
-function addressesOf(hostname: string): Promise<string[]> {
-  return new Promise((resolve, reject) => {
-    lookup(hostname, { all: true }, (error, addresses) => {
-      if (error !== null) reject(error);
-      else resolve(addresses.map(({ address }) => address));
-    });
-  });
 }
 
 async function connectWithin(

@@ -3,6 +3,7 @@ import type { TlsClientSettings } from "../../tls/connect.ts";
 import type { Connection } from "./connection.ts";
 import type { ProgressWatch } from "./progress_watch.ts";
 import { ExchangeError } from "./errors.ts";
+import { concatenate } from "../../../base/bytes.ts";
 
 /** A request to an HTTP server. */
 export interface HttpRequest {
@@ -33,7 +34,9 @@ const LAST_CHUNK = ENCODER.encode("0\r\n\r\n");
  * Encodes request line and headers.
  * @throws {ExchangeError} `misconfigured`: a header that cannot be sent
  */
-export function encodeHead({ method, url, headers = {}, body }: HttpRequest): Uint8Array {
+export function encodeHead(
+  { method, url, headers = {}, body }: Omit<HttpRequest, "timeoutMs" | "signal">,
+): Uint8Array {
   const fields = fieldsOf(headers);
   fields.set("host", url.host);
   fields.set("connection", "close");
@@ -161,9 +164,5 @@ function checkLength(
 /** Frames a piece of a chunked body; the empty one ends it. */
 export function asChunk(piece: Uint8Array): Uint8Array {
   const size = ENCODER.encode(`${piece.length.toString(16)}\r\n`);
-  const chunk = new Uint8Array(size.length + piece.length + LINE_END.length);
-  chunk.set(size);
-  chunk.set(piece, size.length);
-  chunk.set(LINE_END, size.length + piece.length);
-  return chunk;
+  return concatenate([size, piece, LINE_END]);
 }

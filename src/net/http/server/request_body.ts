@@ -1,4 +1,7 @@
 import { RequestError } from "./responses.ts";
+import { concatenate } from "../../../base/bytes.ts";
+import { abortable } from "../../../base/async/abortable.ts";
+import { TimeLimit } from "../../../base/async/time_limit.ts";
 
 interface BodyLimits {
   maxBytes: number;
@@ -27,15 +30,12 @@ async function readBytes(request: Request, limits: BodyLimits): Promise<Uint8Arr
   if (!request.body) throw new RequestError(400, "The body is empty: JSON is expected");
   const reader = request.body.getReader();
   const tooSlow = new RequestError(408, `The body took longer than ${limits.timeoutMs} ms`);
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(tooSlow), limits.timeoutMs);
+  using limit = new TimeLimit({ ms: limits.timeoutMs, reason: tooSlow });
   try {
-    return await Promise.race([collect(reader, limits.maxBytes), late.promise]);
+    return await abortable(collect(reader, limits.maxBytes), limit.signal);
   } catch (error) {
     reader.cancel(error).catch(() => {});
     throw error instanceof RequestError ? error : new RequestError(400, "The body is incomplete");
-  } finally {
-    clearTimeout(timer);
   }
 }
 
@@ -122,24 +122,10 @@ function tooLong(maxBytes: number): RequestError {
 
 async function within<T>(idleMs: number, reading: Promise<T>): Promise<T> {
   const tooSlow = new RequestError(408, `No data of the body arrived for ${idleMs} ms`);
-  const late = Promise.withResolvers<never>();
-  const timer = setTimeout(() => late.reject(tooSlow), idleMs);
+  using limit = new TimeLimit({ ms: idleMs, reason: tooSlow });
   try {
-    return await Promise.race([reading, late.promise]);
+    return await abortable(reading, limit.signal);
   } catch (error) {
     throw error instanceof RequestError ? error : new RequestError(400, "The body is incomplete");
-  } finally {
-    clearTimeout(timer);
   }
-}
-
-/** Joins the pieces. */
-export function concatenate(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const all = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  let offset = 0;
-  for (const piece of pieces) {
-    all.set(piece, offset);
-    offset += piece.length;
-  }
-  return all;
 }

@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { ConfigError } from "../../../config/config_error.ts";
 import { createDirectory, fileError } from "../../../base/file_error.ts";
 import { StartError } from "../../../base/start_error.ts";
+import { replaceFile as replaceAnyFile, writeDraft } from "../../../os/files.ts";
 
 /** The file with the ID of the server that owns a data directory. */
 const MARK = "myid";
@@ -70,10 +71,7 @@ export async function claimDataDirectory(
  * contain secrets.
  */
 export async function replaceFile(path: string, text: string): Promise<void> {
-  await attempt("write", path, async () => {
-    const draft = await writeDraft(path, text, { mode: 0o600 });
-    await Deno.rename(draft, path);
-  });
+  await attempt("write", path, () => replaceAnyFile(path, text, { mode: 0o600, isDurable: true }));
 }
 
 // An empty file, which a crash or a full disk can leave behind, counts as missing, and so does Debian's placeholder.
@@ -100,17 +98,15 @@ async function writeMark(
   report: (line: string) => void,
 ): Promise<void> {
   const mark = join(directory, MARK);
-  const draft = await writeDraft(mark, `${id}\n`);
+  using draft = writeDraft(mark, `${id}\n`, { isDurable: true });
   try {
     // Unlike rename(), link() does not replace an existing file.
-    await Deno.link(draft, mark);
+    await Deno.link(draft.path, mark);
   } catch (error) {
     if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
-    if (await readOwner(directory) === undefined) await replacePlaceholder(mark, draft, report);
-  } finally {
-    await Deno.remove(draft).catch((error) => {
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    });
+    if (await readOwner(directory) === undefined) {
+      await replacePlaceholder(mark, draft.path, report);
+    }
   }
 }
 
@@ -131,25 +127,7 @@ async function replacePlaceholder(
   }
 }
 
-async function writeDraft(
-  path: string,
-  text: string,
-  options: { mode?: number } = {},
-): Promise<string> {
-  const draft = `${path}.${crypto.randomUUID()}`;
-  using file = await Deno.open(draft, { write: true, createNew: true, ...options });
-  try {
-    const bytes = new TextEncoder().encode(text);
-    for (let at = 0; at < bytes.length;) at += await file.write(bytes.subarray(at));
-    await file.sync();
-    return draft;
-  } catch (error) {
-    await Deno.remove(draft);
-    throw error;
-  }
-}
-
-async function attempt<T>(act: string, path: string, step: () => Promise<T>): Promise<T> {
+async function attempt<T>(act: string, path: string, step: () => T | Promise<T>): Promise<T> {
   try {
     return await step();
   } catch (cause) {

@@ -1,4 +1,5 @@
 import type { ServerChoice } from "../../../config/values/zookeeper_server.ts";
+import { ignoreMissing } from "../../../os/files.ts";
 
 /** The server that uses conf/zoo.cfg. */
 export type ServerKind = "embedded" | "apache";
@@ -20,11 +21,5 @@ export async function chooseServer(
 }
 
 async function exists(path: string): Promise<boolean> {
-  try {
-    await Deno.stat(path);
-    return true;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound) return false;
-    throw error;
-  }
+  return await Deno.stat(path).catch(ignoreMissing) !== undefined;
 }

@@ -1,8 +1,8 @@
 import { join } from "node:path";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../../../base/async/abortable.ts";
 import { LOCK_NAME } from "./data_files.ts";
-import { writeAll } from "./durable_files.ts";
 import { DataDirectoryError, wrapStorageErrors } from "./errors.ts";
+import { writeAll } from "../../../base/bytes.ts";
 
 /** Prevents other servers from using the directory, until it is disposed or the process exits. */
 export class DirectoryLock implements Disposable {
@@ -31,7 +31,7 @@ export class DirectoryLock implements Disposable {
       return new DirectoryLock(file);
     } catch (error) {
       locked.finally(() => file.close()).catch(() => {});
-      if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
+      if (!isTimeoutError(error)) throw error;
       throw new DataDirectoryError(`Another server${await holder(path)} uses ${directory}`);
     }
   }

@@ -75,8 +75,3 @@ export async function makeDirectory(path: string): Promise<void> {
   }
   await syncDirectory(dirname(path));
 }
-
-/** Writes all bytes; one call to the system may write only a part. */
-export async function writeAll(file: Deno.FsFile, bytes: Uint8Array): Promise<void> {
-  for (let rest = bytes; rest.length > 0;) rest = rest.subarray(await file.write(rest));
-}

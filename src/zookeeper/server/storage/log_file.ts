@@ -1,7 +1,8 @@
 import type { BatchKind, BatchWriter } from "./log_batch.ts";
 import { wrapStorageErrors } from "./errors.ts";
-import { UnpublishedFile, writeAll } from "./durable_files.ts";
+import { UnpublishedFile } from "./durable_files.ts";
 import { encodeFileHeader, FILE_HEADER_BYTES, type FileHeader } from "./file_header.ts";
+import { writeAll } from "../../../base/bytes.ts";
 
 /**
  * The file grows in steps of this size, with zeros that use no disk space: writes within it need

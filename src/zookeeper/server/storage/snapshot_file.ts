@@ -1,5 +1,5 @@
 import { crc32 } from "node:zlib";
-import { UnpublishedFile, writeAll } from "./durable_files.ts";
+import { UnpublishedFile } from "./durable_files.ts";
 import { CorruptDataError, wrapStorageErrors } from "./errors.ts";
 import {
   encodeFileHeader,
@@ -8,6 +8,7 @@ import {
   type ReadHeader,
 } from "./file_header.ts";
 import { FileReader } from "./file_reader.ts";
+import { writeAll } from "../../../base/bytes.ts";
 
 /** The header of each chunk: length 4, checksum 4. */
 export const CHUNK_HEADER_BYTES = 8;

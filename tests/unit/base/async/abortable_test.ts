@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import { abortable, aborted, withLimit } from "../../../../src/base/async/abortable.ts";
+import { withTimeout } from "../../../../src/base/async/time_limit.ts";
 
 const never = new Promise<never>(() => {});
 
 Deno.test("abortable() settles as the promise does", async () => {
   const { signal } = new AbortController();
   assert.equal(await abortable(Promise.resolve(7), signal), 7);
+  assert.equal(await abortable(Promise.resolve(7), undefined), 7);
   await assert.rejects(abortable(Promise.reject(new Error("no")), signal), { message: "no" });
 });
 
@@ -45,4 +47,19 @@ Deno.test("withLimit() aborts the step when its signal aborts", async () => {
   await assert.rejects(withLimit(() => never, { act: "Waiting", timeoutMs: 1000, signal }), {
     message: "enough",
   });
+});
+
+Deno.test("withTimeout() aborts with its reason, and waits for the result", async () => {
+  const reason = new Error("too slow");
+  const act = (signal: AbortSignal) => aborted(signal).then(() => signal.reason);
+  assert.equal(await withTimeout({ ms: 1, reason }, act), reason);
+});
+
+Deno.test("withTimeout() leaves no timer, however it ends", { sanitizeOps: true }, async () => {
+  const stop = new AbortController();
+  const limit = { ms: 60_000, signal: stop.signal };
+  assert.equal(await withTimeout(limit, () => Promise.resolve(5)), 5);
+  const waiting = withTimeout(limit, (signal) => abortable(never, signal));
+  stop.abort(new Error("enough"));
+  await assert.rejects(waiting, /enough/);
 });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../../src/base/async/delay.ts";
+import { delay, sleep } from "../../../../src/base/async/delay.ts";
 
 const never = new AbortController().signal;
 
@@ -26,4 +26,10 @@ Deno.test({
     controller.abort(reason);
     await assert.rejects(waiting, reason);
   },
+});
+
+Deno.test("sleep() resolves as soon as its signal aborts", async () => {
+  const startedAt = performance.now();
+  await sleep(60_000, AbortSignal.timeout(1));
+  assert.ok(performance.now() - startedAt < 30_000);
 });

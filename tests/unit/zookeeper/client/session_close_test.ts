@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { abortable } from "../../../../src/zookeeper/client/deadline.ts";
 import { isZkError, type WatchEvent } from "../../../../src/zookeeper/mod.ts";
 import { FakeServer } from "./fake_server.ts";
 import { connectResponseFrame } from "./frames.ts";
 import { openSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
+import { abortable } from "../../../../src/base/async/abortable.ts";
 
 const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const isClosed = (error: unknown) => isZkError(error, "SessionClosed");

@@ -1,5 +1,5 @@
 import type { SessionEvent, SessionState, ZooKeeper } from "../../../../src/zookeeper/mod.ts";
-import { abortable } from "../../../../src/zookeeper/client/deadline.ts";
+import { abortable } from "../../../../src/base/async/abortable.ts";
 
 /** The kinds of all states of a session, including the first one. */
 export function traceStates(zk: ZooKeeper): SessionState["kind"][] {

@@ -1,0 +1,48 @@
+/** Throws the error, unless it says that a file does not exist. */
+export function ignoreMissing(error: Error & { code?: string }): undefined {
+  if (error.code !== "ENOENT") throw error;
+}
+
+/** Returns undefined if the file does not exist. */
+export function ifExists<T>(access: () => T): T | undefined {
+  try {
+    return access();
+  } catch (error) {
+    if (error instanceof Deno.errors.NotFound) return undefined;
+    throw error;
+  }
+}
+
+interface WriteOptions {
+  mode?: number;
+  ownerId?: number;
+  /** Waits until the content is on the disk. */
+  isDurable?: boolean;
+}
+
+/** Replaces a file atomically. Unlike overwriting, this follows no symbolic link and keeps no wrong mode. */
+export function replaceFile(path: string, text: string, options: WriteOptions = {}): void {
+  using draft = writeDraft(path, text, options);
+  Deno.renameSync(draft.path, path);
+}
+
+/** Writes a new file next to `target`. Disposal removes it, unless it was renamed. */
+export function writeDraft(
+  target: string,
+  text: string,
+  { mode, ownerId, isDurable }: WriteOptions,
+): Disposable & { path: string } {
+  const path = `${target}.${crypto.randomUUID()}`;
+  using file = Deno.openSync(path, { write: true, createNew: true, mode });
+  const remove = () => ifExists(() => Deno.removeSync(path));
+  try {
+    const bytes = new TextEncoder().encode(text);
+    for (let at = 0; at < bytes.length;) at += file.writeSync(bytes.subarray(at));
+    if (ownerId !== undefined) Deno.chownSync(path, ownerId, null);
+    if (isDurable) file.syncSync();
+    return { path, [Symbol.dispose]: remove };
+  } catch (error) {
+    remove();
+    throw error;
+  }
+}
