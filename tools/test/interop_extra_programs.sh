@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Measures the failover of real programs that elect their own leader in ZooKeeper, with and without `masterd run`:
-# Flink and Kafka. `interop_extra_programs.sh ROUNDS` kills each leader several times.
+# `interop_extra_programs.sh [ROUNDS [TEST...]]`. With MASTERD_BIN, it tests that binary instead of building one.
 #
-# Flink needs Python 3 with venv, and 230 MB from PyPI; Kafka needs Maven and 40 MB from Maven Central. Both need a JDK
-# 11 or 17, and are stored in .cache/interop-extra. One round takes five minutes on two cores.
+# Needs a JDK 17, Python 3 with venv, 900 MB from PyPI, Maven, and 40 MB from Maven Central. The programs are stored in
+# .cache/interop-extra. As root, Patroni runs as the user nobody, who must be able to read that directory.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -12,20 +12,21 @@ cd -- "${tools}/.."
 # shellcheck source=tools/test/stages.sh
 source "${tools}/test/stages.sh"
 
-readonly FLINK_VERSION=1.20.5 JAVA_SOURCES=tests/interop_extra/java
+readonly FLINK_1=1.20.5 FLINK_2=2.3.0 SPARK_VERSION=4.0.1 PATRONI_VERSION=4.1.5
+readonly JAVA_SOURCES=tests/interop_extra/java
 readonly CACHE="${PWD}/.cache/interop-extra"
 
 # PyFlink consists of Flink's scripts and configuration in one package, and its jars in another one.
-needed_flink() {
-  [[ ! -e "${CACHE}/flink" ]] || return 0
-  "${tools}/apt.sh" javac=default-jdk-headless python3=python3-venv || return
+needed_flink() { # VERSION
+  "${tools}/apt.sh" javac=default-jdk-headless python3=python3-venv /usr/sbin/sshd=openssh-server ip=iproute2 || return
+  [[ ! -e "${CACHE}/flink-$1" ]] || return 0
   local work="${CACHE}/flink.unfinished"
   rm -rf -- "${work}"
   mkdir -p "${work}/flink" "${work}/classes"
   python3 -m venv "${work}/venv" || return
   local download=("${work}/venv/bin/pip" --disable-pip-version-check download --no-deps --dest "${work}")
-  "${download[@]}" --python-version 3.11 --only-binary :all: "apache-flink==${FLINK_VERSION}" || return
-  "${download[@]}" --no-binary :all: "apache-flink-libraries==${FLINK_VERSION}" || return
+  "${download[@]}" --python-version 3.11 --only-binary :all: "apache-flink==$1" || return
+  "${download[@]}" --no-binary :all: "apache-flink-libraries==$1" || return
   python3 -m zipfile -e "${work}"/apache_flink-*.whl "${work}/wheel" || return
   tar -xzf "${work}"/apache_flink_libraries-*.tar.gz -C "${work}" || return
   # Both packages contain a directory `bin`.
@@ -33,7 +34,7 @@ needed_flink() {
   chmod +x "${work}"/flink/bin/*
   javac -cp "${work}/flink/lib/*" -d "${work}/classes" "${JAVA_SOURCES}/CountingJob.java" || return
   jar --create --file "${work}/flink/counting-job.jar" --main-class CountingJob -C "${work}/classes" . || return
-  mv -- "${work}/flink" "${CACHE}/flink"
+  mv -- "${work}/flink" "${CACHE}/flink-$1"
   rm -rf -- "${work}"
 }
 
@@ -48,24 +49,56 @@ needed_kafka() {
   mv -- "${unfinished}" "${CACHE}/kafka"
 }
 
+needed_spark() {
+  [[ ! -e "${CACHE}/spark" ]] || return 0
+  "${tools}/apt.sh" java=default-jdk-headless python3=python3-venv || return
+  local work="${CACHE}/spark.unfinished" package="pyspark-${SPARK_VERSION}"
+  python3 -m venv --clear "${work}"
+  "${work}/bin/pip" --disable-pip-version-check download --no-deps --dest "${work}" "pyspark==${SPARK_VERSION}"
+  tar -xzf "${work}/${package}.tar.gz" -C "${work}" "${package}"/deps/{bin,jars}
+  mv -- "${work}/${package}/deps" "${CACHE}/spark"
+  rm -rf -- "${work}"
+}
+
+# The system's Python, because the user nobody cannot run one in a home directory.
+needed_patroni() {
+  "${tools}/apt.sh" /usr/share/doc/python3-venv=python3-venv /usr/share/doc/postgresql=postgresql || return
+  [[ ! -e "${CACHE}/patroni/bin/patroni" ]] || return 0
+  /usr/bin/python3 -m venv --clear "${CACHE}/patroni"
+  "${CACHE}/patroni/bin/pip" --disable-pip-version-check install "patroni[zookeeper,psycopg2-binary]==${PATRONI_VERSION}"
+}
+
+run_test() { # TEST [FLINK_VERSION [HOSTS]]
+  stage "programs for $*" "${tools}/test/interop_extra_programs.sh" "--needed-${1%_*}" "${2:-}"
+  local postgres=(/usr/lib/postgresql/*/bin)
+  stage "$*" env MASTERD_FLINK_HOME="${CACHE}/flink-${2:-}" MASTERD_TEST_HOSTS="${3:-1}" \
+    MASTERD_KAFKA_JARS="${CACHE}/kafka" MASTERD_SPARK_HOME="${CACHE}/spark" \
+    MASTERD_PATRONI="${CACHE}/patroni/bin/patroni" MASTERD_POSTGRES_BIN="${postgres[-1]}" \
+    "${tools}/deno.sh" test --no-check --allow-all "tests/interop_extra/$1_test.ts"
+}
+
 main() {
-  local script="${tools}/test/interop_extra_programs.sh" program
-  case "${1:-}" in
-    --needed-flink) needed_flink ;;
-    --needed-kafka) needed_kafka ;;
-    *)
-      export MASTERD_TEST_ROUNDS="${1:-1}" MASTERD_BIN="${PWD}/dist/masterd"
-      export MASTERD_FLINK_HOME="${CACHE}/flink" MASTERD_KAFKA_JARS="${CACHE}/kafka"
-      stage "binary" "${tools}/build/binary.sh"
-      stage "ZooKeeper" "${tools}/zookeeper.sh" ensure
-      for program in kafka flink; do
-        stage "${program^}" "${script}" "--needed-${program}"
-        stage "failover of ${program^}" \
-          "${tools}/deno.sh" test --no-check --allow-all "tests/interop_extra/${program}_test.ts"
-      done
-      summary
-      ;;
-  esac
+  if [[ "${1:-}" == --needed-* ]]; then
+    "needed_${1#--needed-}" "${2:-}"
+    return
+  fi
+  local name names=("${@:2}")
+  ((${#names[@]} > 0)) || names=(kafka spark patroni flink flink_failover flink2_failover)
+  [[ -n "${MASTERD_BIN:-}" ]] || stage "binary" "${tools}/build/binary.sh"
+  export MASTERD_TEST_ROUNDS="${1:-1}" MASTERD_BIN="${MASTERD_BIN:-${PWD}/dist/masterd}"
+  stage "ZooKeeper" "${tools}/zookeeper.sh" ensure
+  for name in "${names[@]}"; do
+    case "${name}" in
+      flink)
+        run_test flink "${FLINK_1}" 3
+        run_test flink "${FLINK_2}"
+        ;;
+      flink_failover) run_test flink_failover "${FLINK_1}" ;;
+      flink2_failover) run_test flink_failover "${FLINK_2}" ;;
+      *) run_test "${name}" ;;
+    esac
+  done
+  summary
 }
 
 main "$@"

@@ -249,7 +249,8 @@ export class ZooKeeperRelay implements AsyncDisposable {
       this.#warnOnce(
         "the command has read the addresses of the ZooKeeper servers and may connect to them directly; " +
           "sessions that it opens there end only with their timeout " +
-          "(in Flink, set high-availability.zookeeper.client.ensemble-tracker: false)",
+          "(in zoo.cfg, replace the addresses after the semicolons of the server lines with clientPort; " +
+          "or in Flink, set high-availability.zookeeper.client.ensemble-tracker: false)",
       ),
   };
 
