@@ -1,5 +1,6 @@
 import type { CommandContext } from "./command_context.ts";
 import type { OperandSpec, Options, OptionSpecs } from "./options.ts";
+import type { Needs } from "./permissions.ts";
 
 /** Runs a command; returns the exit code. */
 export type CommandAction = (options: Options, context: CommandContext) => Promise<number>;
@@ -19,6 +20,10 @@ export interface Command {
   operands?: OperandSpec;
   options: OptionSpecs;
   examples: readonly Example[];
+  /** All other permissions are revoked before the code is loaded. */
+  permissions: Needs;
+  /** The command needs `libc()`, which must be loaded before `ffi` is revoked. */
+  usesLibc?: true;
   /** Loads the code. Other commands are not loaded, so that masterd starts fast. */
   load: () => Promise<CommandAction>;
 }
@@ -31,8 +36,21 @@ export interface CommandGroup {
   commands: Readonly<Record<string, Command>>;
 }
 
+/** The headings in the list of commands. */
+export const TASKS = {
+  setup: "Set up",
+  start: "Start and stop",
+  inspect: "Inspect",
+  operate: "Operate",
+  daemons: "Run in the foreground",
+  scripts: "For scripts",
+} as const;
+
+/** What a directory in commands/ exports from its command.ts. */
+export type Declaration = (Command | CommandGroup) & { name: string; task: keyof typeof TASKS };
+
 /** Commands and groups by their names. */
-export type CommandTable = Readonly<Record<string, Command | CommandGroup>>;
+export type CommandTable = Readonly<Record<string, Declaration>>;
 
 /** Whether a command has subcommands. */
 export function isGroup(command: Command | CommandGroup): command is CommandGroup {

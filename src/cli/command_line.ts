@@ -9,7 +9,7 @@ import { EXIT_FAILED, EXIT_OK, exitCodeOf } from "./exit_code.ts";
 import { errorMessage, UsageError } from "./errors.ts";
 import { commandHelp, generalHelp, groupHelp } from "./help.ts";
 import { parseOptions } from "./options.ts";
-import { limitPermissions, USES_LIBC } from "./permissions.ts";
+import { limitPermissions } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
 import { styleFor } from "../base/text/style.ts";
 import { suggestion } from "./suggestion.ts";
@@ -95,11 +95,11 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
-    if (USES_LIBC.includes(name)) {
+    if (command.usesLibc) {
       countSuspendedTime();
       trimMemoryAfterStart();
     }
-    const limitTo = context.revoke && limitPermissions(name, context.revoke);
+    const limitTo = context.revoke && limitPermissions(command.permissions, context.revoke);
     const action = await command.load();
     return await action(options, { ...context, limitTo });
   } catch (error) {

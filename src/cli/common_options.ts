@@ -1,4 +1,16 @@
-import type { OptionSpecs } from "./options.ts";
+import type { OptionSpec, OptionSpecs } from "./options.ts";
+
+/** An option without a value. */
+export function flag(summary: string): OptionSpec {
+  return { kind: "flag", summary };
+}
+
+/** An option with one value. */
+export function text(placeholder: string, summary: string): OptionSpec {
+  return { kind: "text", placeholder, summary };
+}
+
+export const HELP: OptionSpecs = { "help": flag("Shows this help") };
 
 /** Options of all commands that read the configuration. */
 export const COMMON: OptionSpecs = {
@@ -24,7 +36,13 @@ export const COMMON: OptionSpecs = {
     placeholder: "ID",
     summary: "Cluster ID; overrides high-availability.cluster-id",
   },
-  "help": { kind: "flag", summary: "Shows this help" },
+  ...HELP,
 };
 
-export const JSON_OUTPUT: OptionSpecs = { "json": { kind: "flag", summary: "Prints JSON" } };
+export const JSON_OUTPUT: OptionSpecs = { "json": flag("Prints JSON") };
+
+/** Help for the commands that call other hosts. */
+export const HOST_NOTES = [
+  "Other hosts are called over SSH, MASTERD_SSH_PARALLEL (16) at a time, each for at most MASTERD_SSH_TIMEOUT",
+  "seconds (600). The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
+];

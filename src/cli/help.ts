@@ -1,4 +1,10 @@
-import type { Command, CommandGroup, CommandTable, Example } from "./command.ts";
+import {
+  type Command,
+  type CommandGroup,
+  type CommandTable,
+  type Example,
+  TASKS,
+} from "./command.ts";
 import type { OptionSpec } from "./options.ts";
 import { PLAIN, type Style } from "../base/text/style.ts";
 
@@ -55,7 +61,7 @@ export function generalHelp(commands: CommandTable, style: Style = PLAIN): strin
     "Runs your command on exactly one of several hosts and moves it when that host fails.",
     "",
     style.heading("Commands:"),
-    ...commandList(commands),
+    ...commandsByTask(commands, style),
     ...exampleSection(FIRST_STEPS, style),
     "",
     "`masterd <command> --help` shows the help of a command, `masterd --version` the version.",
@@ -89,7 +95,18 @@ function section(lines: readonly string[]): readonly string[] {
   return lines.length === 0 ? [] : ["", ...lines];
 }
 
-function commandList(commands: CommandTable): string[] {
+/** All lines are indented, also the empty ones: for scripts, the list ends at the first line that is not. */
+function commandsByTask(commands: CommandTable, style: Style): string[] {
+  const tasks = Object.values(commands).map(({ task }) => task);
+  return commandList(commands).flatMap((line, index) => {
+    const task = tasks[index]!;
+    return task === tasks[index - 1]
+      ? [line]
+      : ["  ", `  ${style.heading(`${TASKS[task]}:`)}`, line];
+  });
+}
+
+function commandList(commands: CommandTable | CommandGroup["commands"]): string[] {
   return twoColumns(Object.entries(commands).map(([name, { summary }]) => [name, summary]));
 }
 

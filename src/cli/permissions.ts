@@ -20,63 +20,13 @@ type Feature =
 export type Features = Readonly<Partial<Record<Feature, boolean>>>;
 
 /** A permission is needed always, with one of these features, or never. */
-type Needs = Readonly<Partial<Record<Permission, true | readonly Feature[]>>>;
+export type Needs = Readonly<Partial<Record<Permission, true | readonly Feature[]>>>;
 
-const ZOOKEEPER: Needs = { net: true, ffi: ["sasl"] };
-const ELECTION: Needs = { ...ZOOKEEPER, write: ["module"], run: ["module"] };
-const STATE: Needs = { net: true, ffi: ["sasl", "hdfsKerberos"] };
+export const ZOOKEEPER_ACCESS: Needs = { net: true, ffi: ["sasl"] };
+export const ELECTION_ACCESS: Needs = { ...ZOOKEEPER_ACCESS, write: ["module"], run: ["module"] };
+export const STATE_ACCESS: Needs = { net: true, ffi: ["sasl", "hdfsKerberos"] };
 /** For daemons, their guards, and the commands that install, start and stop them. */
-const DEFAULT: Needs = { ...ZOOKEEPER, write: true, run: true };
-
-const NEEDS: Readonly<Record<string, Needs>> = {
-  "jobmanager": { ...DEFAULT, ...STATE },
-  "doctor": { ...DEFAULT, ...STATE },
-  "zookeeper": { ...DEFAULT, ffi: ["serverSasl"] },
-  "forward": { ...DEFAULT, run: ["module", "program"] },
-  "leader": { ...ELECTION, run: ["module", "program"] },
-  "status": ELECTION,
-  "events": ELECTION,
-  "history": ZOOKEEPER,
-  "clusters": ZOOKEEPER,
-  "check-config": { ...ZOOKEEPER, run: true },
-  // These run `id` for the audit log.
-  "switchover": { ...ELECTION, run: true },
-  "pause": { ...ZOOKEEPER, run: true },
-  "resume": { ...ZOOKEEPER, run: true },
-  "reset-failsafe": { ...ZOOKEEPER, run: true },
-  "state ls": STATE,
-  "state history": STATE,
-  "state fsck": STATE,
-  "state put": STATE,
-  "state rm": STATE,
-  "state gc": STATE,
-  "state files": STATE,
-  "state export": { ...STATE, write: true },
-  "state import": { ...DEFAULT, ...STATE },
-  "state restore": { ...DEFAULT, ...STATE },
-  "state save": { ...DEFAULT, ...STATE },
-  "state get": { ...STATE, write: true },
-  // The configuration does not name its target.
-  "state move": { ...DEFAULT, ffi: true },
-  "quorum-status": { net: true },
-  "workers": { net: true, run: true },
-  "masters": { run: true },
-  "quorum-servers": { run: true },
-  "logs": { run: true },
-  "zoo-cfg": { write: true },
-  "script-env": {},
-  "completion": {},
-};
-
-/** These need `libc()`, which must be loaded before `ffi` is revoked. */
-export const USES_LIBC: readonly string[] = [
-  "jobmanager",
-  "taskmanager",
-  "forward",
-  "guard",
-  "run",
-  "release",
-];
+export const HOST_ACCESS: Needs = { ...ZOOKEEPER_ACCESS, write: true, run: true };
 
 export function featuresOf({ highAvailability, zookeeper, storage }: Configuration): Features {
   return {
@@ -88,10 +38,9 @@ export function featuresOf({ highAvailability, zookeeper, storage }: Configurati
 
 /** Revokes what a command never needs. Returns a function that revokes more, once features are known. */
 export function limitPermissions(
-  command: string,
+  needs: Needs,
   revoke: (permission: Permission) => void,
 ): (features: Features) => void {
-  const needs = NEEDS[command] ?? DEFAULT;
   let known: Features = {};
   const limit = (features: Features) => {
     known = { ...known, ...features };

@@ -1,13 +1,19 @@
 import { join, resolve } from "node:path";
 import { isFlinkDistribution } from "../../flink/distribution.ts";
 import { OperationError } from "../../hosts/errors.ts";
-import { type Command, type CommandAction, type CommandTable, isGroup } from "../command.ts";
+import {
+  type Command,
+  type CommandAction,
+  type CommandTable,
+  type Declaration,
+  isGroup,
+} from "../command.ts";
 import type { CommandContext } from "../command_context.ts";
-import { COMMON } from "../common_options.ts";
+import { COMMON, text } from "../common_options.ts";
 import { type Directories, sourceFor } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
 import type { Options, OptionSpecs } from "../options.ts";
-import { featuresOf } from "../permissions.ts";
+import { featuresOf, HOST_ACCESS } from "../permissions.ts";
 
 const FLINK_OPTION: OptionSpecs = {
   "flink": {
@@ -19,11 +25,7 @@ const FLINK_OPTION: OptionSpecs = {
 };
 
 const INSTANCE_OPTION: OptionSpecs = {
-  "instance": {
-    kind: "text",
-    placeholder: "N",
-    summary: "With --flink: number of the TaskManager on this host",
-  },
+  "instance": text("N", "With --flink: number of the TaskManager on this host"),
 };
 
 const NO_RECORD =
@@ -65,16 +67,19 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "stop-zookeeper-quorum": { refusal: OWN_SCRIPTS },
 };
 
-const FLINK_DAEMON: Command = {
+const FLINK_DAEMON: Declaration = {
+  name: "flink-daemon",
+  task: "scripts",
   summary: "Starts, stops or signals a daemon of Flink on this host",
   isInternal: true,
   operands: { usage: "VERB KIND", min: 2, max: 2 },
   options: {
-    "host": { kind: "text", placeholder: "HOST", summary: "Name of this host" },
+    "host": text("HOST", "Name of this host"),
     ...INSTANCE_OPTION,
     ...COMMON,
   },
   examples: [["flink-daemon start taskmanager --flink /opt/flink", "Start a TaskManager"]],
+  permissions: HOST_ACCESS,
   load: async () => (await daemons()).flinkDaemon,
 };
 

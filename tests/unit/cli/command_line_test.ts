@@ -75,6 +75,14 @@ Deno.test("runCommandLine() lists every public command in its help", async () =>
   }
 });
 
+Deno.test("runCommandLine() groups the commands in one indented block, those for scripts last", async () => {
+  const [, list = ""] = /Commands:\n((?: {2}.*\n)+)/.exec((await run("--help")).out.join("\n"))!;
+  assert.match(
+    list,
+    /Set up:[^]* init [^]*Inspect:[^]* status [^]*For scripts:\n(?: {2}[a-z].*\n)+$/,
+  );
+});
+
 Deno.test("runCommandLine() explains each command without reading any file", async () => {
   for (const [name, command] of flatCommands(COMMANDS)) {
     const { options, load, examples } = command;

@@ -54,7 +54,7 @@ export function completionWords(table: CommandTable): CommandWords[] {
 
 function groupWords(
   path: string,
-  table: CommandTable,
+  table: Readonly<Record<string, { summary: string }>>,
   options: readonly OptionWords[],
 ): CommandWords {
   const commands = Object.entries(table).map(([word, { summary }]) => ({ word, summary }));

@@ -1,34 +1,27 @@
-import type { Command } from "../../command.ts";
-import { COMMON, JSON_OUTPUT } from "../../common_options.ts";
+import type { Command, Declaration } from "../../command.ts";
+import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
 import type { OptionSpecs } from "../../options.ts";
+import { HOST_ACCESS, STATE_ACCESS } from "../../permissions.ts";
 
 /** The options of all subcommands. */
 const STATE_OPTIONS: OptionSpecs = {
-  "timeout": {
-    kind: "text",
-    placeholder: "SECONDS",
-    summary: "Timeout (default: none while data is transferred)",
-  },
+  "timeout": text("SECONDS", "Timeout (default: none while data is transferred)"),
   ...JSON_OUTPUT,
   ...COMMON,
 };
 
 const IF_MATCH: OptionSpecs = {
-  "if-match": {
-    kind: "text",
-    placeholder: "VERSION",
-    summary: "Fails unless this is the current version",
-  },
+  "if-match": text("VERSION", "Fails unless this is the current version"),
 };
 
-/** The subcommands of `masterd state`. */
-export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
+const SUBCOMMANDS: Readonly<Record<string, Command>> = {
   "ls": {
     summary: "Lists all entries",
     options: STATE_OPTIONS,
     examples: [
       ["state ls", "List all entries with version and size"],
     ],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./ls.ts")).ls,
   },
   "get": {
@@ -40,17 +33,17 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     operands: { usage: "NAME [FILE|-]", min: 1, max: 2, values: ["entry", "file"] },
     options: {
-      "version": {
-        kind: "text",
-        placeholder: "VERSION",
-        summary: "Version to print (default: the newest); see `masterd state history NAME`",
-      },
+      "version": text(
+        "VERSION",
+        "Version to print (default: the newest); see `masterd state history NAME`",
+      ),
       ...STATE_OPTIONS,
     },
     examples: [
       ["state get checkpoint copy.bin", "Write the newest version to copy.bin"],
       ["state get checkpoint - --version 17 | sha256sum", "Pass version 17 to another program"],
     ],
+    permissions: { ...STATE_ACCESS, write: true },
     load: async () => (await import("./get.ts")).get,
   },
   "put": {
@@ -61,13 +54,14 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     operands: { usage: "NAME [FILE|-]", min: 1, max: 2, values: ["entry", "file"] },
     options: {
       ...IF_MATCH,
-      "if-absent": { kind: "flag", summary: "Fails if the entry exists" },
+      "if-absent": flag("Fails if the entry exists"),
       ...STATE_OPTIONS,
     },
     examples: [
       ["state put checkpoint copy.bin", "Store copy.bin as the entry checkpoint"],
       ["state put lock --if-absent </dev/null", "Create an empty entry unless it exists"],
     ],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./put.ts")).put,
   },
   "rm": {
@@ -78,6 +72,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
       ["state rm checkpoint", "Delete the entry with all its versions"],
       ["state rm checkpoint --if-match 17", "Delete it only if version 17 is the newest"],
     ],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./rm.ts")).rm,
   },
   "history": {
@@ -87,6 +82,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     examples: [
       ["state history checkpoint", "List the stored versions of checkpoint"],
     ],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./history.ts")).history,
   },
   "fsck": {
@@ -96,37 +92,39 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
       "deletes.",
     ],
     options: {
-      "quick": { kind: "flag", summary: "Checks only existence and size" },
+      "quick": flag("Checks only existence and size"),
       ...STATE_OPTIONS,
     },
     examples: [
       ["state fsck", "Read all data and verify checksums"],
       ["state fsck --quick", "Check only existence and size"],
     ],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./fsck.ts")).fsck,
   },
   "gc": {
     summary: "Deletes unreferenced data and completes interrupted deletions",
     notes: ["The leader deletes data that has been unreferenced for at least the grace period."],
     options: {
-      "grace": {
-        kind: "text",
-        placeholder: "DURATION",
-        summary: "Grace period, for example 30 min (default: masterd.state.collect-grace)",
-      },
-      "dry-run": { kind: "flag", summary: "Only lists what would be deleted" },
+      "grace": text(
+        "DURATION",
+        "Grace period, for example 30 min (default: masterd.state.collect-grace)",
+      ),
+      "dry-run": flag("Only lists what would be deleted"),
       ...STATE_OPTIONS,
     },
     examples: [
       ["state gc --dry-run", "List what would be deleted"],
       ["state gc --grace '1 day'", "Delete data that has been unreferenced for a day"],
     ],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./gc.ts")).gc,
   },
   "files": {
     summary: "Lists the generations of the saved files",
     options: STATE_OPTIONS,
     examples: [["state files", "List the last save and earlier ones, with time and size"]],
+    permissions: STATE_ACCESS,
     load: async () => (await import("./files.ts")).files,
   },
   "restore": {
@@ -150,6 +148,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
       ["state restore 3f9c2a71b0de --to copy", "Look at the files of a generation"],
       ["state restore 3f9c2a71b0de", "Let the next leader start with them"],
     ],
+    permissions: { ...HOST_ACCESS, ...STATE_ACCESS },
     load: async () => (await import("./files.ts")).restore,
   },
   "save": {
@@ -159,6 +158,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     options: STATE_OPTIONS,
     examples: [["state save", "Continue with the files of this host"]],
+    permissions: { ...HOST_ACCESS, ...STATE_ACCESS },
     load: async () => (await import("./files.ts")).save,
   },
   "export": {
@@ -167,6 +167,7 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     operands: { usage: "FILE|-", min: 1, max: 1, values: ["file"] },
     options: STATE_OPTIONS,
     examples: [["state export state.backup", "Back up the state"]],
+    permissions: { ...STATE_ACCESS, write: true },
     load: async () => (await import("./export.ts")).exportArchive,
   },
   "import": {
@@ -177,11 +178,12 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
     ],
     operands: { usage: "FILE", min: 1, max: 1, values: ["file"] },
     options: {
-      "force": { kind: "flag", summary: "Replaces existing entries and saved files" },
-      "dry-run": { kind: "flag", summary: "Only verifies the archive; masters may be running" },
+      "force": flag("Replaces existing entries and saved files"),
+      "dry-run": flag("Only verifies the archive; masters may be running"),
       ...STATE_OPTIONS,
     },
     examples: [["state import state.backup", "Fill an empty cluster from a backup"]],
+    permissions: { ...HOST_ACCESS, ...STATE_ACCESS },
     load: async () => (await import("./export.ts")).importArchive,
   },
   "move": {
@@ -197,6 +199,29 @@ export const STATE_COMMANDS: Readonly<Record<string, Command>> = {
       ["state move zookeeper:", "Move the state into ZooKeeper"],
       ["state move s3://bucket/masterd", "Move it to S3"],
     ],
+    // The configuration does not name its target.
+    permissions: { ...HOST_ACCESS, ffi: true },
     load: async () => (await import("./move.ts")).move,
   },
+};
+
+export const STATE: Declaration = {
+  name: "state",
+  task: "operate",
+  summary: "Reads and changes the state that a new leader recovers",
+  notes: [
+    "ls, get, history and fsck read ZooKeeper and the storage directly and do not need a leader. put, rm and",
+    "gc send requests to the leader. They need the token of masterd.token-file or run on the leader's host.",
+    "",
+    "Exit codes:",
+    "   0  success",
+    "   1  the entry or version does not exist, is not the expected version, is corrupt or too large, or a",
+    "      local file cannot be read or written",
+    "  69  ZooKeeper, the storage or the leader cannot be reached",
+    "  74  the storage is full, read-only or failed",
+    "  75  no leader, timeout, or unknown whether the change was made: check and try again",
+    "  77  the token is missing or invalid",
+    "  78  invalid configuration",
+  ],
+  commands: SUBCOMMANDS,
 };

@@ -1,0 +1,24 @@
+import type { Declaration } from "../../command.ts";
+import { HELP } from "../../common_options.ts";
+
+export const COMPLETION: Declaration = {
+  name: "completion",
+  task: "setup",
+  summary: "Prints a shell completion script",
+  notes: ["Also completes the names of masters and configuration keys."],
+  operands: { usage: "bash|zsh|fish", min: 1, max: 1, values: [["bash", "zsh", "fish"]] },
+  options: { ...HELP },
+  examples: [
+    ["completion bash >/etc/bash_completion.d/masterd", "Install it for all bash users"],
+    [
+      "completion zsh >/usr/local/share/zsh/site-functions/_masterd",
+      "Install it for all zsh users",
+    ],
+    [
+      "completion fish >~/.config/fish/completions/masterd.fish",
+      "Install it for the current fish user",
+    ],
+  ],
+  permissions: {},
+  load: async () => (await import("./completion.ts")).completion,
+};

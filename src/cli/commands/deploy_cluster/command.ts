@@ -1,0 +1,27 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON, flag } from "../../common_options.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+export const DEPLOY_CLUSTER: Declaration = {
+  name: "deploy-cluster",
+  task: "setup",
+  summary: "Copies masterd, bin and conf to all other hosts",
+  scriptUsage: "deploy-cluster.sh [--dry-run | --partial] [--rollback [--partial]]",
+  notes: [
+    "Each host in conf/masters, conf/workers and conf/zoo.cfg receives the files that it lacks, and verifies",
+    "them. When all hosts are ready, each switches to the new version and keeps the old one as `previous`.",
+    "The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
+  ],
+  options: {
+    "dry-run": flag("Prints what would be changed"),
+    "partial": flag("Switches the hosts that are ready, even if others fail"),
+    "rollback": flag("Switches the other hosts to their previous version"),
+    ...COMMON,
+  },
+  examples: [
+    ["deploy-cluster --dry-run", "List the files that each host would receive"],
+    ["deploy-cluster && masterd rolling-restart", "Apply a changed configuration"],
+  ],
+  permissions: HOST_ACCESS,
+  load: async () => (await import("./deploy_cluster.ts")).deployCluster,
+};

@@ -1,0 +1,48 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON, flag, text } from "../../common_options.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+export const INIT: Declaration = {
+  name: "init",
+  task: "setup",
+  summary: "Checks hosts and writes the configuration for them",
+  notes: [
+    "Each host gets a master and a worker; without hosts, this one gets two masters and a worker. ZooKeeper runs",
+    "on the first three hosts, or on the first one if there are fewer. -D and -z are written to flink-conf.yaml.",
+    "The default failover time is 4s; with --virtual-ip 6s, with --after-stop 8s, with --zookeeper 10s.",
+    "",
+    "Exits with 1 and writes nothing if a host has an error, or if your changes to a file would be lost.",
+  ],
+  operands: { usage: "[[USER@]HOST[:PORT]...]", min: 0, max: Infinity },
+  options: {
+    "command": text("COMMAND", "Command that runs only on the leader"),
+    "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),
+    "before-start": text("COMMAND", "Runs before each start of that command"),
+    "after-stop": text("COMMAND", "Runs after that command has exited"),
+    "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24 on eth0"),
+    "failover-time": text("DURATION", "Time until a lost host is replaced; at least 2s"),
+    "worker-command": text("COMMAND", "Command that runs on each worker"),
+    "worker": {
+      kind: "list",
+      placeholder: "HOST",
+      summary: "Host of a worker, instead of those of the masters; can be repeated",
+    },
+    "storage-dir": {
+      kind: "text",
+      placeholder: "URL",
+      values: "directory",
+      summary: "Storage of the state (default for several hosts: zookeeper:)",
+    },
+    "zookeeper": text("HOST:PORT,...", "Uses existing ZooKeeper servers; needs -z"),
+    "zookeeper-port": text("PORT", "Client port of the cluster's own servers (default: 2181)"),
+    "skip-checks": flag("Does not contact the hosts"),
+    "dry-run": flag("Only prints the files"),
+    ...COMMON,
+  },
+  examples: [
+    ["init", "Configure a cluster on this host"],
+    ["init host1 host2 host3 --command /opt/app/master --ready 7000", "Configure three hosts"],
+  ],
+  permissions: HOST_ACCESS,
+  load: async () => (await import("./init.ts")).init,
+};

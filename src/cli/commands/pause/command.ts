@@ -1,0 +1,76 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
+
+export const PAUSE: Declaration = {
+  name: "pause",
+  task: "operate",
+  summary: "Pauses failovers: the leader keeps running, and no standby takes over",
+  notes: [
+    "For maintenance. The current leader keeps running. If it fails or its lease expires, only that master leads",
+    "again before `masterd resume`. If a failover or a switchover is in progress, the command waits for its end.",
+    "If failovers are already paused, nothing changes, including the reason.",
+    "",
+    "Exit codes:",
+    "   0  failovers are paused, possibly before the command",
+    "  69  ZooKeeper cannot be reached",
+    "  75  timeout: there is no leader, or a switchover is in progress; nothing was changed",
+    "  78  invalid configuration",
+  ],
+  options: {
+    "reason": text("TEXT", "Reason, shown by `masterd status`"),
+    "timeout": text("SECONDS", "Time to wait for a leader (default: 30)"),
+    "force": flag("Pauses without a leader; there is none until `masterd resume`"),
+    ...JSON_OUTPUT,
+    ...COMMON,
+  },
+  examples: [
+    ['pause --reason "replacing a switch"', "Disable failovers"],
+    ["pause && ./maintain.sh; masterd resume", "Disable failovers while a program runs"],
+  ],
+  // Runs `id` for the audit log.
+  permissions: { ...ZOOKEEPER_ACCESS, run: true },
+  load: async () => (await import("./pause.ts")).pause,
+};
+
+export const RESUME: Declaration = {
+  name: "resume",
+  task: "operate",
+  summary: "Resumes failovers after a pause",
+  notes: [
+    "Exit codes:",
+    "   0  failovers are not paused, possibly before the command",
+    "  69  ZooKeeper cannot be reached",
+    "  78  invalid configuration",
+  ],
+  options: { ...JSON_OUTPUT, ...COMMON },
+  examples: [["resume", "Enable failovers again"]],
+  // Runs `id` for the audit log.
+  permissions: { ...ZOOKEEPER_ACCESS, run: true },
+  load: async () => (await import("./pause.ts")).resume,
+};
+
+export const RESET_FAILSAFE: Declaration = {
+  name: "reset-failsafe",
+  task: "operate",
+  summary: "Makes failsafe mode forget masters and other candidates that are gone for good",
+  notes: [
+    "Turns the mode on again after an older master or another program has left the election. With --force, it",
+    "also lets a master lead that the last leader did not know. First make sure that this leader is stopped or",
+    "powered off, because it may still run its command without ZooKeeper.",
+    "",
+    "Exit codes:",
+    "   0  the members were reset, or there were none",
+    "   1  a leader may rely on the members, and --force is missing; nothing was changed",
+    "  69  ZooKeeper cannot be reached",
+    "  78  invalid configuration",
+  ],
+  options: {
+    "force": flag("Confirms that the last leader does not run"),
+    ...COMMON,
+  },
+  examples: [["reset-failsafe --force", "Let a new master lead after the loss of all others"]],
+  // Runs `id` for the audit log.
+  permissions: { ...ZOOKEEPER_ACCESS, run: true },
+  load: async () => (await import("./pause.ts")).resetFailsafe,
+};

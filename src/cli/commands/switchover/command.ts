@@ -1,0 +1,43 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { ELECTION_ACCESS } from "../../permissions.ts";
+
+export const SWITCHOVER: Declaration = {
+  name: "switchover",
+  task: "operate",
+  summary: "Transfers leadership to another master",
+  notes: [
+    "The leader stops its command and gives up leadership; the other masters wait for the new leader. If",
+    "the new leader does not take over in time, the old leader takes leadership back.",
+    "",
+    "Exit codes:",
+    "   0  the requested master is the leader, possibly before the command",
+    "   1  rejected; nothing was changed",
+    "  69  ZooKeeper cannot be reached",
+    "  75  not completed; the output names the current leader",
+    "  78  invalid configuration",
+  ],
+  operands: { usage: "[HOST:PORT]", min: 0, max: 1, values: ["master"] },
+  options: {
+    "to": {
+      kind: "text",
+      placeholder: "HOST:PORT",
+      values: "master",
+      summary: "New leader, as in conf/masters; --to is optional (default: the first standby)",
+    },
+    "force": flag("Accepts the loss of files that are not saved"),
+    "timeout": text(
+      "SECONDS",
+      "Timeout (default: 30, plus the stop and ready timeouts of the command)",
+    ),
+    ...JSON_OUTPUT,
+    ...COMMON,
+  },
+  examples: [
+    ["switchover", "Transfer leadership to the first standby"],
+    ["switchover master2:8081 --timeout 60", "Transfer leadership to master2 within 60 s"],
+  ],
+  // Runs `id` for the audit log.
+  permissions: { ...ELECTION_ACCESS, run: true },
+  load: async () => (await import("./switchover.ts")).switchover,
+};

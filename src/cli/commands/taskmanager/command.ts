@@ -1,0 +1,16 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON } from "../../common_options.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+export const TASKMANAGER: Declaration = {
+  name: "taskmanager",
+  task: "daemons",
+  summary: "Runs a worker",
+  options: COMMON,
+  examples: [
+    ["taskmanager", "Run a worker in the foreground"],
+  ],
+  permissions: HOST_ACCESS,
+  usesLibc: true,
+  load: async () => (await import("./taskmanager.ts")).taskmanager,
+};
