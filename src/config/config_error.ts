@@ -35,6 +35,11 @@ export function invalidValue(value: string, message: string): ConfigError {
   return new ConfigError([{ value, message }]);
 }
 
+/** Like `invalidValue()`, with a message that starts with the quoted value. */
+export function invalidText(text: string, fact: string): ConfigError {
+  return invalidValue(text, `${JSON.stringify(text)} ${fact}`);
+}
+
 /** Formats a problem in one line: `conf/masters:3: "h:" has no port …`. */
 export function formatProblem(problem: Problem): string {
   const parts = [formatPlace(problem), problem.key, problem.message];

@@ -1,4 +1,4 @@
-import { ConfigError, invalidValue } from "./config_error.ts";
+import { ConfigError, invalidText } from "./config_error.ts";
 
 /** How to correct an invalid value. */
 export interface Correction {
@@ -24,10 +24,7 @@ export function parseOrSuggest<T>(
     const lines = correct(text);
     if (lines.length === 0 || !lines.every((line) => isAccepted(line, read))) throw error;
     const advice = lines.length === 1 ? "write" : "write each on a line of its own:";
-    throw invalidValue(
-      text,
-      `${JSON.stringify(text)} is not ${form}; ${advice} ${lines.join(", ")}`,
-    );
+    throw invalidText(text, `is not ${form}; ${advice} ${lines.join(", ")}`);
   }
 }
 

@@ -45,12 +45,19 @@ export interface DefaultedKey<T> extends Key<T> {
   readonly default: string;
 }
 
-/** A key with a default; lets the compiler infer the type of the value from the parser. */
-export function defaulted<T>(key: DefaultedKey<T>): DefaultedKey<T> {
-  return key;
-}
+/** The syntax of a value, and how it is shown. */
+export type ValueType<T> = Pick<
+  Key<T>,
+  "parse" | "parseItems" | "show" | "isSensitive" | "isSecretFile"
+>;
 
-/** Like `defaulted()`, for a key without a default. */
-export function optional<T>(key: Key<T>): Key<T> {
-  return key;
+type Details<T> = Omit<Key<NoInfer<T>>, "name" | "parse">;
+
+/** Defines a key. For most types of values, a parser is sufficient. */
+export function defineKey<T, D extends Details<T>>(
+  name: string,
+  type: ValueType<T> | Key<T>["parse"],
+  details: D,
+): Key<T> & D {
+  return { name, ...(typeof type === "function" ? { parse: type } : type), ...details };
 }

@@ -3,6 +3,7 @@ import type { ParseContext } from "./key.ts";
 import { lookUpKey } from "./key_lookup.ts";
 import { KEYS } from "./keys.ts";
 import { fromSecretFiles } from "./secret_sources.ts";
+import type { GivenSetting, GivenSettings } from "./setting_resolver.ts";
 import {
   type ConfigurationSource,
   CREDENTIALS,
@@ -11,16 +12,9 @@ import {
   fromFallbacks,
   fromNamespaceOption,
   fromYarn,
-  type GivenSetting,
   type MainFile,
 } from "./sources.ts";
 import { type UnknownKey, unknownKeyWarnings } from "./unknown_keys.ts";
-
-/** Settings by the current names of their keys, and settings of Flink that have no effect in masterd. */
-export interface GivenSettings {
-  readonly known: ReadonlyMap<string, GivenSetting>;
-  readonly withoutEffect: ReadonlyMap<string, GivenSetting>;
-}
 
 /**
  * Merges all sources. Later ones override earlier ones: environment variables of other programs, file,

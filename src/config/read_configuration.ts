@@ -1,8 +1,7 @@
 import { posix } from "node:path";
 import { ConfigError, type Place, type Problem, ProblemList } from "./config_error.ts";
-import type { Configuration } from "./configuration.ts";
+import { type Configuration, resolveConfiguration } from "./configuration.ts";
 import { mergeSources } from "./precedence.ts";
-import { resolveConfiguration } from "./resolve_configuration.ts";
 import { type Setting, SettingResolver } from "./setting_resolver.ts";
 import { type ConfigurationSource, readMainFile } from "./sources.ts";
 

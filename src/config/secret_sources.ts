@@ -3,7 +3,7 @@ import { readSecretFile, type SecretFileError } from "../auth/secret_file.ts";
 import type { Problem, ProblemList } from "./config_error.ts";
 import type { Key } from "./key.ts";
 import { KEYS } from "./keys.ts";
-import type { GivenSetting } from "./sources.ts";
+import type { GivenSetting } from "./setting_resolver.ts";
 
 /** The keys whose value is a secret, or the path of one. */
 export const SECRET_KEYS: ReadonlyMap<string, Key<unknown>> = new Map(

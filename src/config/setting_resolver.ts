@@ -1,9 +1,32 @@
 import { NOT_UTF8 } from "./syntax/conf_text.ts";
 import { ConfigError, formatPlace, type Place, type Problem, ProblemList } from "./config_error.ts";
 import { SECRET_NAME } from "./secrets.ts";
-import type { GivenSettings } from "./precedence.ts";
-import { DYNAMIC_PROPERTY, type GivenSetting } from "./sources.ts";
 import type { DefaultedKey, Key, ParseContext } from "./key.ts";
+import type { InlineValue } from "./syntax/yaml_inline.ts";
+
+/** The place of the settings of `-D`. */
+export const DYNAMIC_PROPERTY: Place = { origin: "-D" };
+
+/** A key and its value as written in its source. The keys of nested maps are joined with dots. */
+export interface GivenSetting extends InlineValue {
+  readonly key: string;
+  readonly place: Place;
+  /** The value by Flink's rules, which parse each line separately. Used if `value` is invalid for the key. */
+  readonly fallback?: { readonly value: string; readonly warnings: readonly Problem[] };
+  /** The value is not valid YAML. This is already reported as a problem. */
+  readonly isUnreadable?: boolean;
+}
+
+/** Settings by the current names of their keys, and settings of Flink that have no effect in masterd. */
+export interface GivenSettings {
+  readonly known: ReadonlyMap<string, GivenSetting>;
+  readonly withoutEffect: ReadonlyMap<string, GivenSetting>;
+}
+
+/** Resolved values: they are read-only, and those that can be undefined are optional. */
+export type Resolved<T> = T extends object
+  ? Readonly<Partial<T> & { [K in keyof T as undefined extends T[K] ? never : K]: T[K] }>
+  : T;
 
 /** An effective setting, as `masterd check-config` shows it. */
 export interface Setting {

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { DYNAMIC_PROPERTY, type GivenSetting } from "./setting_resolver.ts";
 import { yarnApplicationId } from "./values/cluster_id.ts";
 import {
   type ConfFile,
@@ -7,23 +8,15 @@ import {
   hasConfFile,
   missingFile,
 } from "./syntax/conf_file.ts";
-import type { Place, Problem, ProblemList } from "./config_error.ts";
+import type { Problem, ProblemList } from "./config_error.ts";
 import type { Environment } from "./environment.ts";
-import {
-  type ConfContent,
-  type ConfEntry,
-  parseConfigYaml,
-  parseFlinkConf,
-} from "./syntax/flink_conf.ts";
+import { type ConfContent, parseConfigYaml, parseFlinkConf } from "./syntax/flink_conf.ts";
 import type { Key } from "./key.ts";
 import { KEYS } from "./keys.ts";
 import { exists } from "./values/path_value.ts";
 
 const FLINK_CONF = "flink-conf.yaml";
 const CONFIG_YAML = "config.yaml";
-
-/** The place of the settings of `-D`. */
-export const DYNAMIC_PROPERTY: Place = { origin: "-D" };
 
 export interface ConfigurationSource {
   readonly confDir: string;
@@ -33,11 +26,6 @@ export interface ConfigurationSource {
   /** The arguments of `-D`: `key=value`. */
   readonly dynamicProperties: readonly string[];
   readonly zookeeperNamespace?: string;
-}
-
-/** A setting as written in its source. */
-export interface GivenSetting extends Omit<ConfEntry, "line"> {
-  readonly place: Place;
 }
 
 /** The settings and problems of the main configuration file. */

@@ -4,7 +4,7 @@ import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { delay } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
-import type { JobmanagerCommand } from "../config/sections/command_configuration.ts";
+import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { createDirectory } from "../base/file_error.ts";
 import { longestStopGrace } from "../diagnosis/preflight/lease_check.ts";

@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
-import { requiredPrograms } from "../config/sections/command_configuration.ts";
+import { requiredPrograms } from "../config/sections/leader_command.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { contains } from "../config/values/saved_files.ts";
 import type { CommandUser } from "../supervisor/launch/command_user.ts";

@@ -1,6 +1,6 @@
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
-import type { TaskmanagerCommand } from "../config/sections/command_configuration.ts";
+import type { TaskmanagerCommand } from "../config/sections/worker_command.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { CoolDown } from "../supervisor/cool_down.ts";

@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import type { Configuration } from "../../config/configuration.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
-import { expandPublicUrl, HTTP_KEYS } from "../../config/sections/http.ts";
+import { expandPublicUrl } from "../../config/sections/http.ts";
+import { KEYS } from "../../config/keys.ts";
 import { isLoopback } from "../../config/values/locality.ts";
 import { fields } from "../../base/json_document.ts";
 import { leaderAddress } from "../../election/leadership.ts";
@@ -72,7 +73,7 @@ export class WebClient {
       const answer = await call(base + path, { method: "GET", token, ...options, ...transport });
       // The errors of a master are JSON.
       if (this.#route(master) === "proxy" && answer.status >= 300 && answer.body === undefined) {
-        const advice = answer.status === 401 ? `; check ${HTTP_KEYS.proxyPasswordFile.name}` : "";
+        const advice = answer.status === 401 ? `; check ${KEYS.proxyPasswordFile.name}` : "";
         throw new Error(`HTTP ${answer.status}${advice}`);
       }
       if (isDenial(answer.status) && typeof fields(answer.body).error === "string") {
@@ -144,7 +145,7 @@ export class WebClient {
     if (route !== "hidden") return error;
     return new HiddenMasterError(
       `rest.bind-address is ${this.#loopback}, so other hosts can ask it only through a proxy: ` +
-        `set ${HTTP_KEYS.publicUrl.name} with {host}`,
+        `set ${KEYS.publicUrl.name} with {host}`,
     );
   }
 

@@ -1,9 +1,88 @@
-import type { TlsClientSettings } from "../../net/tls/connect.ts";
 import type { TlsServerSettings } from "../../net/listen.ts";
-import { invalidValue } from "../config_error.ts";
+import type { TlsClientSettings } from "../../net/tls/connect.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
+import { defineKey, type Key } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
 import { formatHost, type HostPort } from "../values/host_port.ts";
-import { defaulted, type Key, optional } from "../key.ts";
-import { parseBoolean, parseInteger, parsePath } from "../values/plain_values.ts";
+import { integerIn, parseBoolean, parsePath, SECRET_FILE } from "../values/plain_values.ts";
+
+/** Settings for TLS, reverse proxies and connection limits. */
+export const KEYS = {
+  sslEnabled: defineKey("security.ssl.enabled", parseBoolean, {
+    default: "false",
+    description: "Enables TLS on both ports, unless their own keys say otherwise.",
+  }),
+  verifyHostName: defineKey("security.ssl.verify-hostname", parseBoolean, {
+    default: "true",
+    description: "Whether the certificate of a master must contain its host name.",
+  }),
+  restTls: defineKey("security.ssl.rest.enabled", parseBoolean, {
+    default: "false",
+    description: "Whether the web port uses HTTPS; needs masterd.rest.tls.*.",
+  }),
+  restClientAuth: defineKey("security.ssl.rest.authentication-enabled", parseBoolean, {
+    default: "false",
+    description: "Whether the web port requires a client certificate.",
+  }),
+  restFingerprint: defineKey("security.ssl.rest.cert.fingerprint", parseFingerprint, {
+    description:
+      "SHA-1 or SHA-256 fingerprint of the only certificate that is accepted for the web port.",
+  }),
+  restCertFile: defineKey("masterd.rest.tls.cert-file", parsePath, {
+    description: "PEM certificate of this host for the web port, followed by intermediate CAs.",
+  }),
+  restKeyFile: defineKey("masterd.rest.tls.key-file", SECRET_FILE, {
+    description: "PEM key of masterd.rest.tls.cert-file.",
+  }),
+  restCaFile: defineKey("masterd.rest.tls.ca-file", parsePath, {
+    description:
+      "PEM certificates that are trusted for the web port. Default: the CAs of the host.",
+  }),
+  internalTls: defineKey("security.ssl.internal.enabled", parseBoolean, {
+    default: "false",
+    description: "Whether the RPC port uses HTTPS; needs masterd.internal.tls.*.",
+  }),
+  internalClientAuth: defineKey("masterd.internal.tls.authentication-enabled", parseBoolean, {
+    default: "true",
+    description: "Whether the RPC port with TLS requires a client certificate.",
+  }),
+  internalFingerprint: defineKey("security.ssl.internal.cert.fingerprint", parseFingerprint, {
+    description:
+      "SHA-1 or SHA-256 fingerprint of the only certificate that is accepted for the RPC port.",
+  }),
+  internalCertFile: defineKey("masterd.internal.tls.cert-file", parsePath, {
+    description: "PEM certificate of this host for the RPC port, followed by intermediate CAs.",
+  }),
+  internalKeyFile: defineKey("masterd.internal.tls.key-file", SECRET_FILE, {
+    description: "PEM key of masterd.internal.tls.cert-file.",
+  }),
+  internalCaFile: defineKey("masterd.internal.tls.ca-file", parsePath, {
+    description: "PEM certificates that are trusted for the RPC port.",
+  }),
+  publicUrl: defineKey("masterd.rest.public-url", parsePublicUrl, {
+    description:
+      "URL of each master's web port behind a reverse proxy, with {host} and {port} for the master.",
+  }),
+  proxyCaFile: defineKey("masterd.rest.proxy.ca-file", parsePath, {
+    description:
+      "PEM certificates that are trusted for the reverse proxy. Default: the CAs of the host.",
+  }),
+  proxyPasswordFile: defineKey("masterd.rest.proxy.password-file", SECRET_FILE, {
+    description: "File with user:password for a reverse proxy that uses basic authentication.",
+  }),
+  maxConnections: defineKey("masterd.http.max-connections", integerIn(32, 1_000_000), {
+    default: "4096",
+    description: "Connections to each port of a master; at most 40 % of the limit of open files.",
+  }),
+  maxConnectionsPerAddress: defineKey(
+    "masterd.http.max-connections-per-address",
+    integerIn(32, 1_000_000),
+    {
+      default: "2048",
+      description: "Connections from one IP address to each port of a master.",
+    },
+  ),
+};
 
 /** TLS of one port of the masters, for both sides. */
 export interface PortTls {
@@ -11,120 +90,68 @@ export interface PortTls {
   readonly client: TlsClientSettings;
 }
 
-/** The two HTTP ports of a master. */
-export interface HttpConfiguration {
-  /** Of the web port. */
-  readonly restTls?: PortTls;
-  /** Of the RPC port. */
-  readonly internalTls?: PortTls;
-  readonly maxConnections: number;
-  readonly maxConnectionsPerAddress: number;
-  /** With `{host}` and `{port}`, and without a slash at its end. */
-  readonly publicUrl?: string;
-  readonly proxyCaFile?: string;
-  readonly proxyPasswordFile?: string;
+/** The two HTTP ports of a master: the web port (`rest`) and the RPC port (`internal`). */
+export function resolveHttp(resolver: SettingResolver) {
+  const { publicUrl, proxyCaFile, proxyPasswordFile } = KEYS;
+  if (!resolver.isSet(publicUrl)) {
+    resolver.warnOfUnused([proxyCaFile, proxyPasswordFile], publicUrl.name);
+  }
+  // The resolver lists a setting each time that it is read.
+  const shared = new Map<Key<boolean>, boolean | undefined>();
+  const once = (key: Key<boolean>) =>
+    shared.get(key) ?? shared.set(key, resolver.get(key)).get(key);
+  return {
+    restTls: resolveTls(resolver, "rest", once),
+    internalTls: resolveTls(resolver, "internal", once),
+    maxConnections: resolver.get(KEYS.maxConnections),
+    maxConnectionsPerAddress: resolver.get(KEYS.maxConnectionsPerAddress),
+    /** With `{host}` and `{port}`, and without a slash at its end. */
+    publicUrl: resolver.get(publicUrl),
+    proxyCaFile: resolver.get(proxyCaFile),
+    proxyPasswordFile: resolver.get(proxyPasswordFile),
+  };
 }
 
-const file = (name: string, description: string, isSecretFile = false): Key<string> =>
-  optional({ name, description, parse: parsePath, ...(isSecretFile ? { isSecretFile } : {}) });
-const flag = (name: string, isOn: boolean, description: string) =>
-  defaulted({ name, default: String(isOn), description, parse: parseBoolean });
-const parseCount = (text: string): number => parseInteger(text, { min: 32, max: 1_000_000 });
-
-/** Settings for TLS, reverse proxies and connection limits. */
-export const HTTP_KEYS = {
-  sslEnabled: flag(
-    "security.ssl.enabled",
-    false,
-    "Enables TLS on both ports, unless their own keys say otherwise.",
-  ),
-  verifyHostName: flag(
-    "security.ssl.verify-hostname",
-    true,
-    "Whether the certificate of a master must contain its host name.",
-  ),
-  restTls: flag(
-    "security.ssl.rest.enabled",
-    false,
-    "Whether the web port uses HTTPS; needs masterd.rest.tls.*.",
-  ),
-  restClientAuth: flag(
-    "security.ssl.rest.authentication-enabled",
-    false,
-    "Whether the web port requires a client certificate.",
-  ),
-  restFingerprint: optional({
-    name: "security.ssl.rest.cert.fingerprint",
-    description:
-      "SHA-1 or SHA-256 fingerprint of the only certificate that is accepted for the web port.",
-    parse: parseFingerprint,
-  }),
-  restCertFile: file(
-    "masterd.rest.tls.cert-file",
-    "PEM certificate of this host for the web port, followed by intermediate CAs.",
-  ),
-  restKeyFile: file("masterd.rest.tls.key-file", "PEM key of masterd.rest.tls.cert-file.", true),
-  restCaFile: file(
-    "masterd.rest.tls.ca-file",
-    "PEM certificates that are trusted for the web port. Default: the CAs of the host.",
-  ),
-  internalTls: flag(
-    "security.ssl.internal.enabled",
-    false,
-    "Whether the RPC port uses HTTPS; needs masterd.internal.tls.*.",
-  ),
-  internalClientAuth: flag(
-    "masterd.internal.tls.authentication-enabled",
-    true,
-    "Whether the RPC port with TLS requires a client certificate.",
-  ),
-  internalFingerprint: optional({
-    name: "security.ssl.internal.cert.fingerprint",
-    description:
-      "SHA-1 or SHA-256 fingerprint of the only certificate that is accepted for the RPC port.",
-    parse: parseFingerprint,
-  }),
-  internalCertFile: file(
-    "masterd.internal.tls.cert-file",
-    "PEM certificate of this host for the RPC port, followed by intermediate CAs.",
-  ),
-  internalKeyFile: file(
-    "masterd.internal.tls.key-file",
-    "PEM key of masterd.internal.tls.cert-file.",
-    true,
-  ),
-  internalCaFile: file(
-    "masterd.internal.tls.ca-file",
-    "PEM certificates that are trusted for the RPC port.",
-  ),
-  publicUrl: optional({
-    name: "masterd.rest.public-url",
-    description:
-      "URL of each master's web port behind a reverse proxy, with {host} and {port} for the master.",
-    parse: parsePublicUrl,
-  }),
-  proxyCaFile: file(
-    "masterd.rest.proxy.ca-file",
-    "PEM certificates that are trusted for the reverse proxy. Default: the CAs of the host.",
-  ),
-  proxyPasswordFile: file(
-    "masterd.rest.proxy.password-file",
-    "File with user:password for a reverse proxy that uses basic authentication.",
-    true,
-  ),
-  maxConnections: defaulted({
-    name: "masterd.http.max-connections",
-    default: "4096",
-    description: "Connections to each port of a master; at most 40 % of the limit of open files.",
-    parse: parseCount,
-  }),
-  maxConnectionsPerAddress: defaulted({
-    name: "masterd.http.max-connections-per-address",
-    default: "2048",
-    description: "Connections from one IP address to each port of a master.",
-    parse: parseCount,
-  }),
-} as const;
+function resolveTls(
+  resolver: SettingResolver,
+  port: "rest" | "internal",
+  getShared: (key: Key<boolean>) => boolean | undefined,
+): PortTls | undefined {
+  const enabled = KEYS[`${port}Tls`];
+  const files = [
+    KEYS[`${port}CertFile`],
+    KEYS[`${port}KeyFile`],
+    KEYS[`${port}CaFile`],
+  ] as const;
+  // A file that is shared with Flink enables TLS with keystores only. It stays valid, with a warning.
+  if (!files.some((key) => resolver.isSet(key))) return undefined;
+  if (!(resolver.isSet(enabled) ? resolver.get(enabled) : getShared(KEYS.sslEnabled))) {
+    resolver.warnOfUnused(files, `${enabled.name}: true`);
+    return undefined;
+  }
+  const [certFile, keyFile, caFile] = files.map((key) => resolver.get(key));
+  const clientAuth = KEYS[`${port}ClientAuth`];
+  const requiresClientCertificate = resolver.get(clientAuth);
+  const needed = requiresClientCertificate ? files : (certFile ?? keyFile) ? files.slice(0, 2) : [];
+  const reason = requiresClientCertificate
+    ? `${clientAuth.name} is true`
+    : "a certificate and its key belong together";
+  for (const key of needed) {
+    if (!resolver.isSet(key)) {
+      resolver.addProblem(key, `is missing, but ${reason}; write the path of a PEM file`);
+    }
+  }
+  const trust = { caFile, fingerprint: resolver.get(KEYS[`${port}Fingerprint`]) };
+  return {
+    server: { ...trust, certFile, keyFile, requiresClientCertificate },
+    client: {
+      ...trust,
+      // Otherwise, users of the command line need no access to the key.
+      ...(requiresClientCertificate ? { certFile, keyFile } : {}),
+      verifiesHostName: getShared(KEYS.verifyHostName),
+    },
+  };
+}
 
 /** Fills in `{host}` and `{port}`. */
 export function expandPublicUrl(template: string, { host, port }: HostPort): string {
@@ -147,10 +174,8 @@ function parsePublicUrl(text: string): string {
 function parseFingerprint(text: string): string {
   const digits = text.replace(/^.*=|[:\s]/g, "").toUpperCase();
   if (/^(?:[\dA-F]{40}|[\dA-F]{64})$/.test(digits)) return digits;
-  throw invalidValue(
+  throw invalidText(
     text,
-    `${
-      JSON.stringify(text)
-    } is not a fingerprint; write what openssl x509 -noout -fingerprint -sha256 prints`,
+    "is not a fingerprint; write what openssl x509 -noout -fingerprint -sha256 prints",
   );
 }

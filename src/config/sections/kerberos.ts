@@ -1,8 +1,38 @@
 import { posix } from "node:path";
 import type { KerberosLogin } from "../../auth/kerberos/login.ts";
-import { defaulted, type Key, optional, type ParseContext } from "../key.ts";
+import { defineKey, type ParseContext } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
 import { referenceProblem } from "../values/path_value.ts";
 import { parseBoolean, parseText, splitList } from "../values/plain_values.ts";
+
+/** Flink's settings for Kerberos. */
+export const KEYS = {
+  kerberosKeytab: defineKey("security.kerberos.login.keytab", parseSharedPath, {
+    oldNames: ["security.keytab"],
+    description:
+      "Kerberos keytab for ZooKeeper and HDFS. It takes precedence over the ticket cache.",
+    isSecretFile: true,
+  }),
+  kerberosPrincipal: defineKey("security.kerberos.login.principal", parseText, {
+    oldNames: ["security.principal"],
+    description: "Kerberos principal in the keytab. Default: its first principal.",
+  }),
+  kerberosUseTicketCache: defineKey("security.kerberos.login.use-ticket-cache", parseBoolean, {
+    default: "true",
+    description: "Whether the tickets from kinit are used if there is no keytab.",
+  }),
+  kerberosContexts: defineKey(
+    "security.kerberos.login.contexts",
+    (text) => splitList(parseText(text)),
+    {
+      description:
+        "Login contexts that use Kerberos, separated by commas. Client stands for ZooKeeper.",
+    },
+  ),
+  krb5Conf: defineKey("security.kerberos.krb5-conf.path", parseSharedPath, {
+    description: "Kerberos configuration file. Default: KRB5_CONFIG, or /etc/krb5.conf.",
+  }),
+};
 
 export interface KerberosConfiguration {
   /** Absent if there is no keytab, and the ticket cache must not be used. */
@@ -11,49 +41,12 @@ export interface KerberosConfiguration {
   readonly contexts: readonly string[];
 }
 
-/** Flink's settings for Kerberos. */
-export const KERBEROS_KEYS = {
-  kerberosKeytab: optional({
-    name: "security.kerberos.login.keytab",
-    oldNames: ["security.keytab"],
-    description:
-      "Kerberos keytab for ZooKeeper and HDFS. It takes precedence over the ticket cache.",
-    isSecretFile: true,
-    parse: parseSharedPath,
-  }),
-  kerberosPrincipal: optional({
-    name: "security.kerberos.login.principal",
-    oldNames: ["security.principal"],
-    description: "Kerberos principal in the keytab. Default: its first principal.",
-    parse: parseText,
-  }),
-  kerberosUseTicketCache: defaulted({
-    name: "security.kerberos.login.use-ticket-cache",
-    default: "true",
-    description: "Whether the tickets from kinit are used if there is no keytab.",
-    parse: parseBoolean,
-  }),
-  kerberosContexts: optional({
-    name: "security.kerberos.login.contexts",
-    description:
-      "Login contexts that use Kerberos, separated by commas. Client stands for ZooKeeper.",
-    parse: (text) => splitList(parseText(text)),
-  }),
-  krb5Conf: optional({
-    name: "security.kerberos.krb5-conf.path",
-    description: "Kerberos configuration file. Default: KRB5_CONFIG, or /etc/krb5.conf.",
-    parse: parseSharedPath,
-  }),
-} as const;
-
-export function resolveKerberos(
-  resolver: { get<T>(key: Key<T>): T | undefined },
-): KerberosConfiguration {
-  const keytab = resolver.get(KERBEROS_KEYS.kerberosKeytab);
-  const principal = resolver.get(KERBEROS_KEYS.kerberosPrincipal);
-  const usesTicketCache = resolver.get(KERBEROS_KEYS.kerberosUseTicketCache);
-  const contexts = resolver.get(KERBEROS_KEYS.kerberosContexts) ?? [];
-  const krb5Conf = resolver.get(KERBEROS_KEYS.krb5Conf);
+export function resolveKerberos(resolver: SettingResolver): KerberosConfiguration {
+  const keytab = resolver.get(KEYS.kerberosKeytab);
+  const principal = resolver.get(KEYS.kerberosPrincipal);
+  const usesTicketCache = resolver.get(KEYS.kerberosUseTicketCache);
+  const contexts = resolver.get(KEYS.kerberosContexts) ?? [];
+  const krb5Conf = resolver.get(KEYS.krb5Conf);
   if (keytab !== undefined) return { login: { keytab, principal, krb5Conf }, contexts };
   return usesTicketCache ? { login: { krb5Conf }, contexts } : { contexts };
 }

@@ -1,302 +1,241 @@
-import type { Argv } from "../../supervisor/command_options.ts";
-import { checkArgv, formatArgv, parseArgv } from "../values/argv.ts";
-import { invalidValue } from "../config_error.ts";
-import { parseDuration, parsePositiveDuration } from "../values/duration.ts";
-import { defaulted, optional } from "../key.ts";
+import { CONFIRMATION_LIMIT_MS } from "../../election/switchover/documents.ts";
+import type { Argv, Hook } from "../../supervisor/command_options.ts";
+import type { HealthOptions } from "../../supervisor/health/health_checks.ts";
+import type { ProbeTarget } from "../../supervisor/health/probe.ts";
+import { invalidText } from "../config_error.ts";
+import { type DefaultedKey, defineKey, type Key } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
+import { ARGV } from "../values/argv.ts";
+import { parseDelay, parsePositiveDuration } from "../values/duration.ts";
 import { parsePort } from "../values/host_port.ts";
-import { parseMemorySize } from "../values/memory_size.ts";
-import {
-  parseBoolean,
-  parseChoice,
-  parseInteger,
-  parsePath,
-  splitList,
-} from "../values/plain_values.ts";
+import { integerIn, oneOf, parsePath } from "../values/plain_values.ts";
 import { parseProbeTarget } from "../values/probe_target.ts";
-import { parseServerChoice } from "../values/zookeeper_server.ts";
+import {
+  type CommandConfiguration,
+  longestStopMs,
+  parseStopSignal,
+  resolveDelays,
+  STOP_TIMEOUT_MS,
+  warnOfArguments,
+} from "./command_configuration.ts";
 
-const count = (text: string) => parseInteger(text, { min: 1, max: 10_000 });
-
-/** Settings that Flink does not have, because it does not run an external command. */
-export const COMMAND_KEYS = {
-  tickTime: defaulted({
-    name: "masterd.zookeeper.tick-time",
-    default: "2 s",
-    description:
-      "Value of tickTime in the zoo.cfg of the ZooKeeper servers. masterd uses it to calculate leases.",
-    parse: parsePositiveDuration,
-  }),
-  zookeeperServer: defaulted({
-    name: "masterd.zookeeper.server",
-    default: "auto",
-    description:
-      "ZooKeeper server that runs conf/zoo.cfg: embedded, apache or auto. auto selects embedded if conf/zoo.cfg contains one server and Apache ZooKeeper is not found.",
-    parse: parseServerChoice,
-  }),
-  jobmanagerCommand: optional<Argv>({
-    name: "masterd.jobmanager.command",
+/** The leader's command, its health check and its hooks. */
+export const KEYS = {
+  jobmanagerCommand: defineKey("masterd.jobmanager.command", ARGV, {
     description: "Command that runs only on the leader: program and arguments, without a shell.",
-    parse: parseArgv,
-    parseItems: checkArgv,
-    show: formatArgv,
   }),
-  jobmanagerUser: optional({
-    name: "masterd.jobmanager.user",
+  jobmanagerUser: defineKey("masterd.jobmanager.user", parseUserName, {
     description:
       "User of the leader's command and its health checks. Masters then need root or capabilities.",
-    parse: parseUserName,
   }),
-  jobmanagerStandby: defaulted({
-    name: "masterd.jobmanager.standby",
+  jobmanagerStandby: defineKey("masterd.jobmanager.standby", oneOf("cold", "hot"), {
     default: "cold",
     description:
       "With cold, the command starts when a master becomes the leader. With hot, it starts on every master, where it must wait for its activation on standard input.",
-    parse: (text) => parseChoice(text, { cold: "cold" as const, hot: "hot" as const }),
   }),
-  jobmanagerReady: optional({
-    name: "masterd.jobmanager.ready",
+  jobmanagerReady: defineKey("masterd.jobmanager.ready", parseProbeTarget, {
     description:
       "Health check of the leader's command: a port, an HTTP URL, or exec: and a command. Workers find the leader after the first successful check.",
-    parse: parseProbeTarget,
   }),
-  jobmanagerReadyCaFile: optional({
-    name: "masterd.jobmanager.ready-ca-file",
+  jobmanagerReadyCaFile: defineKey("masterd.jobmanager.ready-ca-file", parsePath, {
     description:
       "PEM file with the CAs or the self-signed certificate of an HTTPS health check. Default: the CAs of the host.",
-    parse: parsePath,
   }),
-  jobmanagerReadyTimeout: defaulted({
-    name: "masterd.jobmanager.ready-timeout",
+  jobmanagerReadyTimeout: defineKey("masterd.jobmanager.ready-timeout", parsePositiveDuration, {
     default: "60 s",
     description:
       "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership.",
-    parse: parsePositiveDuration,
   }),
-  jobmanagerHealthInterval: defaulted({
-    name: "masterd.jobmanager.health-interval",
+  jobmanagerHealthInterval: defineKey("masterd.jobmanager.health-interval", parsePositiveDuration, {
     default: "5 s",
     description: "Interval between health checks of the leader's command.",
-    parse: parsePositiveDuration,
   }),
-  jobmanagerHealthTimeout: defaulted({
-    name: "masterd.jobmanager.health-timeout",
+  jobmanagerHealthTimeout: defineKey("masterd.jobmanager.health-timeout", parsePositiveDuration, {
     default: "5 s",
     description: "Timeout of a health check.",
-    parse: parsePositiveDuration,
   }),
-  jobmanagerHealthFailures: defaulted({
-    name: "masterd.jobmanager.health-failures",
+  jobmanagerHealthFailures: defineKey("masterd.jobmanager.health-failures", integerIn(1, 10_000), {
     default: "3",
     description:
       "Number of consecutive failed health checks after which a leader gives up leadership.",
-    parse: count,
   }),
-  jobmanagerStopGrace: optional({
-    name: "masterd.jobmanager.stop-grace",
+  jobmanagerStopGrace: defineKey("masterd.jobmanager.stop-grace", parseDelay, {
     description:
       "Time between the stop signal and SIGKILL if the lease is about to end or the leader's command has failed its checks. Default: a quarter of the session timeout.",
-    parse: (text) => parseDuration(text),
   }),
-  jobmanagerStopTimeout: optional({
-    name: "masterd.jobmanager.stop-timeout",
+  jobmanagerStopTimeout: defineKey("masterd.jobmanager.stop-timeout", parseDelay, {
     description:
       "Time between the stop signal and SIGKILL in a planned stop of the leader's command. Default: stop-grace if that is set, otherwise 90 s.",
-    parse: (text) => parseDuration(text),
   }),
-  jobmanagerStopSignal: defaulted({
-    name: "masterd.jobmanager.stop-signal",
+  jobmanagerStopSignal: defineKey("masterd.jobmanager.stop-signal", parseStopSignal, {
     default: "SIGTERM",
     description: "Signal that asks the leader's command to stop.",
-    parse: parseStopSignal,
   }),
-  jobmanagerBeforeStart: optional<Argv>({
-    name: "masterd.jobmanager.before-start",
+  jobmanagerBeforeStart: defineKey("masterd.jobmanager.before-start", ARGV, {
     description:
       "Hook that runs before each start or activation of the leader's command. If it fails, the command is not started.",
-    parse: parseArgv,
-    parseItems: checkArgv,
-    show: formatArgv,
   }),
-  jobmanagerBeforeStartTimeout: defaulted({
-    name: "masterd.jobmanager.before-start-timeout",
-    default: "60 s",
-    description: "Timeout of the before-start hook.",
-    parse: parsePositiveDuration,
-  }),
-  jobmanagerAfterStop: optional<Argv>({
-    name: "masterd.jobmanager.after-stop",
+  jobmanagerBeforeStartTimeout: defineKey(
+    "masterd.jobmanager.before-start-timeout",
+    parsePositiveDuration,
+    {
+      default: "60 s",
+      description: "Timeout of the before-start hook.",
+    },
+  ),
+  jobmanagerAfterStop: defineKey("masterd.jobmanager.after-stop", ARGV, {
     description:
       "Hook that runs after each end of the leader's command, also after a crash, and before leadership is released.",
-    parse: parseArgv,
-    parseItems: checkArgv,
-    show: formatArgv,
   }),
-  jobmanagerAfterStopTimeout: defaulted({
-    name: "masterd.jobmanager.after-stop-timeout",
-    default: "2 s",
-    description: "Timeout of the after-stop hook. This time is reserved in the lease.",
-    parse: parsePositiveDuration,
-  }),
-  jobmanagerRestartDelay: defaulted({
-    name: "masterd.jobmanager.restart-delay",
+  jobmanagerAfterStopTimeout: defineKey(
+    "masterd.jobmanager.after-stop-timeout",
+    parsePositiveDuration,
+    {
+      default: "2 s",
+      description: "Timeout of the after-stop hook. This time is reserved in the lease.",
+    },
+  ),
+  jobmanagerRestartDelay: defineKey("masterd.jobmanager.restart-delay", parsePositiveDuration, {
     default: "1 s",
     description: "Delay before the leader's command is restarted. Doubles with each restart.",
-    parse: parsePositiveDuration,
   }),
-  jobmanagerRestartDelayMax: defaulted({
-    name: "masterd.jobmanager.restart-delay-max",
-    default: "30 s",
-    description: "Maximum restart delay of the leader's command.",
-    parse: parsePositiveDuration,
-  }),
-  jobmanagerRestartAttempts: defaulted({
-    name: "masterd.jobmanager.restart-attempts",
-    default: "3",
-    description:
-      "Number of consecutive failures of its command after which a leader gives up leadership.",
-    parse: count,
-  }),
-  jobmanagerStableAfter: defaulted({
-    name: "masterd.jobmanager.stable-after",
+  jobmanagerRestartDelayMax: defineKey(
+    "masterd.jobmanager.restart-delay-max",
+    parsePositiveDuration,
+    {
+      default: "30 s",
+      description: "Maximum restart delay of the leader's command.",
+    },
+  ),
+  jobmanagerRestartAttempts: defineKey(
+    "masterd.jobmanager.restart-attempts",
+    integerIn(1, 10_000),
+    {
+      default: "3",
+      description:
+        "Number of consecutive failures of its command after which a leader gives up leadership.",
+    },
+  ),
+  jobmanagerStableAfter: defineKey("masterd.jobmanager.stable-after", parsePositiveDuration, {
     default: "60 s",
     description:
       "Running time after which the leader's command is considered stable. Only earlier exits count as failures.",
-    parse: parsePositiveDuration,
   }),
-  jobmanagerCoolDown: defaulted({
-    name: "masterd.jobmanager.cool-down",
+  jobmanagerCoolDown: defineKey("masterd.jobmanager.cool-down", parsePositiveDuration, {
     default: "1 min",
     description:
       "Time during which a master that gave up leadership because of its command does not take part in the election. Doubles each time, up to ten times this value.",
-    parse: parsePositiveDuration,
   }),
-  jobmanagerZookeeperPort: optional({
-    name: "masterd.jobmanager.zookeeper-port",
-    description:
-      "Port on 127.0.0.1 through which the leader's command connects to ZooKeeper, 0 for a free one. masterd then closes its sessions as soon as it is dead. With several servers, 127.0.0.2 and so on are used, too.",
-    parse: (text) => parsePort(text),
-  }),
-  taskmanagerCommand: optional<Argv>({
-    name: "masterd.taskmanager.command",
-    description: "Command that runs on each worker: program and arguments, without a shell.",
-    parse: parseArgv,
-    parseItems: checkArgv,
-    show: formatArgv,
-  }),
-  taskmanagerOnLeaderChange: defaulted({
-    name: "masterd.taskmanager.on-leader-change",
-    default: "restart",
-    description:
-      "What happens to a worker's command when the leader changes: restart, signal (SIGHUP) or none.",
-    parse: (text) =>
-      parseChoice(text, {
-        restart: "restart" as const,
-        signal: "signal" as const,
-        none: "none" as const,
-      }),
-  }),
-  taskmanagerStopGrace: optional({
-    name: "masterd.taskmanager.stop-grace",
-    description: "Default of masterd.taskmanager.stop-timeout.",
-    parse: (text) => parseDuration(text),
-  }),
-  taskmanagerStopTimeout: optional({
-    name: "masterd.taskmanager.stop-timeout",
-    description:
-      "Time between the stop signal and SIGKILL in a planned stop of a worker's command. Default: stop-grace if that is set, otherwise 90 s.",
-    parse: (text) => parseDuration(text),
-  }),
-  taskmanagerStopSignal: defaulted({
-    name: "masterd.taskmanager.stop-signal",
-    default: "SIGTERM",
-    description: "Signal that asks a worker's command to stop.",
-    parse: parseStopSignal,
-  }),
-  taskmanagerRestartDelay: defaulted({
-    name: "masterd.taskmanager.restart-delay",
-    default: "1 s",
-    description: "Delay before a worker's command is restarted. Doubles with each restart.",
-    parse: parsePositiveDuration,
-  }),
-  taskmanagerRestartDelayMax: defaulted({
-    name: "masterd.taskmanager.restart-delay-max",
-    default: "30 s",
-    description: "Maximum restart delay of a worker's command.",
-    parse: parsePositiveDuration,
-  }),
-  taskmanagerStableAfter: defaulted({
-    name: "masterd.taskmanager.stable-after",
-    default: "60 s",
-    description:
-      "Running time after which a worker's command is considered stable and its restart delay is reset.",
-    parse: parsePositiveDuration,
-  }),
-  commandSecrets: optional({
-    name: "masterd.command.secrets",
-    description:
-      "Environment variables with secrets that commands inherit, separated by commas, or none. Default: all, but none for masterd.jobmanager.user.",
-    parse: parseVariableNames,
-  }),
-  commandLogSize: defaulted({
-    name: "masterd.command.log-size",
-    default: "64 mb",
-    description: "Size at which the log file with a command's output is rotated.",
-    parse: (text) => parseMemorySize(text, { minBytes: 1024 }),
-  }),
-  managed: defaulted({
-    name: "masterd.cluster.managed",
-    default: "false",
-    description:
-      "Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and stop-cluster.sh stops them.",
-    parse: parseBoolean,
-  }),
-  flinkTimeout: defaulted({
-    name: "masterd.flink.unresponsive-timeout",
-    default: "30 s",
-    description:
-      "Time without an HTTP answer after which a JobManager of Apache Flink is killed and restarted.",
-    parse: parsePositiveDuration,
-  }),
-  drillAllowed: defaulted({
-    name: "masterd.drill.allowed",
-    default: "false",
-    description: "Whether `masterd drill` may cause failovers in this cluster.",
-    parse: parseBoolean,
-  }),
-} as const;
+  jobmanagerZookeeperPort: defineKey(
+    "masterd.jobmanager.zookeeper-port",
+    (text) => parsePort(text),
+    {
+      description:
+        "Port on 127.0.0.1 through which the leader's command connects to ZooKeeper, 0 for a free one. masterd then closes its sessions as soon as it is dead. With several servers, 127.0.0.2 and so on are used, too.",
+    },
+  ),
+};
 
-const STOP_SIGNALS = [
-  "TERM",
-  "INT",
-  "QUIT",
-  "HUP",
-  "USR1",
-  "USR2",
-  "WINCH",
-  "PWR",
-  "KILL",
-] as const;
+/** The command that a master runs only while it is the leader. */
+export interface JobmanagerCommand extends CommandConfiguration {
+  /** That of the daemon by default. */
+  readonly user?: string;
+  /** With `hot`, it is started in advance and activated by the leader. */
+  readonly standby: "cold" | "hot";
+  /** The health check. Without it the command is ready as soon as it is started. */
+  readonly ready?: ProbeTarget;
+  readonly readyTimeoutMs: number;
+  readonly health: Readonly<Pick<HealthOptions, "intervalMs" | "timeoutMs" | "failures">>;
+  /** How long this master stays out of the election after it gave up leadership. */
+  readonly coolDownMs: number;
+  /** The port of its ZooKeeper relay; 0 for a free one, undefined for no relay. */
+  readonly zookeeperPort?: number;
+}
 
-function parseStopSignal(text: string): Deno.Signal {
-  const given = text.trim().toUpperCase().replace(/^SIG/, "");
-  const name = STOP_SIGNALS.find((name) => name === given);
-  if (name !== undefined) return `SIG${name}`;
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} is not a stop signal; write one of SIG${STOP_SIGNALS.join(", SIG")}`,
+export function resolveJobmanager(
+  resolver: SettingResolver,
+  context: { sessionTimeoutMs: number; logMaxBytes: number },
+): JobmanagerCommand | undefined {
+  const argv = resolver.get(KEYS.jobmanagerCommand);
+  const stopGraceMs = resolver.getOr(KEYS.jobmanagerStopGrace, context.sessionTimeoutMs / 4);
+  const command = {
+    standby: resolver.get(KEYS.jobmanagerStandby),
+    ready: resolveHealthCheck(resolver),
+    readyTimeoutMs: resolver.get(KEYS.jobmanagerReadyTimeout),
+    health: {
+      intervalMs: resolver.get(KEYS.jobmanagerHealthInterval),
+      timeoutMs: resolver.get(KEYS.jobmanagerHealthTimeout),
+      failures: resolver.get(KEYS.jobmanagerHealthFailures),
+    },
+    stopGraceMs,
+    stopTimeoutMs: resolver.getOr(
+      KEYS.jobmanagerStopTimeout,
+      resolver.isSet(KEYS.jobmanagerStopGrace) ? stopGraceMs : STOP_TIMEOUT_MS,
+    ),
+    stopSignal: resolver.get(KEYS.jobmanagerStopSignal),
+    beforeStart: resolveHook(
+      resolver,
+      KEYS.jobmanagerBeforeStart,
+      KEYS.jobmanagerBeforeStartTimeout,
+    ),
+    afterStop: resolveHook(resolver, KEYS.jobmanagerAfterStop, KEYS.jobmanagerAfterStopTimeout),
+    logMaxBytes: context.logMaxBytes,
+    restart: {
+      ...resolveDelays(resolver, KEYS.jobmanagerRestartDelay, KEYS.jobmanagerRestartDelayMax),
+      attempts: resolver.get(KEYS.jobmanagerRestartAttempts),
+      stableAfterMs: resolver.get(KEYS.jobmanagerStableAfter),
+    },
+    coolDownMs: resolver.get(KEYS.jobmanagerCoolDown),
+    zookeeperPort: resolver.get(KEYS.jobmanagerZookeeperPort),
+  };
+  return argv && { argv, ...command };
+}
+
+function resolveHealthCheck(resolver: SettingResolver): ProbeTarget | undefined {
+  const target = resolver.get(KEYS.jobmanagerReady);
+  const caFile = resolver.get(KEYS.jobmanagerReadyCaFile);
+  if (target?.kind === "http" && target.url.startsWith("https:")) return { ...target, caFile };
+  resolver.warnOfUnused(
+    [KEYS.jobmanagerReadyCaFile],
+    `an https URL in ${KEYS.jobmanagerReady.name}`,
   );
+  return target;
+}
+
+function resolveHook(
+  resolver: SettingResolver,
+  key: Key<Argv>,
+  timeout: DefaultedKey<number>,
+): Hook | undefined {
+  const [argv, timeoutMs] = [resolver.get(key), resolver.get(timeout)];
+  warnOfArguments(resolver, key, argv);
+  if (!resolver.isSet(key) && resolver.isSet(KEYS.jobmanagerCommand)) {
+    resolver.warnOfUnused([timeout], key.name);
+  }
+  return argv && { argv, timeoutMs };
 }
 
 function parseUserName(text: string): string {
   if (/^\w[\w.@-]*$/.test(text.trim())) return text.trim();
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} is not a user; write its name, for example app`,
-  );
+  throw invalidText(text, "is not a user; write its name, for example app");
 }
 
-function parseVariableNames(text: string): string[] {
-  const names = splitList(text).filter((name) => name !== "none");
-  if (names.every((name) => /^[\w.-]+$/.test(name))) return names;
-  throw invalidValue("******", "is not a list of names; write for example DB_PASSWORD, API_TOKEN");
+/** The programs that must exist before a master is elected. A before-start hook may mount that of the command. */
+export function requiredPrograms(
+  { argv, beforeStart, afterStop }: JobmanagerCommand,
+): { program: string; isHook: boolean }[] {
+  const hooks = [beforeStart, afterStop].flatMap((hook) =>
+    hook ? [{ program: hook.argv[0], isHook: true }] : []
+  );
+  return beforeStart ? hooks : [{ program: argv[0], isHook: false }, ...hooks];
+}
+
+/** The longest time from an election until the command is ready. */
+export function longestStartMs(command: JobmanagerCommand | undefined): number {
+  return (command?.beforeStart?.timeoutMs ?? 0) + (command?.ready ? command.readyTimeoutMs : 0);
+}
+
+/** The default timeout of a switchover. */
+export function switchoverTimeoutMs(command: JobmanagerCommand | undefined): number {
+  return CONFIRMATION_LIMIT_MS + longestStopMs(command) + longestStartMs(command);
 }

@@ -1,42 +1,45 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
+import { defineKey } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
 import { parsePositiveDuration } from "../values/duration.ts";
 import { formatHostPort, type HostPort, parsePort, readHostPort } from "../values/host_port.ts";
 import { isIPv4, isIPv6 } from "../values/ip_address.ts";
-import { defaulted, optional } from "../key.ts";
 import { isWildcard } from "../values/locality.ts";
 import { parseVirtualIps } from "../values/virtual_ip.ts";
 
 const OWN_HOST = "{host}";
 
 /** Settings for the ways in which clients reach the leader's program. */
-export const SERVICE_KEYS = {
-  serviceAddress: optional<HostPort>({
-    name: "masterd.jobmanager.address",
+export const KEYS = {
+  serviceAddress: defineKey("masterd.jobmanager.address", parseServiceAddress, {
     description:
       "Service address that the leader publishes for its program: a port, or host:port in which {host} is the name of the master.",
-    parse: parseServiceAddress,
     show: formatHostPort,
   }),
-  virtualIp: optional({
-    name: "masterd.jobmanager.virtual-ip",
+  virtualIp: defineKey("masterd.jobmanager.virtual-ip", parseVirtualIps, {
     description:
       "IPv4 or IPv6 addresses that only the leader's host has, such as 10.0.0.9/24 on eth0; up to 8, separated by commas.",
-    parse: parseVirtualIps,
   }),
-  taskmanagerForward: optional<HostPort>({
-    name: "masterd.taskmanager.forward",
+  taskmanagerForward: defineKey("masterd.taskmanager.forward", parseForwardAddress, {
     description:
       "Address on each worker that is forwarded to the leader's service address: a port on 127.0.0.1, or IP:port.",
-    parse: parseForwardAddress,
     show: formatHostPort,
   }),
-  forwardHoldTimeout: defaulted({
-    name: "masterd.forward.hold-timeout",
+  forwardHoldTimeout: defineKey("masterd.forward.hold-timeout", parsePositiveDuration, {
     default: "30 s",
     description: "Time for which a new connection to a forwarded port waits for a leader.",
-    parse: parsePositiveDuration,
   }),
-} as const;
+};
+
+export function resolveService(resolver: SettingResolver) {
+  return {
+    /** Its host may contain `{host}`. */
+    address: resolver.get(KEYS.serviceAddress),
+    virtualIps: resolver.get(KEYS.virtualIp),
+    forward: resolver.get(KEYS.taskmanagerForward),
+    holdTimeoutMs: resolver.get(KEYS.forwardHoldTimeout),
+  };
+}
 
 /** The `serviceAddress` field for the master on this host; no field if none is configured. */
 export function serviceAddressOn(
@@ -52,9 +55,9 @@ function parseServiceAddress(text: string): HostPort {
   if (/^\d+$/.test(text)) return { host: OWN_HOST, port: parsePort(text, { min: 1 }) };
   const address = addressOrNothing(text.replaceAll(OWN_HOST, "host"));
   if (address === undefined || isWildcard(address.host)) {
-    throw invalidValue(
+    throw invalidText(
       text,
-      `${JSON.stringify(text)} is not an address to which clients can connect; ` +
+      "is not an address to which clients can connect; " +
         "write for example 7000, {host}:7000 or 10.0.0.9:7000",
     );
   }
@@ -65,9 +68,9 @@ function parseServiceAddress(text: string): HostPort {
 export function parseForwardAddress(text: string): HostPort {
   const address = addressOrNothing(text.replace(/^(?:localhost:)?(?=\d+$)/, "127.0.0.1:"));
   if (address !== undefined && (isIPv4(address.host) || isIPv6(address.host))) return address;
-  throw invalidValue(
+  throw invalidText(
     text,
-    `${JSON.stringify(text)} is not a port from 1 to 65535, or an IP address with such a port; ` +
+    "is not a port from 1 to 65535, or an IP address with such a port; " +
       "write for example 7001, 127.0.0.1:7001 or [::1]:7001",
   );
 }

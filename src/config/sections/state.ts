@@ -1,30 +1,54 @@
 import { join } from "node:path";
-import type { Configuration, HighAvailabilityConfiguration } from "../configuration.ts";
-import type { Key } from "../key.ts";
-import { resolveS3 } from "./resolve_s3.ts";
-import { contains } from "../values/saved_files.ts";
+import { MAX_ZOOKEEPER_BLOB_BYTES } from "../../state/storage/options.ts";
+import { defineKey, type Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
-import type { KerberosLogin } from "../../auth/kerberos/login.ts";
-import type { TlsFiles } from "../../net/tls/files.ts";
-import {
-  type HdfsOptions,
-  MAX_ZOOKEEPER_BLOB_BYTES,
-  type StorageOptions,
-} from "../../state/storage/options.ts";
-import {
-  FILE_PART_BYTES,
-  type FilesConfiguration,
-  type StateConfiguration,
-} from "./state_configuration.ts";
-import { STATE_KEYS as KEYS } from "./storage.ts";
+import { parseDelay, parsePositiveDuration } from "../values/duration.ts";
+import { parseEntryNames } from "../values/entry_list.ts";
+import { sizeFrom } from "../values/memory_size.ts";
+import { integerIn } from "../values/plain_values.ts";
+import { contains, parseSavedPaths } from "../values/saved_files.ts";
+import type { HighAvailabilityConfiguration } from "./high_availability.ts";
 
-// Without the keys that can also be set for other programs: for those, a warning would be wrong.
-const HDFS_KEYS: readonly Key<unknown>[] = [
-  KEYS.hdfsNameNodes,
-  KEYS.hdfsDelegationTokenFile,
-  KEYS.hdfsGatewayPath,
-  KEYS.hdfsPasswordFile,
-];
+/** How the leader stores, deletes and recovers the state. */
+export const KEYS = {
+  zookeeperMaxSize: defineKey("masterd.storage.zookeeper.max-size", sizeFrom(1024 * 1024), {
+    default: "32 mb",
+    description:
+      "Maximum size of all state in the storage zookeeper:, including old versions. Every ZooKeeper server keeps it in memory.",
+  }),
+  stateHistory: defineKey("masterd.state.history", integerIn(1, 1000), {
+    default: "3",
+    description: "Number of versions to keep of each state entry, including the newest.",
+  }),
+  stateRequired: defineKey("masterd.state.required", parseEntryNames, {
+    default: "",
+    description:
+      "State entries that must be intact before a new leader starts its command, separated by commas.",
+  }),
+  stateMaxSize: defineKey("masterd.state.max-size", sizeFrom(1), {
+    default: "256 mb",
+    description: "Maximum size of a state entry. The storage zookeeper: allows at most 4 mb.",
+  }),
+  stateCollectGrace: defineKey("masterd.state.collect-grace", parseDelay, {
+    default: "1 h",
+    description:
+      "Minimum age of unreferenced data in the storage before the leader deletes it. With the storage zookeeper:, the default is 0.",
+  }),
+  stateRecoverTimeout: defineKey("masterd.state.recover-timeout", parsePositiveDuration, {
+    default: "10 s",
+    description: "Timeout for checking the state before a new leader starts its command.",
+  }),
+  files: defineKey("masterd.jobmanager.files", parseSavedPaths, {
+    description:
+      "Files and directories that follow the leader, separated by commas: restored before its command starts, and saved when they change.",
+    show: (paths) => [...paths.values()].join(", "),
+  }),
+  filesInterval: defineKey("masterd.jobmanager.files-interval", parsePositiveDuration, {
+    default: "1 s",
+    description: "Interval between checks of masterd.jobmanager.files for changes.",
+  }),
+};
+
 const STATE_ONLY_KEYS: readonly Key<unknown>[] = [
   KEYS.stateHistory,
   KEYS.stateRequired,
@@ -34,35 +58,42 @@ const STATE_ONLY_KEYS: readonly Key<unknown>[] = [
   KEYS.files,
 ];
 
+/** The maximum size of the entries in which files are saved. */
+export const FILE_PART_BYTES = 256 * 1024;
+
+/** Files that follow the leader. */
+export interface FilesConfiguration {
+  /** The absolute path for each path as it is configured. */
+  readonly paths: ReadonlyMap<string, string>;
+  readonly intervalMs: number;
+  /** Directory for the local files that a restore replaces. */
+  readonly backupDir: string;
+}
+
 export function resolveState(
   resolver: SettingResolver,
-  { mode, storageDir }: Pick<HighAvailabilityConfiguration, "mode" | "storageDir">,
-  { login }: { login?: KerberosLogin },
-): { storage: StorageOptions; state: StateConfiguration } {
-  const isHdfs = storageDir?.scheme.endsWith("hdfs") ?? false;
-  const storage = {
-    timeoutMs: resolver.get(KEYS.storageTimeout),
-    tls: resolveTls(resolver),
-    s3: resolveS3(resolver, { isUsed: storageDir?.scheme === "s3" }),
-    hdfs: resolveHdfs(resolver, { isHdfs, login }),
-  };
-  const state = {
+  { mode, storageDir }: HighAvailabilityConfiguration,
+) {
+  if (mode.kind !== "zookeeper") {
+    resolver.warnOfUnused(STATE_ONLY_KEYS, "high-availability: zookeeper");
+  }
+  return {
     history: resolver.get(KEYS.stateHistory),
     required: resolver.get(KEYS.stateRequired),
     ...resolveLimits(resolver, { isZooKeeper: storageDir?.scheme === "zookeeper" }),
     recoverTimeoutMs: resolver.get(KEYS.stateRecoverTimeout),
   };
-  if (mode.kind !== "zookeeper") {
-    resolver.warnOfUnused(STATE_ONLY_KEYS, "high-availability: zookeeper");
-  }
-  if (!isHdfs) resolver.warnOfUnused(HDFS_KEYS, "an hdfs:// storageDir");
-  return { storage, state };
 }
 
 /** Resolves the files that follow the leader, which depend on all directories of masterd. */
 export function resolveFiles(
   resolver: SettingResolver,
-  { confDir, env: { logDir, pidDir }, highAvailability: { storageDir }, state }: Configuration,
+  { confDir, env: { logDir, pidDir }, highAvailability: { storageDir }, state }: {
+    confDir: string;
+    env: { logDir: string; pidDir: string };
+    highAvailability: HighAvailabilityConfiguration;
+    state: { maxBytes: number };
+  },
 ): FilesConfiguration | undefined {
   const paths = resolver.get(KEYS.files);
   if (paths === undefined || paths.size === 0) {
@@ -91,7 +122,7 @@ export function resolveFiles(
 function resolveLimits(
   resolver: SettingResolver,
   { isZooKeeper }: { isZooKeeper: boolean },
-): Pick<StateConfiguration, "maxBytes" | "maxTotalBytes" | "collectGraceMs"> {
+): { maxBytes: number; maxTotalBytes?: number; collectGraceMs: number } {
   if (!isZooKeeper) {
     resolver.warnOfUnused([KEYS.zookeeperMaxSize], "the storageDir zookeeper:");
     const maxBytes = resolver.get(KEYS.stateMaxSize);
@@ -107,44 +138,4 @@ function resolveLimits(
     // Each crash can leave a blob without a pointer, and space is scarce.
     collectGraceMs: resolver.getOr(KEYS.stateCollectGrace, 0),
   };
-}
-
-function resolveTls(resolver: SettingResolver): TlsFiles | undefined {
-  const files = {
-    caFile: resolver.get(KEYS.storageCaFile),
-    certFile: resolver.get(KEYS.storageCertFile),
-    keyFile: resolver.get(KEYS.storageKeyFile),
-  };
-  return Object.values(files).some((path) => path !== undefined) ? files : undefined;
-}
-
-function resolveHdfs(
-  resolver: SettingResolver,
-  { isHdfs, login }: { isHdfs: boolean; login?: KerberosLogin },
-): HdfsOptions {
-  const options = {
-    nameNodes: resolver.get(KEYS.hdfsNameNodes) ?? [],
-    // This key can be set for Flink only. Without HDFS, do not report an invalid value.
-    confDir: resolver.get(KEYS.hdfsConfDir) ??
-      (isHdfs ? resolver.get(KEYS.hadoopConfDir) : undefined),
-    user: resolver.get(KEYS.hdfsUser),
-    delegationTokenFile: resolver.get(KEYS.hdfsDelegationTokenFile),
-  };
-  if (!isHdfs) return options;
-  const gatewayPath = resolver.get(KEYS.hdfsGatewayPath);
-  const passwordFile = resolver.get(KEYS.hdfsPasswordFile);
-  const hasToken = options.delegationTokenFile !== undefined;
-  if (hasToken && passwordFile !== undefined) {
-    resolver.addProblem(
-      KEYS.hdfsPasswordFile,
-      `conflicts with ${KEYS.hdfsDelegationTokenFile.name}; remove one of the two`,
-    );
-  } else if (hasToken && login?.keytab !== undefined) {
-    resolver.warn(
-      KEYS.hdfsDelegationTokenFile,
-      "is used instead of the keytab, and its token expires; remove it to let masterd get and renew tokens",
-    );
-  }
-  const kerberos = hasToken || passwordFile !== undefined ? undefined : login;
-  return { ...options, gatewayPath, passwordFile, kerberos };
 }

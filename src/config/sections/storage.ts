@@ -1,146 +1,133 @@
-import { invalidValue } from "../config_error.ts";
-import { parseDuration, parsePositiveDuration } from "../values/duration.ts";
-import { parseEntryNames } from "../values/entry_list.ts";
-import { formatHostPort, parseHostPorts } from "../values/host_port.ts";
-import { defaulted, optional } from "../key.ts";
+import type { KerberosLogin } from "../../auth/kerberos/login.ts";
+import type { TlsFiles } from "../../net/tls/files.ts";
+import type { HdfsOptions, StorageOptions } from "../../state/storage/options.ts";
+import { invalidText } from "../config_error.ts";
+import { defineKey, type Key, type ParseContext } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
+import { parsePositiveDuration } from "../values/duration.ts";
+import { formatHostPort, type HostPort, parseHostPorts } from "../values/host_port.ts";
 import { warnOfListenAddress } from "../values/listen_address.ts";
-import { parseMemorySize } from "../values/memory_size.ts";
-import { parseInteger, parsePath, parseText } from "../values/plain_values.ts";
-import { S3_KEYS } from "./s3.ts";
-import { parseSavedPaths } from "../values/saved_files.ts";
+import { parsePath, parseText, SECRET_FILE } from "../values/plain_values.ts";
+import type { HighAvailabilityConfiguration } from "./high_availability.ts";
+import type { KerberosConfiguration } from "./kerberos.ts";
+import { resolveS3 } from "./s3.ts";
 
-/** The settings of the state and its storage. */
-export const STATE_KEYS = {
-  storageTimeout: defaulted({
-    name: "masterd.storage.timeout",
+/** The access to the storage of the state. */
+export const KEYS = {
+  storageTimeout: defineKey("masterd.storage.timeout", parsePositiveDuration, {
     default: "30 s",
     description: "Time without progress after which a storage operation fails.",
-    parse: parsePositiveDuration,
   }),
-  zookeeperMaxSize: defaulted({
-    name: "masterd.storage.zookeeper.max-size",
-    default: "32 mb",
-    description:
-      "Maximum size of all state in the storage zookeeper:, including old versions. Every ZooKeeper server keeps it in memory.",
-    parse: (text) => parseMemorySize(text, { minBytes: 1024 * 1024 }),
-  }),
-  storageCaFile: optional({
-    name: "masterd.storage.tls.ca-file",
+  storageCaFile: defineKey("masterd.storage.tls.ca-file", parsePath, {
     description:
       "PEM file with the CAs or self-signed certificates of the S3 or HDFS servers. Default: the CAs of the host.",
-    parse: parsePath,
   }),
-  storageCertFile: optional({
-    name: "masterd.storage.tls.cert-file",
+  storageCertFile: defineKey("masterd.storage.tls.cert-file", parsePath, {
     description: "PEM file with a client certificate for the S3 or HDFS servers.",
-    parse: parsePath,
   }),
-  storageKeyFile: optional({
-    name: "masterd.storage.tls.key-file",
+  storageKeyFile: defineKey("masterd.storage.tls.key-file", SECRET_FILE, {
     description: "PEM file with the key of masterd.storage.tls.cert-file.",
-    isSecretFile: true,
-    parse: parsePath,
   }),
-  ...S3_KEYS,
-  hdfsNameNodes: optional({
-    name: "masterd.storage.hdfs.namenodes",
+  hdfsNameNodes: defineKey("masterd.storage.hdfs.namenodes", parseNameNodes, {
     description: "HTTP addresses of the HDFS NameNodes: host:port, separated by commas.",
-    parse: (text, context) => {
-      const nodes = parseHostPorts(text, { suggestedPort: 9870 });
-      warnOfListenAddress(nodes, context);
-      return nodes;
-    },
     show: (nodes) => nodes.map(formatHostPort).join(","),
   }),
-  hdfsConfDir: optional({
-    name: "masterd.storage.hdfs.conf-dir",
+  hdfsConfDir: defineKey("masterd.storage.hdfs.conf-dir", parsePath, {
     fallbacks: ["HADOOP_CONF_DIR"],
     description:
       "Directory with core-site.xml and hdfs-site.xml, which contain the addresses of the NameNodes.",
-    parse: parsePath,
   }),
-  hadoopConfDir: optional({
-    name: "env.hadoop.conf.dir",
+  hadoopConfDir: defineKey("env.hadoop.conf.dir", parsePath, {
     oldNames: ["fs.hdfs.hadoopconf"],
     description:
       "Hadoop configuration directory, shared with Flink. masterd.storage.hdfs.conf-dir and HADOOP_CONF_DIR take precedence.",
-    parse: parsePath,
   }),
-  hdfsUser: optional({
-    name: "masterd.storage.hdfs.user",
+  hdfsUser: defineKey("masterd.storage.hdfs.user", parseText, {
     fallbacks: ["HADOOP_USER_NAME"],
     description: "HDFS user name. Default: the user who runs masterd.",
-    parse: parseText,
   }),
-  hdfsDelegationTokenFile: optional({
-    name: "masterd.storage.hdfs.delegation-token-file",
+  hdfsDelegationTokenFile: defineKey("masterd.storage.hdfs.delegation-token-file", SECRET_FILE, {
     description: "File with an HDFS delegation token.",
-    isSecretFile: true,
-    parse: parsePath,
   }),
-  hdfsGatewayPath: optional({
-    name: "masterd.storage.hdfs.gateway-path",
+  hdfsGatewayPath: defineKey("masterd.storage.hdfs.gateway-path", parseGatewayPath, {
     description: "Path before /webhdfs/v1 in the URLs of a gateway such as Apache Knox.",
-    parse: parseGatewayPath,
   }),
-  hdfsPasswordFile: optional({
-    name: "masterd.storage.hdfs.password-file",
+  hdfsPasswordFile: defineKey("masterd.storage.hdfs.password-file", SECRET_FILE, {
     description: "File with the password of masterd.storage.hdfs.user at the gateway.",
-    isSecretFile: true,
-    parse: parsePath,
   }),
-  stateHistory: defaulted({
-    name: "masterd.state.history",
-    default: "3",
-    description: "Number of versions to keep of each state entry, including the newest.",
-    parse: (text) => parseInteger(text, { min: 1, max: 1000 }),
-  }),
-  stateRequired: defaulted({
-    name: "masterd.state.required",
-    default: "",
-    description:
-      "State entries that must be intact before a new leader starts its command, separated by commas.",
-    parse: parseEntryNames,
-  }),
-  stateMaxSize: defaulted({
-    name: "masterd.state.max-size",
-    default: "256 mb",
-    description: "Maximum size of a state entry. The storage zookeeper: allows at most 4 mb.",
-    parse: (text) => parseMemorySize(text, { minBytes: 1 }),
-  }),
-  stateCollectGrace: defaulted({
-    name: "masterd.state.collect-grace",
-    default: "1 h",
-    description:
-      "Minimum age of unreferenced data in the storage before the leader deletes it. With the storage zookeeper:, the default is 0.",
-    parse: (text) => parseDuration(text),
-  }),
-  stateRecoverTimeout: defaulted({
-    name: "masterd.state.recover-timeout",
-    default: "10 s",
-    description: "Timeout for checking the state before a new leader starts its command.",
-    parse: parsePositiveDuration,
-  }),
-  files: optional({
-    name: "masterd.jobmanager.files",
-    description:
-      "Files and directories that follow the leader, separated by commas: restored before its command starts, and saved when they change.",
-    parse: parseSavedPaths,
-    show: (paths) => [...paths.values()].join(", "),
-  }),
-  filesInterval: defaulted({
-    name: "masterd.jobmanager.files-interval",
-    default: "1 s",
-    description: "Interval between checks of masterd.jobmanager.files for changes.",
-    parse: parsePositiveDuration,
-  }),
-} as const;
+};
+
+// Without the keys that can also be set for other programs: for those, a warning would be wrong.
+const HDFS_KEYS: readonly Key<unknown>[] = [
+  KEYS.hdfsNameNodes,
+  KEYS.hdfsDelegationTokenFile,
+  KEYS.hdfsGatewayPath,
+  KEYS.hdfsPasswordFile,
+];
+
+export function resolveStorage(
+  resolver: SettingResolver,
+  { storageDir }: HighAvailabilityConfiguration,
+  { login }: KerberosConfiguration,
+): StorageOptions {
+  const isHdfs = storageDir?.scheme.endsWith("hdfs") ?? false;
+  if (!isHdfs) resolver.warnOfUnused(HDFS_KEYS, "an hdfs:// storageDir");
+  return {
+    timeoutMs: resolver.get(KEYS.storageTimeout),
+    tls: resolveTls(resolver),
+    s3: resolveS3(resolver, { isUsed: storageDir?.scheme === "s3" }),
+    hdfs: resolveHdfs(resolver, { isHdfs, login }),
+  };
+}
+
+function resolveTls(resolver: SettingResolver): TlsFiles | undefined {
+  const files = {
+    caFile: resolver.get(KEYS.storageCaFile),
+    certFile: resolver.get(KEYS.storageCertFile),
+    keyFile: resolver.get(KEYS.storageKeyFile),
+  };
+  return Object.values(files).some((path) => path !== undefined) ? files : undefined;
+}
+
+function resolveHdfs(
+  resolver: SettingResolver,
+  { isHdfs, login }: { isHdfs: boolean; login?: KerberosLogin },
+): HdfsOptions {
+  const options = {
+    nameNodes: resolver.get(KEYS.hdfsNameNodes) ?? [],
+    // This key can be set for Flink only. Without HDFS, do not report an invalid value.
+    confDir: resolver.get(KEYS.hdfsConfDir) ??
+      (isHdfs ? resolver.get(KEYS.hadoopConfDir) : undefined),
+    user: resolver.get(KEYS.hdfsUser),
+    delegationTokenFile: resolver.get(KEYS.hdfsDelegationTokenFile),
+  };
+  if (!isHdfs) return options;
+  const gatewayPath = resolver.get(KEYS.hdfsGatewayPath);
+  const passwordFile = resolver.get(KEYS.hdfsPasswordFile);
+  const hasToken = options.delegationTokenFile !== undefined;
+  if (hasToken && passwordFile !== undefined) {
+    resolver.addProblem(
+      KEYS.hdfsPasswordFile,
+      `conflicts with ${KEYS.hdfsDelegationTokenFile.name}; remove one of the two`,
+    );
+  } else if (hasToken && login?.keytab !== undefined) {
+    resolver.warn(
+      KEYS.hdfsDelegationTokenFile,
+      "is used instead of the keytab, and its token expires; remove it to let masterd get and renew tokens",
+    );
+  }
+  const kerberos = hasToken || passwordFile !== undefined ? undefined : login;
+  return { ...options, gatewayPath, passwordFile, kerberos };
+}
+
+function parseNameNodes(text: string, context: ParseContext): HostPort[] {
+  const nodes = parseHostPorts(text, { suggestedPort: 9870 });
+  warnOfListenAddress(nodes, context);
+  return nodes;
+}
 
 function parseGatewayPath(text: string): string {
   const path = text.trim().replace(/(?:\/webhdfs(?:\/v1)?)?\/?$/, "");
   if (/^(?:\/[\w.~-]+)*$/.test(path)) return path;
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} is not a path; write for example /gateway/default`,
-  );
+  throw invalidText(text, "is not a path; write for example /gateway/default");
 }

@@ -1,9 +1,71 @@
 import type { AccessSettings, SaslSettings } from "../../zookeeper/access/settings.ts";
-import { checkAuthorization } from "../values/authorization.ts";
-import type { ZooKeeperConfiguration } from "../configuration.ts";
-import type { KerberosConfiguration } from "./kerberos.ts";
-import { KEYS } from "../keys.ts";
+import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
+import {
+  type Authorization,
+  checkAuthorization,
+  parseAuthorizations,
+} from "../values/authorization.ts";
+import { oneOf, parseBoolean, parsePath, parseText, SECRET_FILE } from "../values/plain_values.ts";
+import { type KerberosConfiguration, KEYS as KERBEROS_KEYS } from "./kerberos.ts";
+
+/** ACLs, TLS and SASL between masterd and ZooKeeper. */
+export const KEYS = {
+  acl: defineKey("high-availability.zookeeper.client.acl", oneOf("open", "creator"), {
+    default: "open",
+    description:
+      "Access to the znodes of the cluster: open (everyone) or creator (only the identity that created them).",
+  }),
+  authorization: defineKey(
+    "high-availability.zookeeper.client.authorization",
+    parseAuthorizations,
+    {
+      description: "ZooKeeper credentials: scheme:credential, separated by commas.",
+      isSensitive: true,
+      isMap: true,
+    },
+  ),
+  zookeeperTls: defineKey("masterd.zookeeper.tls.enabled", parseBoolean, {
+    default: "false",
+    description: "Whether connections to ZooKeeper use TLS. The quorum must name the TLS ports.",
+  }),
+  zookeeperCaFile: defineKey("masterd.zookeeper.tls.ca-file", parsePath, {
+    description: "PEM file with the CAs of the ZooKeeper servers. Default: the CAs of the host.",
+  }),
+  zookeeperCertFile: defineKey("masterd.zookeeper.tls.cert-file", parsePath, {
+    description: "PEM file with the client certificate for ZooKeeper.",
+  }),
+  zookeeperKeyFile: defineKey("masterd.zookeeper.tls.key-file", SECRET_FILE, {
+    description: "PEM file with the private key of the client certificate for ZooKeeper.",
+  }),
+  zookeeperVerifyHostname: defineKey("masterd.zookeeper.tls.verify-hostname", parseBoolean, {
+    default: "true",
+    description:
+      "Whether the certificate of a ZooKeeper server must contain its name. If not, anyone with a certificate of the CA can pose as a server.",
+  }),
+  jaasFile: defineKey("masterd.zookeeper.sasl.jaas-file", SECRET_FILE, {
+    description:
+      "JAAS file with the password or keytab for ZooKeeper. Default: java.security.auth.login.config in env.java.opts.",
+  }),
+  saslRequired: defineKey("masterd.zookeeper.sasl.required", parseBoolean, {
+    description:
+      "Whether masterd refuses to use ZooKeeper after a failed SASL login. Default: true with a jaas-file, or if creator ACLs need the login.",
+  }),
+  saslDisable: defineKey("zookeeper.sasl.disable", parseBoolean, {
+    default: "false",
+    description: "Disables the SASL login to ZooKeeper.",
+  }),
+  saslServiceName: defineKey("zookeeper.sasl.service-name", parseText, {
+    default: "zookeeper",
+    description:
+      "First part of the Kerberos principals of the ZooKeeper servers, or a whole principal that they share.",
+  }),
+  saslContext: defineKey("zookeeper.sasl.login-context-name", parseText, {
+    default: "Client",
+    description:
+      "Section of the JAAS file, or entry of security.kerberos.login.contexts, for ZooKeeper.",
+  }),
+};
 
 /** masterd's own keys for TLS and SASL. */
 export const TLS_OR_SASL_KEY = /^masterd\.zookeeper\.(?:tls|sasl)\./;
@@ -12,7 +74,7 @@ export const TLS_OR_SASL_KEY = /^masterd\.zookeeper\.(?:tls|sasl)\./;
 export function resolveAccess(
   resolver: SettingResolver,
   { isZooKeeper, kerberos }: { isZooKeeper: boolean; kerberos: KerberosConfiguration },
-): Pick<ZooKeeperConfiguration, "acl" | keyof AccessSettings> {
+): AccessSettings & { acl: "open" | "creator"; authorization: readonly Authorization[] } {
   const acl = resolver.get(KEYS.acl);
   const authorization = [
     ...resolver.get(KEYS.authorization) ?? [],
@@ -79,7 +141,7 @@ function resolveSasl(
     if (isRequired) {
       resolver.addProblem(
         KEYS.saslRequired,
-        `needs a login; set ${KEYS.jaasFile.name} or ${KEYS.kerberosContexts.name}: ${context}, ` +
+        `needs a login; set ${KEYS.jaasFile.name} or ${KERBEROS_KEYS.kerberosContexts.name}: ${context}, ` +
           `and do not set ${KEYS.saslDisable.name}`,
       );
     }
@@ -89,7 +151,7 @@ function resolveSasl(
     jaasFile,
     context,
     kerberos: login,
-    krb5Conf: resolver.settings().find(({ key }) => key === KEYS.krb5Conf.name)?.value,
+    krb5Conf: resolver.settings().find(({ key }) => key === KERBEROS_KEYS.krb5Conf.name)?.value,
     serviceName,
     // Flink, too, continues without a login if that fails.
     isRequired: isRequired ?? (ownFile !== undefined || needsIdentity),

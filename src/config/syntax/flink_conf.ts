@@ -1,3 +1,4 @@
+import type { GivenSetting } from "../setting_resolver.ts";
 import {
   type ConfLine,
   correctLine,
@@ -9,15 +10,7 @@ import type { Problem } from "../config_error.ts";
 import { isMisplaced } from "./nested_name.ts";
 import { type InlineValue, readByFlinkRules, readInline, withoutComment } from "./yaml_inline.ts";
 
-/** A key and its value as written in the file. The keys of nested maps are joined with dots. */
-export interface ConfEntry extends InlineValue {
-  readonly key: string;
-  readonly line: number;
-  /** The value by Flink's rules, which parse each line separately. Used if `value` is invalid for the key. */
-  readonly fallback?: { readonly value: string; readonly warnings: readonly Problem[] };
-  /** The value is not valid YAML. This is already reported as a problem. */
-  readonly isUnreadable?: boolean;
-}
+export type ConfEntry = Omit<GivenSetting, "place"> & { readonly line: number };
 
 /** The settings of a file, including duplicate keys, and its problems. */
 export interface ConfContent {

@@ -1,4 +1,4 @@
-import { invalidValue, type Problem, ProblemList } from "../config_error.ts";
+import { invalidText, type Problem, ProblemList } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, splitHostPort } from "../values/host_port.ts";
 import { warnOfListenAddress } from "../values/listen_address.ts";
@@ -57,17 +57,14 @@ function readLine(content: string, { suggestedPort }: HostLineOptions) {
   const { address: written, login } = cutLogin(content);
   const address = splitHostPort(written);
   if (suggestedPort !== undefined || address.port === undefined) return { written, address, login };
-  throw invalidValue(written, `${JSON.stringify(written)} has a port`);
+  throw invalidText(written, "has a port");
 }
 
 function cutLogin(content: string): { address: string; login: Login } {
   const { address, options } = cutOptions(content);
   const host = address.replace(/^\/?(?:[\w.-]+\/)*/, "");
   if (host === "") {
-    throw invalidValue(
-      content,
-      `${JSON.stringify(content)} has no host after the rack; write for example /rack1/host1`,
-    );
+    throw invalidText(content, "has no host after the rack; write for example /rack1/host1");
   }
   return parseLogin(host, options);
 }

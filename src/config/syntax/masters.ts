@@ -1,4 +1,4 @@
-import { ConfigError, invalidValue, type Problem } from "../config_error.ts";
+import { ConfigError, invalidText, type Problem } from "../config_error.ts";
 import { parseHostLines } from "./host_lines.ts";
 import { normalHost } from "../values/locality.ts";
 import type { Login } from "../values/login.ts";
@@ -47,10 +47,8 @@ function rejectDuplicate(
     lineOfMaster.set(name, master.line);
     return;
   }
-  throw invalidValue(
+  throw invalidText(
     written,
-    `${
-      JSON.stringify(written)
-    } is a duplicate of line ${earlier}; give each master of a host its own port`,
+    `is a duplicate of line ${earlier}; give each master of a host its own port`,
   );
 }

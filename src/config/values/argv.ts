@@ -1,5 +1,6 @@
 import type { Argv } from "../../supervisor/command_options.ts";
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
+import type { ValueType } from "../key.ts";
 import { parseYamlList } from "../syntax/yaml_inline.ts";
 
 const EXAMPLE = `for example java -jar 'a b.jar', or ["java", "-jar", "a b.jar"]`;
@@ -8,6 +9,9 @@ const EXAMPLE = `for example java -jar 'a b.jar', or ["java", "-jar", "a b.jar"]
 // deno-lint-ignore no-control-regex
 const INVALID_CHARACTER = /[\u0000\r\n]/;
 const HAS_INVALID_CHARACTER = "contains a line break or a NUL character";
+
+/** A command, as text or as a list. */
+export const ARGV: ValueType<Argv> = { parse: parseArgv, parseItems: checkArgv, show: formatArgv };
 
 /**
  * Parses a command: a YAML list on one line, or arguments separated by blanks, with `'…'`, `"…"` and
@@ -81,8 +85,5 @@ function unclosedPart(character: string): string {
 }
 
 function invalidCommand(text: string, fact: string) {
-  return invalidValue(
-    text,
-    `${JSON.stringify(text)} ${fact}; write the program and its arguments, ${EXAMPLE}`,
-  );
+  return invalidText(text, `${fact}; write the program and its arguments, ${EXAMPLE}`);
 }

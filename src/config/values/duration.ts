@@ -34,3 +34,8 @@ export function parseDuration(
 export function parsePositiveDuration(text: string): number {
   return parseDuration(text, { minMs: 1 });
 }
+
+/** Like `parseDuration()`, for keys that may be 0. */
+export function parseDelay(text: string): number {
+  return parseDuration(text);
+}

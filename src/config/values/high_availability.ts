@@ -1,5 +1,5 @@
 import { pathToFileURL } from "node:url";
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 import type { ParseContext } from "../key.ts";
 import { nearest } from "../../base/text/edit_distance.ts";
 import { resolvePath } from "./path_value.ts";
@@ -30,10 +30,7 @@ export function parseHighAvailabilityMode(
   if (/\/|\.(?:js|mjs|ts)$/.test(trimmed)) {
     return { kind: "module", specifier: pathToFileURL(resolvePath(trimmed, context)).href };
   }
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} is not a high availability mode; ${advice(name)}`,
-  );
+  throw invalidText(text, `is not a high availability mode; ${advice(name)}`);
 }
 
 function advice(name: string): string {

@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { isIPv4, isIPv6 } from "./ip_address.ts";
 import { findAddresses } from "./loose_address.ts";
@@ -55,7 +55,7 @@ export function parseHostPorts(text: string, options: { suggestedPort: number })
 export function readHostPort(text: string, options: { defaultPort?: number } = {}): HostPort {
   const { host, port = options.defaultPort } = splitHostPort(text);
   if (port !== undefined) return { host, port };
-  throw invalidValue(text, `${JSON.stringify(text)} has no port; write host:port`);
+  throw invalidText(text, "has no port; write host:port");
 }
 
 /** Parses `host` or `host:port`. The port is undefined if it is missing. */
@@ -63,7 +63,7 @@ export function splitHostPort(text: string): { host: string; port?: number } {
   const { host, portText } = cutPort(text);
   if (host === "") {
     const example = `localhost:${EXAMPLE_PORT}`;
-    throw invalidValue(text, `${JSON.stringify(text)} has no host; write for example ${example}`);
+    throw invalidText(text, `has no host; write for example ${example}`);
   }
   const valid = text.startsWith("[") ? parseIPv6(host, text) : parseHostName(host, text);
   return portText === undefined ? { host: valid } : { host: valid, port: parsePort(portText) };
@@ -73,10 +73,7 @@ export function splitHostPort(text: string): { host: string; port?: number } {
 export function parsePort(text: string, limits: { min: 0 | 1 } = { min: 0 }): number {
   const { min } = limits;
   if (!/^\d+$/.test(text)) {
-    throw invalidValue(
-      text,
-      `${JSON.stringify(text)} is not a port; write a number from ${min} to 65535`,
-    );
+    throw invalidText(text, `is not a port; write a number from ${min} to 65535`);
   }
   const port = Number(text);
   if (port >= min && port <= 65535) return port;
@@ -102,18 +99,12 @@ function readHost(text: string): string {
 function cutPort(text: string): { host: string; portText?: string } {
   const match = /^\[([^\]]*)\](?::(.*))?$/.exec(text) ?? /^([^:[]*)(?::([^:]*))?$/.exec(text);
   if (match) return { host: match[1]!, portText: match[2] };
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} is not an address; write host:port, or [address]:port for IPv6`,
-  );
+  throw invalidText(text, "is not an address; write host:port, or [address]:port for IPv6");
 }
 
 function parseIPv6(address: string, text: string): string {
   if (isIPv6(address)) return address;
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} has no IPv6 address in its brackets; write for example [::1]:8081`,
-  );
+  throw invalidText(text, "has no IPv6 address in its brackets; write for example [::1]:8081");
 }
 
 // Hosts become arguments of ssh and part of shell commands. To prevent injection, only the characters of host

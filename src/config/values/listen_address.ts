@@ -1,4 +1,5 @@
-import { formatAddress } from "./host_port.ts";
+import type { ParseContext } from "../key.ts";
+import { formatAddress, parseHost } from "./host_port.ts";
 import { isWildcard } from "./locality.ts";
 
 /** Warns of the hosts `0.0.0.0` and `::`. They work only for clients on the same machine. */
@@ -15,4 +16,11 @@ export function warnOfListenAddress(
         `under which other hosts reach it, or on a single machine ${local}`,
     );
   }
+}
+
+/** Parses a host to which other hosts connect. */
+export function parseReachableHost(text: string, context: ParseContext): string {
+  const host = parseHost(text.trim());
+  warnOfListenAddress([{ host }], context);
+  return host;
 }

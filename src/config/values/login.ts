@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
 import { parsePort } from "./host_port.ts";
 
 /** The ssh user and port in the line of a host. */
@@ -22,20 +22,14 @@ export function parseLogin(
 // The user becomes an argument of ssh, which would interpret a leading dash as an option.
 function parseUser(user: string): string {
   if (/^[\w.][\w.-]{0,252}$/.test(user)) return user;
-  throw invalidValue(
-    user,
-    `${JSON.stringify(user)} is not a user; write a name of letters, digits, ".", "-" and "_"`,
-  );
+  throw invalidText(user, `is not a user; write a name of letters, digits, ".", "-" and "_"`);
 }
 
 function parseSshPort(options: readonly string[]): number | undefined {
   const ports = options.map((option) => {
     const value = /^ssh-port=(.*)$/.exec(option)?.[1];
     if (value !== undefined) return parsePort(value, { min: 1 });
-    throw invalidValue(
-      option,
-      `${JSON.stringify(option)} is not a valid option; the only option is ssh-port=22`,
-    );
+    throw invalidText(option, "is not a valid option; the only option is ssh-port=22");
   });
   if (ports.length > 1) {
     throw invalidValue(options.join(" "), "ssh-port is given more than once");

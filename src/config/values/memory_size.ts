@@ -20,3 +20,7 @@ export function parseMemorySize(
 ): number {
   return parseQuantity(text, MEMORY_SIZE, { min: minBytes, max: Number.MAX_SAFE_INTEGER });
 }
+
+export function sizeFrom(minBytes: number): (text: string) => number {
+  return (text) => parseMemorySize(text, { minBytes });
+}

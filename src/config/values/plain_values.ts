@@ -1,15 +1,15 @@
-import { invalidValue } from "../config_error.ts";
-import type { ParseContext } from "../key.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
+import type { ParseContext, ValueType } from "../key.ts";
 import { resolvePath } from "./path_value.ts";
+
+export const SECRET: ValueType<string> = { parse: parseSecret, isSensitive: true };
+export const SECRET_FILE: ValueType<string> = { parse: parsePath, isSecretFile: true };
 
 export function parseText(text: string): string {
   // Scripts read such values line by line and split them at tabs.
   // deno-lint-ignore no-control-regex
   if (!/[\u0000-\u001f\u007f]/.test(text)) return text.trim();
-  throw invalidValue(
-    text,
-    `${JSON.stringify(text)} contains control characters; write one line of text`,
-  );
+  throw invalidText(text, "contains control characters; write one line of text");
 }
 
 /** Splits a comma-separated list and removes empty items. */
@@ -41,7 +41,7 @@ export function parseInteger(text: string, limits: { min: number; max: number })
   const { min, max } = limits;
   const value = /^\d+$/.test(text.trim()) ? Number(text) : NaN;
   if (value >= min && value <= max) return value;
-  throw invalidValue(text, `${JSON.stringify(text)} is not a whole number from ${min} to ${max}`);
+  throw invalidText(text, `is not a whole number from ${min} to ${max}`);
 }
 
 /** Parses one of several words, ignoring case, and returns the value of that word. */
@@ -49,5 +49,14 @@ export function parseChoice<T>(text: string, choices: Readonly<Record<string, T>
   const word = text.trim().toLowerCase();
   if (Object.hasOwn(choices, word)) return choices[word]!;
   const known = Object.keys(choices).join(", ");
-  throw invalidValue(text, `${JSON.stringify(text)} is not one of the possible values: ${known}`);
+  throw invalidText(text, `is not one of the possible values: ${known}`);
+}
+
+export function integerIn(min: number, max: number): (text: string) => number {
+  return (text) => parseInteger(text, { min, max });
+}
+
+/** A parser for words that stand for themselves. */
+export function oneOf<const T extends string>(...words: readonly T[]): (text: string) => T {
+  return (text) => parseChoice(text, Object.fromEntries(words.map((word) => [word, word])));
 }

@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { parsePort } from "./host_port.ts";
 
@@ -52,14 +52,14 @@ function readPortRange(text: string): PortRange {
 function readSpan(item: string): Span {
   const [, start, end] = /^(\+?\d+)(?:-(\+?\d+))?$/.exec(item) ?? [];
   if (start === undefined) {
-    throw invalidValue(item, `${JSON.stringify(item)} is neither a port nor a range; ${EXAMPLE}`);
+    throw invalidText(item, `is neither a port nor a range; ${EXAMPLE}`);
   }
   const [first, last] = [Number(start), Number(end ?? start)];
   if (Math.max(first, last) > 65535) {
-    throw invalidValue(item, `${JSON.stringify(item)} is out of range; ports are 0 to 65535`);
+    throw invalidText(item, "is out of range; ports are 0 to 65535");
   }
   if (end !== undefined && last <= first) {
-    throw invalidValue(item, `${JSON.stringify(item)} ends before it starts; ${EXAMPLE}`);
+    throw invalidText(item, `ends before it starts; ${EXAMPLE}`);
   }
   return { first, last };
 }

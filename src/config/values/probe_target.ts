@@ -1,6 +1,6 @@
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { parseArgv } from "./argv.ts";
-import { ConfigError, invalidValue } from "../config_error.ts";
+import { ConfigError, invalidText, invalidValue } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, readHostPort } from "./host_port.ts";
 import { findAddresses } from "./loose_address.ts";
@@ -51,8 +51,5 @@ function readTcp(text: string): ProbeTarget {
 }
 
 function invalidTarget(text: string): ConfigError {
-  return invalidValue(
-    text,
-    `${JSON.stringify(text)} is not a port, a URL or a command; ${FORMS}`,
-  );
+  return invalidText(text, `is not a port, a URL or a command; ${FORMS}`);
 }

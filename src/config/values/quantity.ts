@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 
 /** A physical quantity with its units, in the syntax of Flink. */
 export interface Quantity {
@@ -17,7 +17,7 @@ export function parseQuantity(
   { name, example, baseUnit, units }: Quantity,
   { min, max }: { min: number; max: number },
 ): number {
-  const fail = (fact: string) => invalidValue(text, `${JSON.stringify(text)} ${fact}`);
+  const fail = (fact: string) => invalidText(text, `${fact}`);
   const [, number, unitName = ""] = /^(\d+)\s*(\p{L}*)$/u.exec(text.trim()) ?? [];
   if (number === undefined) {
     throw fail(`is not ${name}; write a whole number and a unit, for example ${example}`);

@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, formatHostPort, type HostPort, readHostPort } from "./host_port.ts";
 import { findAddresses } from "./loose_address.ts";
@@ -28,10 +28,7 @@ function readQuorum(text: string): Quorum {
   const { addresses, chroot } = cutChroot(text.trim().replace(/\s*([,:/])\s*/g, "$1"));
   const servers = addresses.split(",").filter((address) => address !== "").map(readServer);
   if (servers.length === 0) {
-    throw invalidValue(
-      text,
-      `${JSON.stringify(text)} contains no ZooKeeper server; write host:port,host:port`,
-    );
+    throw invalidText(text, "contains no ZooKeeper server; write host:port,host:port");
   }
   return { connectString: servers.map(formatHostPort).join(",") + chroot, servers };
 }
@@ -43,10 +40,7 @@ function cutChroot(text: string): { addresses: string; chroot: string } {
   // In `zk1/2181`, 2181 is a port and not a chroot.
   const isPort = !/:\d+$/.test(addresses) && /^\/\d{4,5}$/.test(chroot);
   if (isPort || /^\/\/|[\s,;|]|:\d+$/.test(chroot)) {
-    throw invalidValue(
-      text,
-      `${JSON.stringify(text)} has a "/" without a valid chroot; write host:port,host:port/chroot`,
-    );
+    throw invalidText(text, `has a "/" without a valid chroot; write host:port,host:port/chroot`);
   }
   const path = parseZnodePath(chroot);
   return { addresses, chroot: path === "/" ? "" : path };
@@ -55,8 +49,5 @@ function cutChroot(text: string): { addresses: string; chroot: string } {
 function readServer(address: string): HostPort {
   const server = readHostPort(address, { defaultPort: CLIENT_PORT });
   if (server.port > 0) return server;
-  throw invalidValue(
-    address,
-    `${JSON.stringify(address)} has port 0; write the server's client port`,
-  );
+  throw invalidText(address, "has port 0; write the server's client port");
 }

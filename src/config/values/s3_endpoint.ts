@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress } from "./host_port.ts";
 import { findAddresses } from "./loose_address.ts";
@@ -25,8 +25,8 @@ export function parseEndpoint(text: string, defaultScheme = "https"): string {
 function readEndpoint(text: string, defaultScheme: string): string {
   const url = URL.parse(SCHEME.test(text) ? text : `${defaultScheme}://${text}`);
   if (url === null || (url.protocol !== "http:" && url.protocol !== "https:")) {
-    throw invalidValue(text, `${JSON.stringify(text)} is not the URL of a server; ${EXAMPLE}`);
+    throw invalidText(text, `is not the URL of a server; ${EXAMPLE}`);
   }
   if (url.pathname === "/" && url.search === "" && url.hash === "") return url.origin;
-  throw invalidValue(text, `${JSON.stringify(text)} contains more than host and port; ${EXAMPLE}`);
+  throw invalidText(text, `contains more than host and port; ${EXAMPLE}`);
 }

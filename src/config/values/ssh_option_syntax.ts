@@ -1,5 +1,5 @@
 import { splitWords } from "./argv.ts";
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 import { parseText } from "./plain_values.ts";
 
 /** Parses ssh options that are separated by blanks and quoted as in a shell. Nothing is expanded. */
@@ -14,8 +14,5 @@ export function checkSshOptions(options: readonly string[]): readonly string[] {
 }
 
 function invalidOptions(text: string, fact: string) {
-  return invalidValue(
-    text,
-    `${JSON.stringify(text)} ${fact}; write for example -p 2222 -i '/home/a b/key'`,
-  );
+  return invalidText(text, `${fact}; write for example -p 2222 -i '/home/a b/key'`);
 }

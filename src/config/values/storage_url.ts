@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { type StorageLocation, ZOOKEEPER_LOCATION } from "../../state/storage/options.ts";
-import { invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, splitHostPort } from "./host_port.ts";
 import type { ParseContext } from "../key.ts";
@@ -28,7 +28,7 @@ export function parseStorageUrl(text: string, context: ParseContext): StorageLoc
   const trimmed = text.trim();
   // deno-lint-ignore no-control-regex
   if (trimmed === "" || /[\u0000-\u001f\u007f]/.test(trimmed)) {
-    throw invalidValue(text, `${JSON.stringify(text)} is not a storage directory; ${EXAMPLE}`);
+    throw invalidText(text, `is not a storage directory; ${EXAMPLE}`);
   }
   const match = /^([A-Za-z][A-Za-z0-9+.-]*):(.*)$/.exec(trimmed);
   if (!match) {
@@ -36,7 +36,7 @@ export function parseStorageUrl(text: string, context: ParseContext): StorageLoc
       context.warn?.('is a local directory; to store the state in ZooKeeper, write "zookeeper:"');
     }
     if (!/^:|:\/\//.test(trimmed)) return storageUrl("file", "", resolvePath(trimmed, context));
-    throw invalidValue(text, `${JSON.stringify(text)} is neither a URL nor a path; ${EXAMPLE}`);
+    throw invalidText(text, `is neither a URL nor a path; ${EXAMPLE}`);
   }
   // Errors do not contain the URL, because it can contain a password.
   if (containsCredentials(match[1]!.toLowerCase(), match[2]!)) {
@@ -52,30 +52,23 @@ function readUrl(text: string, context: ParseContext): StorageLocation {
   const scheme = Object.hasOwn(SCHEMES, name) ? SCHEMES[name] : undefined;
   if (scheme === undefined) {
     const known = Object.keys(SCHEMES).join(", ");
-    throw invalidValue(
-      text,
-      `${JSON.stringify(text)} has the unknown scheme ${
-        JSON.stringify(name)
-      }; schemes are ${known}`,
-    );
+    throw invalidText(text, `has the unknown scheme ${JSON.stringify(name)}; schemes are ${known}`);
   }
   if (scheme === "zookeeper") {
     if (/^\/*$/.test(rest)) return ZOOKEEPER_LOCATION;
-    throw invalidValue(
+    throw invalidText(
       text,
-      `${
-        JSON.stringify(text)
-      } has an address or path, but the state is stored with the other nodes ` +
+      "has an address or path, but the state is stored with the other nodes " +
         'of the cluster; write "zookeeper:"',
     );
   }
   const match = /^(?:\/\/([^/?#]*))?(\/[^?#]*)?$/.exec(rest);
   if (!match || rest === "") {
-    throw invalidValue(text, `${JSON.stringify(text)} is not a storage URL; ${EXAMPLE}`);
+    throw invalidText(text, `is not a storage URL; ${EXAMPLE}`);
   }
   const path = match[2] ?? "";
   if (path === "" && scheme !== "s3") {
-    throw invalidValue(text, `${JSON.stringify(text)} has no path; ${EXAMPLE}`);
+    throw invalidText(text, `has no path; ${EXAMPLE}`);
   }
   const authority = readAuthority(text, scheme, match[1] ?? "");
   if (scheme === "file") return storageUrl(scheme, authority, resolvePath(path, context));

@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../config_error.ts";
 import { isIPv4, isIPv6 } from "./ip_address.ts";
 import { normalHost } from "./locality.ts";
 
@@ -39,11 +39,9 @@ function parseVirtualIp(text: string): VirtualIp {
   const isValid = prefixLength >= 1 && prefixLength <= bits &&
     !NOT_UNICAST.test(normalHost(address));
   if (isValid) return { address, prefixLength, device };
-  throw invalidValue(
+  throw invalidText(
     text,
-    `${
-      JSON.stringify(text)
-    } is not a unicast address with a prefix length and a network interface; ` +
+    "is not a unicast address with a prefix length and a network interface; " +
       "write for example 10.0.0.9/24 on eth0, or fd00::9/64 on eth0",
   );
 }

@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 
 // Characters that ZooKeeper rejects in a path: control characters, surrogates, private use, specials.
 // deno-lint-ignore no-control-regex
@@ -15,20 +15,16 @@ export function parseZnodePath(text: string): string {
   const path = joinZnodePath(text.trim());
   if (path === "/") return path;
   if (INVALID_CHARACTER.test(path)) {
-    throw invalidValue(
+    throw invalidText(
       text,
-      `${
-        JSON.stringify(text)
-      } contains characters that ZooKeeper does not allow in a path; remove them`,
+      "contains characters that ZooKeeper does not allow in a path; remove them",
     );
   }
   const bad = path.slice(1).split("/").find((name) => ["", ".", ".."].includes(name));
   if (bad === undefined) return path;
-  throw invalidValue(
+  throw invalidText(
     text,
-    `${JSON.stringify(text)} has the path part ${
-      JSON.stringify(bad)
-    }, which ZooKeeper does not allow; ` +
+    `has the path part ${JSON.stringify(bad)}, which ZooKeeper does not allow; ` +
       `write a path such as /cluster_one`,
   );
 }

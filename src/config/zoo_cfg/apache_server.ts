@@ -1,4 +1,4 @@
-import { invalidValue, type Problem, ProblemList } from "../config_error.ts";
+import { invalidText, type Problem, ProblemList } from "../config_error.ts";
 import { parseChoice, splitList } from "../values/plain_values.ts";
 import {
   formatJavaProperty,
@@ -147,22 +147,16 @@ function* checkObservers({ servers }: ZooCfg): Generator<Problem> {
 
 function checkInteger(value: string): void {
   if (/^[+-]?\d{1,10}$/.test(value)) return;
-  throw invalidValue(value, `${JSON.stringify(value)} is not a whole number; write for example 60`);
+  throw invalidText(value, "is not a whole number; write for example 60");
 }
 
 function checkBoolean(value: string): void {
   if (/^(?:true|false)$/i.test(value)) return;
-  throw invalidValue(
-    value,
-    `${JSON.stringify(value)} is neither true nor false; write one of them`,
-  );
+  throw invalidText(value, "is neither true nor false; write one of them");
 }
 
 // ZooKeeper 3.10 and later accept a unit.
 function checkInterval(value: string): void {
   if (/^[+-]?\d{1,10}(?:ms|[smhd])?$/.test(value)) return;
-  throw invalidValue(
-    value,
-    `${JSON.stringify(value)} is not a number of hours; write for example 24`,
-  );
+  throw invalidText(value, "is not a number of hours; write for example 24");
 }

@@ -1,5 +1,5 @@
 import type { TlsServerSettings } from "../../net/listen.ts";
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 import { parseBoolean, parseChoice, splitList } from "../values/plain_values.ts";
 import type { ReadProperty } from "./java_properties.ts";
 import { JAAS_FILE_KEY } from "./known_settings.ts";
@@ -118,8 +118,5 @@ function readRequiredSchemes(
 
 function parseAbsolutePath(value: string): string {
   if (value.startsWith("/")) return value;
-  throw invalidValue(
-    value,
-    `${JSON.stringify(value)} is not an absolute path; write the whole path`,
-  );
+  throw invalidText(value, "is not an absolute path; write the whole path");
 }

@@ -1,4 +1,4 @@
-import { invalidValue, type ProblemList } from "../config_error.ts";
+import { invalidText, type ProblemList } from "../config_error.ts";
 import { isAccepted } from "../correction.ts";
 
 /** A setting in a Java properties file, with its line numbers. */
@@ -96,6 +96,6 @@ function parseValue<T>({ key, value }: Property, parse: (value: string) => T): T
     const intended = withoutComment(value.replace("#", " #"));
     if (intended === value || !isAccepted(intended, parse)) throw error;
     const advice = `includes a comment, which needs its own line; write ${key}=${intended}`;
-    throw invalidValue(value, `${JSON.stringify(value)} ${advice}`);
+    throw invalidText(value, `${advice}`);
   }
 }

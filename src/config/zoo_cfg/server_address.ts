@@ -1,4 +1,4 @@
-import { invalidValue } from "../config_error.ts";
+import { invalidText } from "../config_error.ts";
 import { formatHost, isIPv6, parseHost, parsePort } from "../values/host_port.ts";
 import { withoutComment } from "./java_properties.ts";
 
@@ -42,7 +42,7 @@ export function parseZooServer(value: string): ZooServerAddress {
   } catch (error) {
     const advice = correctionOf(value);
     if (advice === undefined) throw error;
-    throw invalidValue(value, `${JSON.stringify(value)} ${advice}`);
+    throw invalidText(value, `${advice}`);
   }
 }
 
@@ -98,10 +98,7 @@ function parseClient(client: string): ClientListener {
   if (colon < 0) return { port };
   const address = client.slice(0, colon).trim();
   if (address.includes(":") && !address.startsWith("[")) {
-    throw invalidValue(
-      client,
-      `${JSON.stringify(client)} is an IPv6 address without brackets; write [address]:${port}`,
-    );
+    throw invalidText(client, `is an IPv6 address without brackets; write [address]:${port}`);
   }
   return { host: parseHost(address), port };
 }
@@ -111,10 +108,7 @@ function serverPort(text: string): number {
 }
 
 function invalidServer(value: string, fact: string) {
-  return invalidValue(
-    value,
-    `${JSON.stringify(value)} ${fact}; write host:${PEER_PORT}:${ELECTION_PORT}`,
-  );
+  return invalidText(value, `${fact}; write host:${PEER_PORT}:${ELECTION_PORT}`);
 }
 
 const SEPARATOR = "[\\s:;,|/：；，]+";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ConfigError, invalidValue, ProblemList } from "../config_error.ts";
+import { ConfigError, invalidText, invalidValue, ProblemList } from "../config_error.ts";
 import { parseHost, parsePort } from "../values/host_port.ts";
 import {
   parseJavaProperties,
@@ -126,18 +126,12 @@ function parseServerId(key: string): number {
 
 function parseTickTime(value: string): number {
   if (/^[1-9]\d{0,6}$/.test(value)) return Number(value);
-  throw invalidValue(
-    value,
-    `${JSON.stringify(value)} is not a tick time; write milliseconds, for example 2000`,
-  );
+  throw invalidText(value, "is not a tick time; write milliseconds, for example 2000");
 }
 
 function checkTicks(value: string): void {
   if (/^[1-9]\d{0,5}$/.test(value)) return;
-  throw invalidValue(
-    value,
-    `${JSON.stringify(value)} is not a number of ticks; write for example 10`,
-  );
+  throw invalidText(value, "is not a number of ticks; write for example 10");
 }
 
 // The scripts need the servers in this file to start them on their hosts.
@@ -149,9 +143,9 @@ function parseDirectory(value: string, baseDir: string | undefined): string {
   const directory = withoutComment(value);
   const expansion = /^~[\w-]*(?=\/|$)|\$\{?\w+\}?|\$\(.*?\)|`.*?`/.exec(value)?.[0];
   if (expansion !== undefined) {
-    throw invalidValue(
+    throw invalidText(
       value,
-      `${JSON.stringify(value)} would create a directory named ${expansion}, because no shell ` +
+      `would create a directory named ${expansion}, because no shell ` +
         "reads this file; write the whole path, for example /var/lib/zookeeper",
     );
   }
@@ -163,10 +157,7 @@ function parseDirectory(value: string, baseDir: string | undefined): string {
   }
   if (directory !== "" && posix.isAbsolute(value)) return posix.normalize(value);
   if (directory !== "" && baseDir !== undefined) return posix.resolve(baseDir, value);
-  throw invalidValue(
-    value,
-    `${JSON.stringify(value)} is not an absolute path; write for example /var/lib/zookeeper`,
-  );
+  throw invalidText(value, "is not an absolute path; write for example /var/lib/zookeeper");
 }
 
 function unquoted(value: string): string {

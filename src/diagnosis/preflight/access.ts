@@ -6,7 +6,7 @@ import { hostKey } from "../../config/values/locality.ts";
 import { loadSshHosts } from "../../config/logins.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import type { Setting } from "../../config/setting_resolver.ts";
-import { DYNAMIC_PROPERTY } from "../../config/sources.ts";
+import { DYNAMIC_PROPERTY } from "../../config/setting_resolver.ts";
 import { findUser, mayEnter, requirePrivileges } from "../../supervisor/launch/command_user.ts";
 import { secretFileWarning } from "../../auth/secret_file.ts";
 import { keytabWarning } from "./zookeeper_secrets.ts";

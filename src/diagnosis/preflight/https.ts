@@ -1,5 +1,5 @@
 import type { Problem } from "../../config/config_error.ts";
-import { HTTP_KEYS } from "../../config/sections/http.ts";
+import { KEYS } from "../../config/keys.ts";
 import { TlsError } from "../../net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../net/tls/files.ts";
 import { checkServerSettings } from "../../net/listen.ts";
@@ -17,7 +17,7 @@ export function checkHttps({ loaded, masters }: Installation, isLocal: LocalHost
   const warnings: Problem[] = [];
   for (const port of ["rest", "internal"] as const) {
     const tls = http[`${port}Tls`];
-    const { name: key } = HTTP_KEYS[`${port}Tls`];
+    const { name: key } = KEYS[`${port}Tls`];
     const at = (message: string): Problem => ({ ...places.get(key), key, message });
     if (tls === undefined) {
       if (!places.has(key) && isEnabledForBoth(loaded)) {
@@ -43,7 +43,7 @@ export function checkHttps({ loaded, masters }: Installation, isLocal: LocalHost
 /** Whether security.ssl.enabled has enabled TLS on a port, and was therefore meant for the other, too. */
 function isEnabledForBoth({ configuration: { http }, places }: Installation["loaded"]): boolean {
   return (["restTls", "internalTls"] as const)
-    .some((port) => http[port] !== undefined && !places.has(HTTP_KEYS[port].name));
+    .some((port) => http[port] !== undefined && !places.has(KEYS[port].name));
 }
 
 /** Certificates that last only days are renewed automatically, so only their last tenth counts. */

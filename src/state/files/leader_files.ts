@@ -1,6 +1,6 @@
 import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
-import type { FilesConfiguration } from "../../config/sections/state_configuration.ts";
+import type { FilesConfiguration } from "../../config/sections/state.ts";
 import type { FilesStatus } from "../../api/status.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";

@@ -1,4 +1,4 @@
-import { FILE_PART_BYTES } from "../../config/sections/state_configuration.ts";
+import { FILE_PART_BYTES } from "../../config/sections/state.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import {
   encodeArchive,

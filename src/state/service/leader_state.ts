@@ -1,7 +1,7 @@
 import { withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
-import type { StateConfiguration } from "../../config/sections/state_configuration.ts";
+import type { Configuration } from "../../config/configuration.ts";
 import type { StateStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { isHeld, type Leadership } from "../../election/leadership.ts";
@@ -25,7 +25,7 @@ export interface LeaderStateOptions {
   storage: Pick<Storage, "write" | "delete">;
   /** Returns a new store and storage if the leadership has got another fence. */
   reopen?: () => StateAccessors | undefined;
-  configuration: StateConfiguration;
+  configuration: Configuration["state"];
   logger: Logger;
   times?: MaintenanceTimes;
   /** Called at each failure of the storage; must not throw. */

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { COMMAND_KEYS } from "../../../src/config/sections/leader_command.ts";
+import { KEYS } from "../../../src/config/keys.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
-import { STATE_KEYS } from "../../../src/config/sections/storage.ts";
 import { checkLease } from "../../../src/diagnosis/preflight/lease_check.ts";
 import { withConfDir } from "./conf_dir.ts";
 
+const SHOWN =
+  /^s3\.|^masterd\.(?:(?:job|task)manager|command|cluster|drill|state|storage|zookeeper\.(?:tick|server))/;
 const OF_SOME_STORAGE =
   /^masterd\.storage\.(?:hdfs|zookeeper)\.|^env\.hadoop\.|^s3\.session-token$/;
 const SHIPPED = new URL("../../../conf/flink-conf.yaml", import.meta.url);
@@ -18,8 +19,8 @@ Deno.test("conf/flink-conf.yaml is valid with all its examples uncommented", asy
     const loaded = await loadConfiguration(source);
     assert.deepEqual(loaded.warnings, []);
     assert.deepEqual(checkLease(loaded), { problems: [], warnings: [] });
-    const own = Object.values({ ...COMMAND_KEYS, ...STATE_KEYS }).map(({ name }) => name)
-      .filter((name) => !OF_SOME_STORAGE.test(name));
+    const own = Object.values(KEYS).map(({ name }) => name)
+      .filter((name) => SHOWN.test(name) && !OF_SOME_STORAGE.test(name));
     assert.deepEqual(own.filter((name) => !loaded.places.has(name)), []);
     assert.deepEqual(loaded.configuration.jobmanager.command?.argv, [
       "java",

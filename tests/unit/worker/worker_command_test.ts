@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
-import type { TaskmanagerCommand } from "../../../src/config/sections/command_configuration.ts";
+import type { TaskmanagerCommand } from "../../../src/config/sections/worker_command.ts";
 import type { RegistrationState } from "../../../src/worker/registration.ts";
 import { runWorkerCommand } from "../../../src/worker/worker_command.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";

@@ -1,4 +1,4 @@
-import { switchoverTimeoutMs } from "../../../config/sections/command_configuration.ts";
+import { switchoverTimeoutMs } from "../../../config/sections/leader_command.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { openHighAvailabilityServices } from "../../../election/services/open.ts";

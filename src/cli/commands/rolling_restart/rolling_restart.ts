@@ -1,4 +1,5 @@
-import { longestStartMs, longestStopMs } from "../../../config/sections/command_configuration.ts";
+import { longestStartMs } from "../../../config/sections/leader_command.ts";
+import { longestStopMs } from "../../../config/sections/command_configuration.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { monitorCluster } from "../../../hosts/cluster_monitor.ts";

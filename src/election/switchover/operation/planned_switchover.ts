@@ -1,6 +1,7 @@
 import { isFinal, resolveHost, type SessionEvent, ZooKeeper } from "zookeeper";
 import { withLimit } from "../../../base/async/abortable.ts";
-import { longestStartMs, longestStopMs } from "../../../config/sections/command_configuration.ts";
+import { longestStartMs } from "../../../config/sections/leader_command.ts";
+import { longestStopMs } from "../../../config/sections/command_configuration.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
 import { readNewestHistory } from "../../history_node.ts";

@@ -1,4 +1,4 @@
-import { switchoverTimeoutMs } from "../../../config/sections/command_configuration.ts";
+import { switchoverTimeoutMs } from "../../../config/sections/leader_command.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { formatHostPort, parseHostPort } from "../../../config/values/host_port.ts";
 import type { Actor } from "../../../api/access/audit_records.ts";

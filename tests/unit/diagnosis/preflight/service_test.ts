@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import { isLoopback } from "../../../../src/config/values/locality.ts";
-import {
-  parseForwardAddress,
-  SERVICE_KEYS,
-  serviceAddressOn,
-} from "../../../../src/config/sections/service.ts";
+import { parseForwardAddress, serviceAddressOn } from "../../../../src/config/sections/service.ts";
+import { KEYS } from "../../../../src/config/keys.ts";
 import { parseVirtualIps } from "../../../../src/config/values/virtual_ip.ts";
 import { checkLease } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { checkService } from "../../../../src/diagnosis/preflight/service.ts";
@@ -36,7 +33,7 @@ Deno.test("the service address contains the host of its master", async () => {
 
 Deno.test("unusable addresses are rejected with an example", () => {
   for (const text of ["0", "70000", "{host}", "{name}:1", "0.0.0.0:1", "http://a:1"]) {
-    assert.throws(() => SERVICE_KEYS.serviceAddress.parse(text, { homeDir: "/" }), /write/);
+    assert.throws(() => KEYS.serviceAddress.parse(text, { homeDir: "/" }), /write/);
     assert.throws(() => parseForwardAddress(text.replace("0.0.0.0", "a")), /write/);
   }
   assert.deepEqual(parseForwardAddress("localhost:1"), { host: "127.0.0.1", port: 1 });

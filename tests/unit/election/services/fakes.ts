@@ -210,6 +210,7 @@ export function testConfiguration(
       ...changes.state,
     },
     tokenFile: changes.tokenFile,
+    isReadProtected: false,
     isManaged: false,
     isDrillAllowed: false,
     flinkTimeoutMs: 30_000,

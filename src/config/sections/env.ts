@@ -1,0 +1,46 @@
+import { defineKey } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
+import { parseLogLevel } from "../values/log_level.ts";
+import { integerIn, parsePath } from "../values/plain_values.ts";
+import { checkSshOptions, parseSshOptions } from "../values/ssh_option_syntax.ts";
+
+/** The settings that begin with `env.`; the scripts in bin use them, too. */
+export const KEYS = {
+  pidDir: defineKey("env.pid.dir", parsePath, {
+    environment: "FLINK_PID_DIR",
+    default: "run",
+    description: "Directory for PID files. A relative path starts at the installation directory.",
+  }),
+  logDir: defineKey("env.log.dir", parsePath, {
+    environment: "FLINK_LOG_DIR",
+    default: "log",
+    description: "Directory for log files. A relative path starts at the installation directory.",
+  }),
+  logMax: defineKey("env.log.max", integerIn(0, 10_000), {
+    environment: "MAX_LOG_FILE_NUMBER",
+    default: "10",
+    description: "Number of old log files to keep.",
+  }),
+  logLevel: defineKey("env.log.level", parseLogLevel, {
+    environment: "ROOT_LOG_LEVEL",
+    default: "INFO",
+    description:
+      "Lowest severity to log: DEBUG, INFO, WARN, ERROR, or OFF for none. TRACE and ALL mean DEBUG, FATAL means ERROR.",
+  }),
+  sshOpts: defineKey("env.ssh.opts", parseSshOptions, {
+    environment: "FLINK_SSH_OPTS",
+    default: "",
+    description: "Options for ssh connections to other hosts, quoted as in a shell.",
+    parseItems: checkSshOptions,
+  }),
+};
+
+export function resolveEnv(resolver: SettingResolver) {
+  return {
+    pidDir: resolver.get(KEYS.pidDir),
+    logDir: resolver.get(KEYS.logDir),
+    logMax: resolver.get(KEYS.logMax),
+    logLevel: resolver.get(KEYS.logLevel),
+    sshOptions: resolver.get(KEYS.sshOpts),
+  };
+}

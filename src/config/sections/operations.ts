@@ -1,0 +1,30 @@
+import { defineKey } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
+import { parsePositiveDuration } from "../values/duration.ts";
+import { parseBoolean } from "../values/plain_values.ts";
+
+/** What masterd may do to the daemons of a cluster. */
+export const KEYS = {
+  managed: defineKey("masterd.cluster.managed", parseBoolean, {
+    default: "false",
+    description:
+      "Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and stop-cluster.sh stops them.",
+  }),
+  flinkTimeout: defineKey("masterd.flink.unresponsive-timeout", parsePositiveDuration, {
+    default: "30 s",
+    description:
+      "Time without an HTTP answer after which a JobManager of Apache Flink is killed and restarted.",
+  }),
+  drillAllowed: defineKey("masterd.drill.allowed", parseBoolean, {
+    default: "false",
+    description: "Whether `masterd drill` may cause failovers in this cluster.",
+  }),
+};
+
+export function resolveOperations(resolver: SettingResolver) {
+  return {
+    isManaged: resolver.get(KEYS.managed),
+    isDrillAllowed: resolver.get(KEYS.drillAllowed),
+    flinkTimeoutMs: resolver.get(KEYS.flinkTimeout),
+  };
+}
