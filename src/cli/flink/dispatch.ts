@@ -24,7 +24,8 @@ const FLINK_OPTION: OptionSpecs = {
   },
 };
 
-const INSTANCE_OPTION: OptionSpecs = {
+const INSTANCE_OPTIONS: OptionSpecs = {
+  "host": { kind: "text", placeholder: "HOST", summary: "With --flink: name of this host" },
   "instance": text("N", "With --flink: number of the TaskManager on this host"),
 };
 
@@ -75,7 +76,7 @@ const FLINK_DAEMON: Declaration = {
   operands: { usage: "VERB KIND", min: 2, max: 2 },
   options: {
     "host": text("HOST", "Name of this host"),
-    ...INSTANCE_OPTION,
+    ...INSTANCE_OPTIONS,
     ...COMMON,
   },
   examples: [["flink-daemon start taskmanager --flink /opt/flink", "Start a TaskManager"]],
@@ -92,7 +93,7 @@ export function withFlink(table: CommandTable): CommandTable {
       if (variant === undefined || isGroup(command)) return [name, command];
       const options = {
         ...FLINK_OPTION,
-        ...name === "taskmanager" && INSTANCE_OPTION,
+        ...name === "taskmanager" && INSTANCE_OPTIONS,
         ...command.options,
       };
       return [name, {
@@ -110,7 +111,13 @@ function dispatch(
 ): CommandAction {
   return async (options, context) => {
     const directories = findFlink(name, { options, context });
-    if (directories === undefined) return await (await command.load())(options, context);
+    if (directories === undefined) {
+      const unused = Object.keys(INSTANCE_OPTIONS).find((key) =>
+        options.flag(key) && !command.options[key]
+      );
+      if (unused) throw new UsageError(`--${unused} requires --flink`);
+      return await (await command.load())(options, context);
+    }
     if (typeof variant === "object") {
       throw new OperationError(`masterd ${name} does not work with Flink: ${variant.refusal}.`);
     }
