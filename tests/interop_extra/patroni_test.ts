@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
-import { ZooKeeperEnsemble } from "../support/zookeeper_ensemble.ts";
+import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { CrashingProgram, failoverTimes, type Pair, required } from "./crashes.ts";
 
 const LIMITS = { limitMs: 180_000, intervalMs: 20 };
@@ -42,7 +42,7 @@ for (const hasMasterd of [true, false]) {
     ? "under masterd run, Patroni soon promotes a replica, and the old primary is dead by then"
     : "without masterd, Patroni promotes a replica after the session timeout";
   Deno.test(name, async () => {
-    await using ensemble = await ZooKeeperEnsemble.start({ tickTimeMs: 2000 });
+    await using server = await ZooKeeperServer.start({ tickTimeMs: 2000 });
     await using stack = new AsyncDisposableStack();
     const directory = await Deno.makeTempDir({ prefix: "masterd-patroni-" });
     stack.defer(() => Deno.remove(directory, { recursive: true }));
@@ -95,7 +95,7 @@ for (const hasMasterd of [true, false]) {
         ];
         nodes[index] = stack.use(
           new CrashingProgram(argv, {
-            zookeeper: ensemble.address,
+            zookeeper: server.address,
             word: file,
             hasMasterd,
             cwd: directory,

@@ -25,7 +25,7 @@ const FLINK_OPTION: OptionSpecs = {
 };
 
 const INSTANCE_OPTIONS: OptionSpecs = {
-  "host": { kind: "text", placeholder: "HOST", summary: "With --flink: name of this host" },
+  "host": text("HOST", "With --flink: name of this host"),
   "instance": text("N", "With --flink: number of the TaskManager on this host"),
 };
 
@@ -75,7 +75,6 @@ const FLINK_DAEMON: Declaration = {
   isInternal: true,
   operands: { usage: "VERB KIND", min: 2, max: 2 },
   options: {
-    "host": text("HOST", "Name of this host"),
     ...INSTANCE_OPTIONS,
     ...COMMON,
   },
