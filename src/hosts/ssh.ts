@@ -2,6 +2,7 @@ import { abortable, withLimit } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
+import { signalChild } from "../os/processes.ts";
 
 export interface SshSettings {
   /** `env.ssh.opts`. */
@@ -141,15 +142,8 @@ export function spawnShell(
 
 /** Ends a call with SIGTERM, and with SIGKILL if that does not help. */
 export async function stopShell(child: Deno.ChildProcess): Promise<undefined> {
-  const kill = (signal: Deno.Signal) => {
-    try {
-      child.kill(signal);
-    } catch {
-      // It has exited.
-    }
-  };
-  kill("SIGTERM");
-  const timer = setTimeout(() => kill("SIGKILL"), KILL_DELAY_MS);
+  signalChild(child, "SIGTERM");
+  const timer = setTimeout(() => signalChild(child, "SIGKILL"), KILL_DELAY_MS);
   await child.status;
   clearTimeout(timer);
 }

@@ -91,7 +91,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     configuration,
     () => statusToken(tokenFile?.tokens, configuration),
   );
-  const limits = await connectionLimits(configuration.http);
+  const limits = connectionLimits(configuration.http);
 
   // These report what the master does, and ask it for its status. They only do so once it exists.
   const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));

@@ -27,6 +27,7 @@ import { failsafeRoutes } from "./failsafe_calls.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import type { StateService } from "../state/service/state_service.ts";
 import type { SwitchoverService } from "../election/switchover/operation/switchover_service.ts";
+import { openFilesLimit } from "../os/processes.ts";
 
 type Answer = (request: Request) => Promise<Response>;
 
@@ -117,25 +118,15 @@ export function openCommandServer(
 const RESERVED_FILES = 64;
 
 /** The configured limits of each port, reduced so that clients cannot use up the file descriptors. */
-export async function connectionLimits(
+export function connectionLimits(
   { maxConnections, maxConnectionsPerAddress, restTls, internalTls }: Configuration["http"],
-): Promise<ConnectionLimits> {
+): ConnectionLimits {
   const filesEach = restTls ?? internalTls ? FILES_PER_TLS_CONNECTION : 1;
   const share = Math.max(
     8,
-    Math.floor((await openFilesLimit() - RESERVED_FILES) * 0.4 / filesEach),
+    Math.floor((openFilesLimit() - RESERVED_FILES) * 0.4 / filesEach),
   );
   return { maxConnections: Math.min(maxConnections, share), maxConnectionsPerAddress };
-}
-
-async function openFilesLimit(): Promise<number> {
-  const options = { args: ["-c", "ulimit -n"], signal: AbortSignal.timeout(10_000) };
-  try {
-    const { stdout } = await new Deno.Command("/bin/sh", options).output();
-    return Number(new TextDecoder().decode(stdout)) || Infinity;
-  } catch {
-    return Infinity;
-  }
 }
 
 export interface PortClaim<C extends { port: number }, T> {

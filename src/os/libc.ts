@@ -13,6 +13,7 @@ const SYMBOLS = {
   // getdents64 needs glibc 2.30.
   getdirentries64: { parameters: ["i32", "buffer", "usize", "buffer"], result: "i32" },
   getpeername: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
+  getpgid: { parameters: ["i32"], result: "i32" },
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   inet_pton: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   kill: { parameters: ["i32", "i32"], result: "i32" },
@@ -49,7 +50,8 @@ export function trimMemoryAfterStart(): void {
 
 const O_WRONLY = 1;
 const O_CLOEXEC = 0o2000000;
-const DT_DIR = 4;
+/** DT_DIR and DT_LNK. */
+const ENTRY_TYPES = { directories: 4, links: 10 };
 /** EPERM, ENOENT, ESRCH, EACCES and ENODEV. Other errors, such as too many open files, say nothing about the file. */
 const GONE_OR_HIDDEN = [1, 2, 3, 13, 19];
 
@@ -71,15 +73,18 @@ export function readKernelFile(path: string): string | undefined {
   return isRead ? text : undefined;
 }
 
-/** The names of the subdirectories of a directory of /proc or /sys. */
-export function listKernelDirectory(path: string): string[] {
+/** The names of the subdirectories or links in a directory of /proc or /sys. */
+export function listKernelDirectory(
+  path: string,
+  type: keyof typeof ENTRY_TYPES = "directories",
+): string[] {
   const names: string[] = [];
   const view = new DataView(buffer.buffer);
   readAll(path, (fd) => {
     const length = libc().getdirentries64(fd, buffer, BigInt(buffer.length), new Uint8Array(8));
     // struct dirent64: the length of the record at 16, the type at 18, the name at 19.
     for (let at = 0; at < length; at += view.getUint16(at + 16, true)) {
-      if (buffer[at + 18] !== DT_DIR) continue;
+      if (buffer[at + 18] !== ENTRY_TYPES[type]) continue;
       names.push(decoder.decode(buffer.subarray(at + 19, buffer.indexOf(0, at + 19))));
     }
     return length;

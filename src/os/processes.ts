@@ -16,6 +16,7 @@ export interface ProcessStatus {
 
 const PF_KTHREAD = 0x200000;
 const PR_SET_CHILD_SUBREAPER = 36;
+const RLIMIT_NOFILE = 7;
 const RLIMIT_LOCKS = 10;
 const WNOHANG = 1;
 const EPERM = 1;
@@ -97,6 +98,23 @@ export async function setLockLimitAsOwner(
   ).then(({ success }) => success, () => false);
 }
 
+/** The maximum number of file descriptors of this process. */
+export function openFilesLimit(): number {
+  const limits = new BigUint64Array(2);
+  return libc().prlimit(0, RLIMIT_NOFILE, null, limits) === 0 ? fromLimit(limits[0]!) : Infinity;
+}
+
+/** The file descriptors of this process, including connections; undefined if none is free for counting. */
+export function countOpenFiles(): number | undefined {
+  try {
+    const { length } = listKernelDirectory("/proc/self/fd", "links");
+    // One is that of the directory.
+    return length > 0 ? length - 1 : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 function fromLimit(limit: bigint): number {
   return BigInt.asIntN(64, limit) === -1n ? Infinity : Number(limit);
 }
@@ -124,5 +142,14 @@ export function trySignal(pid: number, signal: Deno.Signal): void {
   } catch (error) {
     const { NotFound, PermissionDenied } = Deno.errors;
     if (!(error instanceof NotFound || error instanceof PermissionDenied)) throw error;
+  }
+}
+
+/** Signals a child, unless it has exited. */
+export function signalChild(child: Deno.ChildProcess, signal: Deno.Signal): void {
+  try {
+    child.kill(signal);
+  } catch {
+    // It has exited.
   }
 }

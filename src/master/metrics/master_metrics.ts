@@ -42,7 +42,7 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
   }
 
   async read(findings: readonly Finding[] = []): Promise<MetricsText> {
-    await this.#processGauges.update();
+    this.#processGauges.update();
     this.#statusGauges.update(this.#facts());
     this.#findings.reset();
     for (const { name, severity } of findings) this.#findings.set({ name, severity }, 1);

@@ -1,8 +1,7 @@
 import process from "node:process";
 import { Counter, Gauge, type Registry } from "prom-client";
 import { OptionalGauge } from "./gauges.ts";
-
-const COUNT_LIMIT_MS = 5000;
+import { countOpenFiles } from "../../os/processes.ts";
 
 /**
  * The standard metrics of a process. prom-client's own implementation is not used, because it reads files
@@ -36,26 +35,11 @@ export class ProcessGauges {
     }).set(performance.timeOrigin / 1000);
   }
 
-  async update(): Promise<void> {
+  update(): void {
     const { user, system } = process.cpuUsage();
     this.#processor.reset();
     this.#processor.inc((user + system) / 1e6);
     this.#memory.set(Deno.memoryUsage().rss);
-    this.#openFiles.show(await countDescriptors());
-  }
-}
-
-/** Undefined if it cannot be read, for example without a free descriptor. */
-async function countDescriptors(): Promise<number | undefined> {
-  try {
-    const { success, stdout } = await new Deno.Command("ls", {
-      args: ["-U", `/proc/${Deno.pid}/fd`],
-      stderr: "null",
-      signal: AbortSignal.timeout(COUNT_LIMIT_MS),
-    }).output();
-    // One is the pipe from ls.
-    return success ? new TextDecoder().decode(stdout).trim().split("\n").length - 1 : undefined;
-  } catch {
-    return undefined;
+    this.#openFiles.show(countOpenFiles());
   }
 }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { dirname } from "node:path";
 import { digestOf } from "../../auth/tokens.ts";
-import { ignoreMissing, replaceFile } from "../../os/files.ts";
+import { replaceFile } from "../../os/files.ts";
 
 /** Gives the command access to the state during one leadership. */
 export class LeadershipToken implements AsyncDisposable {
@@ -31,11 +31,11 @@ export class LeadershipToken implements AsyncDisposable {
 
   /** Deletes the file of a dead master. Its token is no longer valid. */
   static async forget(path: string): Promise<void> {
-    await Deno.remove(path).catch(ignoreMissing).catch(() => {});
+    await Deno.remove(path).catch(() => {});
   }
 
   /** Deletes the file. The token becomes invalid even if that fails. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Deno.remove(this.path).catch(ignoreMissing).catch(() => {});
+    await Deno.remove(this.path).catch(() => {});
   }
 }

@@ -11,6 +11,7 @@ import type { Argv } from "../command_options.ts";
 import { withoutComments } from "../launch/shell.ts";
 import lifetimeScript from "./lifetime.sh" with { type: "text" };
 import batchScript from "./ip_batch.sh" with { type: "text" };
+import { signalChild } from "../../os/processes.ts";
 
 /**
  * How long an address can outlast its lifetime. After any change of an address, the kernel does not look for expired
@@ -149,7 +150,7 @@ async function runScript(
     if (answer) await reply(child, answer);
     return await child.output();
   }, { act, timeoutMs: RUN_LIMIT_MS, signal }).catch((error) => {
-    kill(child);
+    signalChild(child, "SIGKILL");
     throw error;
   });
   const decoder = new TextDecoder();
@@ -164,12 +165,4 @@ async function reply(child: Deno.ChildProcess, answer: () => string): Promise<vo
   const input = child.stdin.getWriter();
   // If the pipe is broken, the exit code tells why.
   await input.write(new TextEncoder().encode(answer())).then(() => input.close()).catch(() => {});
-}
-
-function kill(child: Deno.ChildProcess): void {
-  try {
-    child.kill("SIGKILL");
-  } catch {
-    return; // It has already exited.
-  }
 }
