@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import type { Entry } from "../state/entry.ts";
 import { StateError } from "../state/errors.ts";
 import {
@@ -21,6 +22,7 @@ import {
 import type { StateCall, StateCalls } from "./state_calls.ts";
 import { concatenate } from "../base/bytes.ts";
 import { TimeLimit } from "../base/async/time_limit.ts";
+import { Count, tryParse } from "../base/schema.ts";
 
 interface StateRoutesOptions {
   /**
@@ -100,13 +102,13 @@ const collectGarbage: Answer = async ({ calls, call, request }) => {
   return jsonResponse(200, await calls.collect({ ...call, ...options }));
 };
 
+const CollectRequest = v.object({
+  collect: v.object({ graceMs: v.optional(Count), dryRun: v.optional(v.boolean(), false) }),
+});
+
 function readCollect(body: unknown): { graceMs?: number; isDryRun: boolean } {
-  const { collect } = (body ?? {}) as { collect?: unknown };
-  const { graceMs, dryRun = false } = (collect ?? {}) as Record<string, unknown>;
-  const isComplete = typeof collect === "object" && collect !== null &&
-    typeof dryRun === "boolean" &&
-    (graceMs === undefined || Number.isSafeInteger(graceMs) && Number(graceMs) >= 0);
-  if (isComplete) return { graceMs: graceMs as number | undefined, isDryRun: dryRun };
+  const collect = tryParse(CollectRequest, body)?.collect;
+  if (collect) return { graceMs: collect.graceMs, isDryRun: collect.dryRun };
   throw new RequestError(400, 'The body must be {"collect":{"graceMs":N,"dryRun":true|false}}');
 }
 

@@ -1,18 +1,23 @@
+import * as v from "valibot";
 import { readJson } from "../net/http/server/request_body.ts";
 import { emptyResponse, jsonResponse, RequestError } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 import { clientAddress } from "../net/http/server/server.ts";
+import { Count } from "../base/schema.ts";
+import { asObject } from "../base/json_document.ts";
 
-/** The request with which a worker registers with the leader. */
-export interface WorkerRegistration {
-  workerId: string;
-  host: string;
-  pid: number;
-  /** The IP address from which it registered. */
-  address?: string;
-  /** The leadership that the worker follows; the leader refuses requests for any other. */
-  leaderSessionId: string;
-}
+const Name = v.pipe(v.string(), v.regex(/^[A-Za-z0-9._:-]{1,255}$/));
+/** The leadership that the worker follows; the leader refuses requests for any other. */
+const Following = v.object({ leaderSessionId: Name });
+const Registration = v.object({
+  workerId: Name,
+  host: Name,
+  pid: v.pipe(Count, v.minValue(1)),
+  ...Following.entries,
+});
+
+/** The request with which a worker registers with the leader, and the IP address from which it came. */
+export type WorkerRegistration = v.InferOutput<typeof Registration> & { address?: string };
 
 /** This master does not hold, or no longer holds, the leadership that the worker follows. */
 export interface Refusal {
@@ -46,7 +51,7 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
       access: "workers",
       answer: async (request) => {
         const address = clientAddress(request);
-        const registration = parseRegistration(await readJson(request));
+        const registration = parse(Registration, await readJson(request));
         return registrationResponse(
           calls.register(address === undefined ? registration : { ...registration, address }),
         );
@@ -57,10 +62,8 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
       path: "/rpc/v1/workers/:id/heartbeat",
       access: "workers",
       answer: async (request, { id }) => {
-        const { leaderSessionId } = asRecord(await readJson(request));
-        return heartbeatResponse(
-          calls.heartbeat(id!, parseText("leaderSessionId", leaderSessionId)),
-        );
+        const { leaderSessionId } = parse(Following, await readJson(request));
+        return heartbeatResponse(calls.heartbeat(id!, leaderSessionId));
       },
     },
     {
@@ -69,7 +72,9 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
       access: "workers",
       answer: (request, { id }) => {
         const query = new URLSearchParams(request.url.split("?")[1] ?? "");
-        const leaderSessionId = parseText("leaderSessionId", query.get("leaderSessionId"));
+        const { leaderSessionId } = parse(Following, {
+          leaderSessionId: query.get("leaderSessionId"),
+        });
         return heartbeatResponse(calls.unregister(id!, leaderSessionId, clientAddress(request)));
       },
     },
@@ -104,29 +109,11 @@ function refusalResponse({ message, leaderSessionId }: Refusal): Response {
   return jsonResponse(409, { error: message, leaderSessionId });
 }
 
-function parseRegistration(body: unknown): WorkerRegistration {
-  const { workerId, host, pid, leaderSessionId } = asRecord(body);
-  return {
-    workerId: parseText("workerId", workerId),
-    host: parseText("host", host),
-    pid: parsePid(pid),
-    leaderSessionId: parseText("leaderSessionId", leaderSessionId),
-  };
-}
-
-function asRecord(body: unknown): Record<string, unknown> {
-  if (typeof body === "object" && body !== null && !Array.isArray(body)) {
-    return body as Record<string, unknown>;
-  }
-  throw new RequestError(400, "The body is not a JSON object");
-}
-
-function parseText(name: string, value: unknown): string {
-  if (typeof value === "string" && /^[A-Za-z0-9._:-]{1,255}$/.test(value)) return value;
-  throw new RequestError(400, `${name} must be 1 to 255 letters, digits, or . _ : -`);
-}
-
-function parsePid(value: unknown): number {
-  if (typeof value === "number" && Number.isSafeInteger(value) && value > 0) return value;
-  throw new RequestError(400, "pid must be a positive integer");
+function parse<T>(schema: v.GenericSchema<unknown, T>, body: unknown): T {
+  if (asObject(body) === undefined) throw new RequestError(400, "The body is not a JSON object");
+  const result = v.safeParse(schema, body);
+  if (result.success) return result.output;
+  const name = result.issues[0].path![0].key;
+  const expected = name === "pid" ? "a positive integer" : "1 to 255 letters, digits, or . _ : -";
+  throw new RequestError(400, `${name} must be ${expected}`);
 }

@@ -1,41 +1,51 @@
-import { fields, isPort, parseObject } from "../base/json_document.ts";
+import * as v from "valibot";
+import { encodeJson, parseObject } from "../base/json_document.ts";
+import { Digits, NonEmpty, orAbsent, orNull, Port, tryParse, validItems } from "../base/schema.ts";
 
 /** Why a leader gave up leadership deliberately. */
-export type Ending = "switchover" | "stopped" | "command failed";
+export type Ending = typeof ENDINGS[number];
+const ENDINGS = ["switchover", "stopped", "command failed"] as const;
 
 /** Why a leadership started: the reason for the end of the previous one. */
-export type LeadershipCause =
-  | Ending
-  | "first"
-  | "crashed"
-  | "expired"
-  | "zookeeper unavailable"
-  | "unknown";
+export type LeadershipCause = typeof CAUSES[number];
+const CAUSES = [
+  ...ENDINGS,
+  "first",
+  "crashed",
+  "expired",
+  "zookeeper unavailable",
+  "unknown",
+] as const;
+
+/** Limits texts that anyone with write access can store. */
+const Text = v.pipe(NonEmpty, v.maxLength(255));
+const Span = v.pipe(v.number(), v.minValue(0));
 
 /** A leadership in the history. All times are for display only. */
-export interface PastLeadership {
+export type PastLeadership = v.InferOutput<typeof PastLeadership>;
+const PastLeadership = v.object({
   /** Decimal digits. */
-  epoch: string;
-  host: string;
-  port: number;
-  publishedAt: string;
+  epoch: Digits,
+  host: Text,
+  port: Port,
+  publishedAt: Text,
   /**
    * When another master noticed the end, by its clock; null for the current leadership, and if
    * nobody noticed.
    */
-  endedAt: string | null;
+  endedAt: orNull(Text),
   /** Null unless the leader recorded a reason before it gave up leadership. */
-  ending: Ending | null;
+  ending: orNull(v.picklist(ENDINGS)),
   /** How long its command had been stopping or down when it gave up leadership. */
-  stopMs?: number;
+  stopMs: orAbsent(Span),
   /** Its command did not stop in time, and got SIGKILL. */
-  wasKilled?: boolean;
+  wasKilled: orAbsent<boolean>(v.literal(true)),
   /** The time without service before it, including `stopMs` of the previous one; null if unknown. */
-  gapMs: number | null;
-  cause: LeadershipCause;
+  gapMs: orNull(Span),
+  cause: v.fallback(v.picklist(CAUSES), "unknown"),
   /** The leader's process and session, from which others can determine later how it ended. */
-  process: { pid: number; startedAt: string; sessionId: string } | null;
-}
+  process: orNull(v.object({ pid: v.number(), startedAt: Text, sessionId: Text })),
+});
 
 /**
  * The content of the history node. `other-format` must not be overwritten; `garbage` is replaced by
@@ -49,37 +59,20 @@ export type HistoryDocument =
 /** The version of the format. */
 const FORMAT = 1;
 const MAX_LEADERSHIPS = 50;
-/** Limits texts that anyone with write access can store. */
-const MAX_TEXT = 255;
-
-const CAUSES: readonly LeadershipCause[] = [
-  "switchover",
-  "stopped",
-  "command failed",
-  "first",
-  "crashed",
-  "expired",
-  "zookeeper unavailable",
-  "unknown",
-];
-const ENDINGS: readonly Ending[] = ["switchover", "stopped", "command failed"];
 
 /** Encodes the newest leaderships as JSON, newest first. */
 export function encodeHistory(leaderships: readonly PastLeadership[]): Uint8Array {
   const newest = leaderships.slice(0, MAX_LEADERSHIPS);
-  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, leaderships: newest }));
+  return encodeJson({ format: FORMAT, leaderships: newest });
 }
 
 /** Decodes untrusted data; ignores invalid entries. */
 export function decodeHistory(bytes: Uint8Array): HistoryDocument {
   const { format, leaderships } = parseObject(bytes);
   if (typeof format === "number" && format !== FORMAT) return { kind: "other-format" };
-  if (format !== FORMAT || !Array.isArray(leaderships)) return { kind: "garbage" };
-  const newest = leaderships.slice(0, MAX_LEADERSHIPS);
-  return {
-    kind: "readable",
-    leaderships: newest.flatMap((entry) => decodeLeadership(entry) ?? []),
-  };
+  const valid = format === FORMAT &&
+    tryParse(validItems(PastLeadership, MAX_LEADERSHIPS), leaderships);
+  return valid ? { kind: "readable", leaderships: valid } : { kind: "garbage" };
 }
 
 /**
@@ -109,34 +102,4 @@ export function withEnded(
   },
 ): readonly PastLeadership[] {
   return leaderships.map((one) => one.epoch === epoch ? { ...one, ...end } : one);
-}
-
-function decodeLeadership(entry: unknown): PastLeadership | undefined {
-  const { epoch, host, port, publishedAt, endedAt, ending, gapMs, cause, process } = fields(entry);
-  const { stopMs, wasKilled } = fields(entry);
-  if (typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
-  if (!isText(host) || !isPort(port) || !isText(publishedAt)) return undefined;
-  return {
-    epoch,
-    host,
-    port,
-    publishedAt,
-    endedAt: isText(endedAt) ? endedAt : null,
-    ending: ENDINGS.find((known) => known === ending) ?? null,
-    ...(typeof stopMs === "number" && stopMs >= 0 && { stopMs }),
-    ...(wasKilled === true && { wasKilled }),
-    gapMs: typeof gapMs === "number" && gapMs >= 0 ? gapMs : null,
-    cause: CAUSES.find((known) => known === cause) ?? "unknown",
-    process: decodeProcess(process),
-  };
-}
-
-function decodeProcess(value: unknown): PastLeadership["process"] {
-  const { pid, startedAt, sessionId } = fields(value);
-  if (typeof pid !== "number" || !isText(startedAt) || !isText(sessionId)) return null;
-  return { pid, startedAt, sessionId };
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === "string" && value !== "" && value.length <= MAX_TEXT;
 }

@@ -5,8 +5,10 @@
  * `writeObject(java.util.UUID)`: see Java Object Serialization Specification, section 6.4.
  * @module
  */
-import { isPort, parseObject } from "../base/json_document.ts";
+import * as v from "valibot";
+import { encodeJson, parseObject } from "../base/json_document.ts";
 import type { LeaderDetails } from "./leadership.ts";
+import { Counter, orAbsent, Port, tryParse } from "../base/schema.ts";
 
 /** The address of a leader and the session id of its leadership. */
 export interface PublishedLeader {
@@ -179,10 +181,19 @@ export interface PublishedDetails {
   details: LeaderDetails;
 }
 
+const Details = v.object({
+  host: v.string(),
+  webuiPort: Port,
+  rpcPort: Port,
+  epoch: Counter,
+  version: v.fallback(v.string(), "unknown"),
+  serviceAddress: orAbsent(v.custom<string>(isServiceAddress)),
+});
+
 /** Encodes the details as JSON. The epoch is a string, because it has 64 bits. */
 export function encodeDetails({ leaderSessionId, details }: PublishedDetails): Uint8Array {
   const document = { leaderSessionId, ...details, scheme: undefined, epoch: String(details.epoch) };
-  return new TextEncoder().encode(JSON.stringify(document));
+  return encodeJson(document);
 }
 
 /**
@@ -190,27 +201,14 @@ export function encodeDetails({ leaderSessionId, details }: PublishedDetails): U
  * field is missing or invalid.
  */
 export function decodeDetails(bytes: Uint8Array): PublishedDetails | undefined {
-  const document = parseObject(bytes);
-  const { leaderSessionId, host, webuiPort, rpcPort, epoch, version, serviceAddress } = document;
-  if (typeof leaderSessionId !== "string" || typeof host !== "string") return undefined;
-  if (!isPort(webuiPort) || !isPort(rpcPort)) return undefined;
-  if (typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
-  return {
-    leaderSessionId,
-    details: {
-      host,
-      webuiPort,
-      rpcPort,
-      epoch: BigInt(epoch),
-      version: typeof version === "string" ? version : "unknown",
-      ...(isServiceAddress(serviceAddress) ? { serviceAddress } : {}),
-    },
-  };
+  const { leaderSessionId, ...rest } = parseObject(bytes);
+  const details = tryParse(Details, rest);
+  return details && typeof leaderSessionId === "string" ? { leaderSessionId, details } : undefined;
 }
 
 // Any ZooKeeper client may have written it, and it is passed on to terminals, files and commands.
 function isServiceAddress(value: unknown): value is string {
   if (typeof value !== "string") return false;
   const match = /^(?:[A-Za-z0-9][\w.-]{0,252}|\[[\dA-Fa-f:.]{2,45}\]):(\d{1,5})$/.exec(value);
-  return match !== null && isPort(Number(match[1]));
+  return match !== null && v.is(Port, Number(match[1]));
 }

@@ -1,5 +1,5 @@
 import { getDataIfExists, isZkError, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
-import { parseObject } from "../base/json_document.ts";
+import { encodeJson, parseObject } from "../base/json_document.ts";
 
 /** Failovers are paused: the current leader continues, but if it fails, no standby takes over. */
 export interface Pause {
@@ -17,7 +17,7 @@ const MAX_TEXT = 300;
 
 /** Encodes a pause as JSON; the writer recognizes its own node by `id`. */
 export function encodePause(pause: Pause & { id: string; leader?: string }): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...pause }));
+  return encodeJson({ format: FORMAT, ...pause });
 }
 
 /**

@@ -8,7 +8,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { readChildren } from "./candidates.ts";
-import { parseObject } from "../base/json_document.ts";
+import { encodeJson, parseObject } from "../base/json_document.ts";
 
 /** The registration of a master. */
 export interface Registration {
@@ -48,7 +48,7 @@ export async function readRegistrations(
 export function encodeRegistration(
   { participant, version, process, memberId }: Registration,
 ): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ participant, version, ...process, memberId }));
+  return encodeJson({ participant, version, ...process, memberId });
 }
 
 /**

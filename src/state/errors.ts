@@ -1,25 +1,27 @@
 /** Why a state operation failed. */
-export type StateErrorKind =
+export type StateErrorKind = typeof STATE_ERROR_KINDS[number];
+export const STATE_ERROR_KINDS = [
   /** The entry name is invalid. */
-  | "invalid-name"
+  "invalid-name",
   /** The entry or the requested version does not exist. */
-  | "not-found"
+  "not-found",
   /** The entry does not have the version that the caller expects. */
-  | "version-mismatch"
+  "version-mismatch",
   /** This master is not the leader, or lost leadership before the write. Nothing was written. */
-  | "not-leading"
+  "not-leading",
   /** The connection or session was lost during the write. It may have taken effect. */
-  | "unknown-outcome"
+  "unknown-outcome",
   /** The pointer is unusable, or its blob is missing or damaged. */
-  | "broken"
+  "broken",
   /** The content exceeds the maximum size. */
-  | "too-large"
+  "too-large",
   /** The configured storage directory does not contain this cluster's state. */
-  | "wrong-storage"
+  "wrong-storage",
   /** The storage failed; the cause is a StorageError. Existing versions are unchanged. */
-  | "storage"
+  "storage",
   /** ZooKeeper is unavailable. */
-  | "unavailable";
+  "unavailable",
+] as const;
 
 /** A failed state operation. The message is for operators. */
 export class StateError extends Error {

@@ -8,9 +8,9 @@ import { createHash } from "node:crypto";
 import type { Bytes } from "./storage/storage.ts";
 import { type Entry, isEntryName } from "./entry.ts";
 import { StateError } from "./errors.ts";
-import { parseJsonObject } from "./json.ts";
 import { decodeEntryVersion } from "./pointer.ts";
 import { verified } from "./verified_content.ts";
+import { asObject, parseJson } from "../base/json_document.ts";
 
 /** One version of an entry. Read its content before you ask for the next one. */
 export interface ExportedVersion {
@@ -56,7 +56,7 @@ export async function verifyExport(
   for (let offset = HEADER.length;;) {
     const line = await readLine(file, offset);
     const start = offset + line.length;
-    const { name, end, ...fields } = parseJsonObject(line) ?? {};
+    const { name, end, ...fields } = asObject(parseJson(line)) ?? {};
     if (end !== undefined && end === hash.digest("hex") && start === size) return versions;
     const version = end === undefined ? decodeEntryVersion(fields) : undefined;
     const isValid = version && typeof name === "string" && isEntryName(name) &&

@@ -2,8 +2,8 @@ import { type NodeData, orGone, retryOnConnectionLoss, type ZooKeeper } from "zo
 import { isStorageError, StorageError } from "./storage/errors.ts";
 import type { Bytes, Storage } from "./storage/storage.ts";
 import { StateError } from "./errors.ts";
-import { parseJsonObject } from "./json.ts";
 import type { StateLayout } from "./layout.ts";
+import { asObject, encodeJson, parseJson } from "../base/json_document.ts";
 
 /** Identifies the storage directory with the cluster's blobs. Created with the first entry. */
 export interface StateIdentity {
@@ -62,7 +62,7 @@ export function newIdentity(storage: Storage): StateIdentity {
 
 /** Encodes the JSON document that the znode and the marker contain. */
 export function encodeIdentity(identity: StateIdentity): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...identity }));
+  return encodeJson({ format: FORMAT, ...identity });
 }
 
 /** The storage directory of the blobs. */
@@ -113,7 +113,7 @@ export async function readRoot(
 }
 
 function decodeIdentity(data: Uint8Array, path: string): StateIdentity {
-  const { format, stateId, url, isImporting } = parseJsonObject(data) ?? {};
+  const { format, stateId, url, isImporting } = asObject(parseJson(data)) ?? {};
   if (isImporting) {
     throw new StateError(
       "broken",
@@ -137,7 +137,7 @@ async function readMarker(
 ): Promise<string | undefined> {
   try {
     const bytes = await collectBytes(storage.read(markerName(identity), options));
-    const stateId = parseJsonObject(bytes)?.stateId;
+    const stateId = asObject(parseJson(bytes))?.stateId;
     return typeof stateId === "string" ? stateId : "damaged";
   } catch (error) {
     if (isStorageError(error, "not-found", "misconfigured")) return undefined;

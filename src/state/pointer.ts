@@ -1,6 +1,8 @@
+import * as v from "valibot";
 import { parseBlobName } from "./blobs.ts";
 import type { Entry, EntryVersion } from "./entry.ts";
-import { asObject, type JsonObject, otherFields, parseJsonObject } from "./json.ts";
+import { asObject, encodeJson, type JsonObject, parseJson } from "../base/json_document.ts";
+import { Count, Counter, tryParse } from "../base/schema.ts";
 
 /** A version and the name of its blob. */
 export interface VersionRecord extends EntryVersion {
@@ -31,7 +33,15 @@ const FORMAT = 1;
 const COUNTER_END = 2n ** 63n;
 
 const POINTER_FIELDS = ["format", "versions", "deleted"];
-const VERSION_FIELDS = ["version", "blob", "length", "sha256", "epoch", "writtenAt"];
+const BoundedCounter = v.pipe(Counter, v.maxValue(COUNTER_END - 1n));
+const Version = v.object({
+  version: BoundedCounter,
+  length: Count,
+  sha256: v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/)),
+  epoch: BoundedCounter,
+  writtenAt: v.fallback(v.string(), ""),
+});
+const VERSION_FIELDS = ["blob", ...Object.keys(Version.entries)];
 
 /**
  * Encodes a pointer as JSON, with 64-bit numbers as strings.
@@ -51,7 +61,7 @@ export function encodePointer({ versions, isDeleted, other }: Pointer): Uint8Arr
     })),
     ...(isDeleted ? { deleted: true } : {}),
   };
-  return new TextEncoder().encode(JSON.stringify(document));
+  return encodeJson(document);
 }
 
 /**
@@ -60,7 +70,7 @@ export function encodePointer({ versions, isDeleted, other }: Pointer): Uint8Arr
  * refer to it.
  */
 export function decodePointer(name: string, bytes: Uint8Array): DecodedPointer {
-  const document = parseJsonObject(bytes);
+  const document = asObject(parseJson(bytes));
   if (document === undefined) return unreadable("it is not a JSON object");
   const { format, versions: list, deleted } = document;
   if (format !== FORMAT) return unreadable(describeFormat(format));
@@ -123,16 +133,7 @@ function decodeVersion(value: unknown): VersionRecord | undefined {
 
 /** Undefined if a field is missing or invalid. */
 export function decodeEntryVersion(record: JsonObject): EntryVersion | undefined {
-  const { version, length, sha256, epoch, writtenAt } = record;
-  if (!isLength(length) || !isDigest(sha256)) return undefined;
-  if (!isCounter(version) || !isCounter(epoch)) return undefined;
-  return {
-    version: BigInt(version),
-    length,
-    sha256,
-    epoch: BigInt(epoch),
-    writtenAt: typeof writtenAt === "string" ? writtenAt : "",
-  };
+  return tryParse(Version, record);
 }
 
 // The blob is read and deleted by this name, so it must not contain a path to another directory.
@@ -140,14 +141,7 @@ function isBlobName(value: unknown): value is string {
   return typeof value === "string" && parseBlobName(value) !== undefined;
 }
 
-function isLength(value: unknown): value is number {
-  return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;
-}
-
-function isDigest(value: unknown): value is string {
-  return typeof value === "string" && /^[0-9a-f]{64}$/.test(value);
-}
-
-function isCounter(value: unknown): value is string {
-  return typeof value === "string" && /^\d{1,19}$/.test(value) && BigInt(value) < COUNTER_END;
+/** Returns the fields that are not in `names`, so that they can be preserved by the next write. */
+function otherFields(object: JsonObject, names: readonly string[]): JsonObject {
+  return Object.fromEntries(Object.entries(object).filter(([name]) => !names.includes(name)));
 }

@@ -41,6 +41,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "cli-progress": ["cli"],
   "fast-xml-parser": ["state"],
   "prom-client": ["master"],
+  "valibot": LAYERS.flat(),
   "yaml": ["config"],
   "@std/cli/parse-args": ["cli"],
 };

@@ -10,7 +10,7 @@ import {
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
-import { parseObject } from "../../base/json_document.ts";
+import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { createLogger, type Logger } from "../../base/log/logger.ts";
 import { nodeAcl } from "../../election/services/zookeeper_access.ts";
@@ -89,7 +89,7 @@ async function append(
   const { audit } = electionLayout(zookeeper.namespace);
   const acl = nodeAcl(zookeeper);
   await zk.createPath(audit, { acl, signal });
-  const data = new TextEncoder().encode(JSON.stringify(record));
+  const data = encodeJson(record);
   await zk.create(joinPath(audit, "record-"), data, { mode: "persistentSequential", acl, signal });
   const { children } = await zk.getChildren(audit, { signal });
   for (const name of recordNames(children).slice(0, -KEPT_RECORDS)) {

@@ -1,10 +1,11 @@
+import * as v from "valibot";
 import { TokenError } from "../access/token_header.ts";
 import type { Collection } from "../../state/garbage_collector.ts";
 import type { Entry } from "../../state/entry.ts";
-import { StateError, type StateErrorKind } from "../../state/errors.ts";
-import { asObject, type JsonObject } from "../../state/json.ts";
-import { StorageError, type StorageErrorKind } from "../../state/storage/errors.ts";
-import type { BlobInfo } from "../../state/storage/storage.ts";
+import { STATE_ERROR_KINDS, StateError } from "../../state/errors.ts";
+import { STORAGE_ERROR_KINDS, StorageError } from "../../state/storage/errors.ts";
+import { asObject, type JsonObject, parseJson } from "../../base/json_document.ts";
+import { Counter, orAbsent, tryParse } from "../../base/schema.ts";
 
 /** The response of the state API. */
 export interface Answer {
@@ -13,30 +14,26 @@ export interface Answer {
   document: JsonObject;
 }
 
-const KINDS: Readonly<Record<StateErrorKind, true>> = {
-  "invalid-name": true,
-  "not-found": true,
-  "version-mismatch": true,
-  "not-leading": true,
-  "unknown-outcome": true,
-  "broken": true,
-  "too-large": true,
-  "wrong-storage": true,
-  "storage": true,
-  "unavailable": true,
-};
-
-const STORAGE_KINDS: Readonly<Record<StorageErrorKind, true>> = {
-  "not-found": true,
-  "exists": true,
-  "full": true,
-  "read-only": true,
-  "denied": true,
-  "misconfigured": true,
-  "unavailable": true,
-  "timeout": true,
-  "failed": true,
-};
+const Failure = v.object({
+  error: orAbsent(v.string()),
+  kind: orAbsent(v.picklist(STATE_ERROR_KINDS)),
+  version: orAbsent(Counter),
+  reason: orAbsent(v.picklist(STORAGE_ERROR_KINDS)),
+});
+const WrittenEntry = v.object({
+  name: v.string(),
+  version: Counter,
+  length: v.number(),
+  sha256: v.string(),
+  epoch: Counter,
+  writtenAt: v.string(),
+});
+const Blobs = v.array(v.looseObject({ name: v.string(), length: v.number() }));
+const Collected = v.object({
+  removed: Blobs,
+  waiting: Blobs,
+  finishedDeletions: v.array(v.pipe(v.unknown(), v.transform(String))),
+});
 
 /** Parses a response, which may also come from another program. */
 export function parseAnswer(status: number, text: string): Answer {
@@ -45,68 +42,33 @@ export function parseAnswer(status: number, text: string): Answer {
 
 /** Converts an error response to an error. */
 export function responseError({ status, document }: Answer, url: string): StateError | TokenError {
-  const { error, kind, version, reason } = document;
-  const message = typeof error === "string" ? oneLine(error) : `${url} answered ${status}`;
+  const { error, kind, version, reason } = v.parse(Failure, document);
+  const message = error !== undefined ? oneLine(error) : `${url} answered ${status}`;
   if (status === 401 || status === 403) return new TokenError(message);
-  if (typeof kind === "string" && Object.hasOwn(KINDS, kind)) {
-    const options = { version: asBigInt(version), cause: causeOf(kind, reason, message) };
-    return new StateError(kind as StateErrorKind, message, options);
-  }
+  const cause = kind === "storage" && reason ? new StorageError(reason, message) : undefined;
+  if (kind !== undefined) return new StateError(kind, message, { version, cause });
   // A server error without a kind may have occurred after the write.
   return new StateError(status >= 500 ? "unknown-outcome" : "unavailable", message);
 }
 
-function causeOf(kind: string, reason: unknown, message: string): StorageError | undefined {
-  const isKnown = kind === "storage" && typeof reason === "string" &&
-    Object.hasOwn(STORAGE_KINDS, reason);
-  return isKnown ? new StorageError(reason as StorageErrorKind, message) : undefined;
+/** @throws {StateError} `unknown-outcome` if the response is not from masterd */
+export function decodeEntry(answer: Answer): Entry {
+  return decode(WrittenEntry, answer);
 }
 
 /** @throws {StateError} `unknown-outcome` if the response is not from masterd */
-export function decodeEntry({ status, document }: Answer): Entry {
-  const { name, length, sha256, writtenAt } = document;
-  const version = asBigInt(document.version);
-  const epoch = asBigInt(document.epoch);
-  const isComplete = typeof name === "string" && typeof length === "number" &&
-    typeof sha256 === "string" && typeof writtenAt === "string";
-  if (!isComplete || version === undefined || epoch === undefined) throw invalidAnswer(status);
-  return { name, version, length, sha256, epoch, writtenAt };
+export function decodeCollection(answer: Answer): Collection {
+  return decode(Collected, answer);
 }
 
-/** @throws {StateError} `unknown-outcome` if the response is not from masterd */
-export function decodeCollection({ status, document }: Answer): Collection {
-  const { removed, waiting, finishedDeletions } = document;
-  if (isBlobList(removed) && isBlobList(waiting) && Array.isArray(finishedDeletions)) {
-    return { removed, waiting, finishedDeletions: finishedDeletions.map(String) };
-  }
-  throw invalidAnswer(status);
-}
-
-function invalidAnswer(status: number): StateError {
+function decode<T>(schema: v.GenericSchema<unknown, T>, { status, document }: Answer): T {
+  const value = tryParse(schema, document);
+  if (value !== undefined) return value;
   const message = `The response of the leader (status ${status}) is invalid`;
-  return new StateError("unknown-outcome", message);
-}
-
-function isBlobList(value: unknown): value is BlobInfo[] {
-  return Array.isArray(value) && value.every((item) => {
-    const { name, length } = asObject(item) ?? {};
-    return typeof name === "string" && typeof length === "number";
-  });
-}
-
-function asBigInt(value: unknown): bigint | undefined {
-  return typeof value === "string" && /^\d{1,19}$/.test(value) ? BigInt(value) : undefined;
+  throw new StateError("unknown-outcome", message);
 }
 
 // Another program may have sent the text, which is printed to a terminal.
 function oneLine(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\s]+/gu, " ").slice(0, 1000).trim();
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,22 +1,24 @@
+import * as v from "valibot";
 import { withLimit } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { WebClient } from "../../api/client/web_client.ts";
 import type { ResolveHost } from "zookeeper";
 import { fields } from "../../base/json_document.ts";
-import { shortText, textOr } from "../text.ts";
+import { Finite, orNull, Printable, tryParse, validItems } from "../../base/schema.ts";
 
 /** A leadership and the failover before it; every text is printable. */
-export interface Failover {
-  epoch: string;
-  host: string;
-  port: number | null;
-  publishedAt: string;
-  endedAt: string | null;
+export type Failover = v.InferOutput<typeof Failover>;
+const Failover = v.object({
+  epoch: v.fallback(Printable, "?"),
+  host: Printable,
+  port: orNull(Finite),
+  publishedAt: Printable,
+  endedAt: orNull(Printable),
   /** The time without service before it; null if unknown. */
-  gapMs: number | null;
+  gapMs: orNull(Finite),
   /** Why the leadership before it ended. */
-  cause: string;
-}
+  cause: v.fallback(Printable, "unknown"),
+});
 
 const SHOWN = 5;
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
@@ -50,23 +52,5 @@ export async function askFailovers(
 
 /** Reads the cluster document of any version; skips entries that it does not understand. */
 export function parseFailovers(document: unknown): readonly Failover[] | undefined {
-  const { history } = fields(document);
-  if (!Array.isArray(history)) return undefined;
-  return history.slice(0, SHOWN).flatMap((entry) => {
-    const { epoch, host, port, publishedAt, endedAt, gapMs, cause } = fields(entry);
-    if (typeof host !== "string" || typeof publishedAt !== "string") return [];
-    return [{
-      epoch: textOr("?", epoch),
-      host: shortText(host),
-      port: numberOr(null, port),
-      publishedAt: shortText(publishedAt),
-      endedAt: typeof endedAt === "string" ? shortText(endedAt) : null,
-      gapMs: numberOr(null, gapMs),
-      cause: textOr("unknown", cause),
-    }];
-  });
-}
-
-function numberOr<T>(otherwise: T, value: unknown): number | T {
-  return typeof value === "number" && Number.isFinite(value) ? value : otherwise;
+  return tryParse(validItems(Failover, SHOWN), fields(document).history);
 }

@@ -1,42 +1,33 @@
+import * as v from "valibot";
 import { withLimit } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { WebClient, type WebPort } from "../../api/client/web_client.ts";
-import { fields, isPort } from "../../base/json_document.ts";
-import type {
-  ConnectionStatus,
-  LeaderStatus,
-  NodeStatus,
-  Role,
-  StateAccess,
-  StateStatus,
-  WorkerStatus,
-} from "../../api/status.ts";
+import { fields } from "../../base/json_document.ts";
+import type { NodeStatus, Role, WorkerStatus } from "../../api/status.ts";
 import { STANDBY_FILES_KINDS } from "../../api/status.ts";
-import { shortText, textOr } from "../text.ts";
+import { shortText } from "../text.ts";
+import {
+  Amount,
+  Digits,
+  Finite,
+  Flag,
+  Integer,
+  orAbsent,
+  orNull,
+  Port,
+  Printable,
+  tryParse,
+  validItems,
+} from "../../base/schema.ts";
+
+type OwnFields = Pick<NodeStatus, "leader" | "state" | "virtualIps">;
 
 /**
  * The response of `/api/v1/status`. The sender may run another version or be another program, so all texts
  * are shortened and printable, and unknown values are undefined or null.
  */
 export interface MasterStatus
-  extends Pick<NodeStatus, "clusterId" | "leader" | "state" | "stateAccess" | "rejectedWorkers"> {
-  node: Omit<NodeStatus["node"], "now" | "clockStepMs"> & {
-    now: string | null;
-    clockStepMs: number | null;
-  };
-  role: Role | undefined;
-  program?: string;
-  virtualIps?: readonly string[];
-  virtualIpProblem?: string;
-  cannotLead?: string;
-  failsafe?: NodeStatus["failsafe"];
-  /** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
-  connection:
-    & { kind: string }
-    & Pick<
-      ConnectionStatus,
-      "sessionId" | "sessionTimeoutMs" | "lastError" | "lastZxid"
-    >;
+  extends Omit<v.InferOutput<typeof Status>, keyof OwnFields | "workers">, OwnFields {
   /** The first workers; `workersCount` includes all. */
   workers: readonly WorkerStatus[];
   workersCount: number;
@@ -85,7 +76,6 @@ export async function requestStatus(
 }
 
 const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];
-const HEALTHS: readonly StateStatus["kind"][] = ["recovering", "healthy", "degraded"];
 /** Twice as many as a leader accepts. */
 const MAX_WORKERS = 20_000;
 const MAX_BROKEN = 100;
@@ -93,144 +83,108 @@ const MAX_DETAILS = 20;
 /** Enough for a path, the error and the remedy. */
 const MAX_PROBLEM = 500;
 
+const Problem = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_PROBLEM)));
+const OrUnknown = v.fallback(Printable, "unknown");
+const OrMark = v.fallback(Printable, "?");
+const OrZero = v.fallback(Amount, 0);
+const List = v.custom<unknown[]>(Array.isArray);
+
+const Node = v.object({
+  host: Printable,
+  webuiPort: Port,
+  rpcPort: orNull(Port),
+  pid: Integer,
+  version: OrUnknown,
+  startedAt: OrUnknown,
+  now: orNull(Printable),
+  clockStepMs: orNull(Finite),
+});
+const Leader = v.object({
+  address: Printable,
+  leaderSessionId: Printable,
+  epoch: orNull(Digits),
+  own: Flag,
+  leaseLeftMs: orNull(Finite),
+});
+/** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
+const Connection = v.object({
+  kind: OrUnknown,
+  sessionId: orAbsent(Printable),
+  lastZxid: orAbsent(v.pipe(v.string(), v.regex(/^0x[0-9a-f]{1,16}$/))),
+  sessionTimeoutMs: orAbsent(Finite),
+  lastError: orAbsent(Printable),
+});
+const Worker = v.object({
+  workerId: OrUnknown,
+  host: OrUnknown,
+  address: orAbsent(Printable),
+  pid: OrZero,
+  millisecondsSinceHeartbeat: OrZero,
+});
+const Broken = v.fallback(v.object({ name: OrMark, problem: OrMark }), { name: "?", problem: "?" });
+const State = v.object({
+  kind: v.picklist(["recovering", "healthy", "degraded"]),
+  entries: orNull(Amount),
+  broken: v.fallback(validItems(Broken, MAX_BROKEN), () => []),
+  brokenCount: orNull(Amount),
+  lastError: orAbsent(Printable),
+  files: orAbsent(
+    v.object({ count: OrZero, bytes: OrZero, saveAgeMs: OrZero, limitPercent: orAbsent(Finite) }),
+  ),
+});
+const StateAccess = v.object({
+  kind: v.picklist(["readable", "unreadable"]),
+  isNeeded: Flag,
+  problem: orAbsent(Problem),
+  files: orAbsent(v.object({ kind: v.picklist(STANDBY_FILES_KINDS), problem: Problem })),
+});
+const Failsafe = v.object({
+  kind: v.picklist(["ready", "active", "off"]),
+  members: v.fallback(validItems(Printable, MAX_DETAILS), () => []),
+  problem: orAbsent(Problem),
+});
+const Status = v.object({
+  node: Node,
+  clusterId: Printable,
+  role: v.pipe(v.string(), v.transform((role) => ROLES.find((known) => known === role))),
+  leader: orNull(Leader),
+  connection: v.fallback(Connection, { kind: "unknown" }),
+  workers: List,
+  command: v.optional(v.unknown()),
+  program: orAbsent(Printable),
+  virtualIps: orAbsent(validItems(OrMark, MAX_DETAILS)),
+  state: orNull(State),
+  stateAccess: orAbsent(StateAccess),
+  virtualIpProblem: orAbsent(Problem),
+  cannotLead: orAbsent(Problem),
+  rejectedWorkers: orAbsent(Finite),
+  failsafe: orAbsent(Failsafe),
+});
+
 /** Parses the response of any version; undefined if it is not from a master. */
 export function parseMasterStatus(
   document: unknown,
   { maxWorkers = MAX_WORKERS }: { maxWorkers?: number } = {},
 ): MasterStatus | undefined {
-  const { node, clusterId, role, leader, connection, workers, command, state } = fields(document);
-  const { stateAccess, rejectedWorkers, virtualIpProblem, cannotLead } = fields(document);
-  const { program, virtualIps } = fields(document);
-  const access = parseStateAccess(fields(stateAccess));
-  const { host, webuiPort, rpcPort, pid, version, startedAt, now, clockStepMs } = fields(node);
-  if (!isText(host) || !isPort(webuiPort) || !Number.isSafeInteger(pid)) return undefined;
-  if (!isText(clusterId) || !isText(role) || !Array.isArray(workers)) return undefined;
+  const status = tryParse(Status, document);
+  if (status === undefined) return undefined;
+  const { workers, command, state } = status;
   return {
-    node: {
-      host: shortText(host),
-      webuiPort,
-      rpcPort: isPort(rpcPort) ? rpcPort : null,
-      pid: pid as number,
-      version: textOr("unknown", version),
-      startedAt: textOr("unknown", startedAt),
-      now: textOr(null, now),
-      clockStepMs: isNumber(clockStepMs) ? clockStepMs : null,
-    },
-    clusterId: shortText(clusterId),
-    role: ROLES.find((known) => known === role),
-    leader: parseLeader(fields(leader)),
-    connection: parseConnection(fields(connection)),
-    workers: workers.slice(0, maxWorkers).map((worker) => parseWorker(fields(worker))),
+    ...status,
+    workers: workers.slice(0, maxWorkers).map((worker) => v.parse(Worker, fields(worker))),
     workersCount: workers.length,
     command: command === null ? null : parseCommand(fields(command)),
-    ...(isText(program) && { program: shortText(program) }),
-    ...(Array.isArray(virtualIps) &&
-      { virtualIps: virtualIps.slice(0, MAX_DETAILS).map((ip) => textOr("?", ip)) }),
-    state: parseState(fields(state)),
-    ...(access === undefined ? {} : { stateAccess: access }),
-    ...(isText(virtualIpProblem)
-      ? { virtualIpProblem: shortText(virtualIpProblem, MAX_PROBLEM) }
-      : {}),
-    ...(isText(cannotLead) ? { cannotLead: shortText(cannotLead, MAX_PROBLEM) } : {}),
-    ...(isNumber(rejectedWorkers) ? { rejectedWorkers } : {}),
-    ...parseFailsafe(fields(fields(document).failsafe)),
+    state: state && { ...state, brokenCount: state.brokenCount ?? state.broken.length },
   };
-}
-
-function parseFailsafe(
-  { kind, members, problem }: Record<string, unknown>,
-): Pick<MasterStatus, "failsafe"> {
-  if (kind !== "ready" && kind !== "active" && kind !== "off") return {};
-  const names = Array.isArray(members) ? members.filter(isText).slice(0, MAX_DETAILS) : [];
-  const why = isText(problem) ? { problem: shortText(problem, MAX_PROBLEM) } : {};
-  return { failsafe: { kind, members: names.map((name) => shortText(name)), ...why } };
-}
-
-function parseLeader(leader: Record<string, unknown>): LeaderStatus | null {
-  const { address, leaderSessionId, epoch, own, leaseLeftMs } = leader;
-  if (!isText(address) || !isText(leaderSessionId)) return null;
-  return {
-    address: shortText(address),
-    leaderSessionId: shortText(leaderSessionId),
-    epoch: isText(epoch) && /^\d{1,19}$/.test(epoch) ? epoch : null,
-    own: own === true,
-    leaseLeftMs: isNumber(leaseLeftMs) ? leaseLeftMs : null,
-  };
-}
-
-function parseConnection(
-  { kind, sessionId, sessionTimeoutMs, lastZxid, lastError }: Record<string, unknown>,
-): MasterStatus["connection"] {
-  return {
-    kind: textOr("unknown", kind),
-    ...(isText(sessionId) ? { sessionId: shortText(sessionId) } : {}),
-    ...(isText(lastZxid) && /^0x[0-9a-f]{1,16}$/.test(lastZxid) && { lastZxid }),
-    ...(isNumber(sessionTimeoutMs) ? { sessionTimeoutMs } : {}),
-    ...(isText(lastError) ? { lastError: shortText(lastError) } : {}),
-  };
-}
-
-function parseWorker(worker: Record<string, unknown>): WorkerStatus {
-  const { workerId, host, address, pid, millisecondsSinceHeartbeat } = worker;
-  return {
-    workerId: textOr("unknown", workerId),
-    host: textOr("unknown", host),
-    ...(isText(address) ? { address: shortText(address) } : {}),
-    pid: countOr(0, pid),
-    millisecondsSinceHeartbeat: countOr(0, millisecondsSinceHeartbeat),
-  };
-}
-
-function parseState(state: Record<string, unknown>): StateStatus | null {
-  const { kind, entries, broken, brokenCount, lastError, files } = state;
-  const health = HEALTHS.find((known) => known === kind);
-  if (health === undefined) return null;
-  const named = Array.isArray(broken) ? broken.slice(0, MAX_BROKEN) : [];
-  return {
-    kind: health,
-    entries: countOr(null, entries),
-    broken: named.map(fields).map(({ name, problem }) => (
-      { name: textOr("?", name), problem: textOr("?", problem) }
-    )),
-    brokenCount: countOr(named.length, brokenCount),
-    ...(isText(lastError) ? { lastError: shortText(lastError) } : {}),
-    ...(files ? { files: parseFiles(fields(files)) } : {}),
-  };
-}
-
-function parseFiles(
-  { count, bytes, saveAgeMs, limitPercent }: Record<string, unknown>,
-): StateStatus["files"] {
-  return {
-    count: countOr(0, count),
-    bytes: countOr(0, bytes),
-    saveAgeMs: countOr(0, saveAgeMs),
-    ...(isNumber(limitPercent) && { limitPercent }),
-  };
-}
-
-function parseStateAccess(
-  { kind, isNeeded, problem, files }: Record<string, unknown>,
-): StateAccess | undefined {
-  if (kind !== "readable" && kind !== "unreadable") return undefined;
-  const text = isText(problem) ? { problem: shortText(problem, MAX_PROBLEM) } : {};
-  return { kind, isNeeded: isNeeded === true, ...text, ...parseStandbyFiles(fields(files)) };
-}
-
-function parseStandbyFiles({ kind, problem }: Record<string, unknown>): Pick<StateAccess, "files"> {
-  const known = STANDBY_FILES_KINDS.find((known) => known === kind);
-  return known && isText(problem)
-    ? { files: { kind: known, problem: shortText(problem, MAX_PROBLEM) } }
-    : {};
 }
 
 function parseCommand(command: Record<string, unknown>): MasterCommand | undefined {
   const { kind, memoryBytes, ...details } = command;
-  if (!isText(kind)) return undefined;
+  if (typeof kind !== "string") return undefined;
   return {
     kind: shortText(kind),
     ...plainDetails(details, 2),
-    ...(isNumber(memoryBytes) ? { memoryBytes } : {}),
+    ...(v.is(Finite, memoryBytes) ? { memoryBytes } : {}),
   };
 }
 
@@ -239,21 +193,9 @@ function plainDetails(details: Record<string, unknown>, depth: number): Record<s
   const plain: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(details).slice(0, MAX_DETAILS)) {
     if (!/^[A-Za-z]{1,40}$/.test(name)) continue;
-    if (isText(value)) plain[name] = shortText(value);
+    if (typeof value === "string") plain[name] = shortText(value);
     else if (value === null || typeof value !== "object") plain[name] = value;
     else if (depth > 1) plain[name] = plainDetails(fields(value), depth - 1);
   }
   return plain;
-}
-
-function countOr<T>(otherwise: T, value: unknown): number | T {
-  return isNumber(value) && value >= 0 ? value : otherwise;
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === "string";
-}
-
-function isNumber(value: unknown): value is number {
-  return typeof value === "number" && Number.isFinite(value);
 }

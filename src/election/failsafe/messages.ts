@@ -1,7 +1,8 @@
 import { Buffer } from "node:buffer";
 import { createHmac, timingSafeEqual } from "node:crypto";
-import { fields, parseObject } from "../../base/json_document.ts";
-import { type Member, parseTerms, type PromiseTerms } from "./record.ts";
+import { fields, parseJson } from "../../base/json_document.ts";
+import { type Member, PromiseTerms } from "./record.ts";
+import { tryParse } from "../../base/schema.ts";
 
 /** A request for a promise. No secret is sent, because any program may listen on the port of a dead master. */
 export interface SignedRequest {
@@ -45,7 +46,7 @@ export class Signer {
     if (typeof payload !== "string" || !Array.isArray(signatures)) return undefined;
     const key = this.#keyOf(signatures.slice(0, MAX_SIGNATURES), "request", payload);
     if (key === undefined) return undefined;
-    const terms = parseTerms(parseObject(Buffer.from(payload)));
+    const terms = tryParse(PromiseTerms, parseJson(payload));
     return terms && { terms, signature: this.#sign(key, "promise", payload) };
   }
 

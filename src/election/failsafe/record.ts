@@ -1,16 +1,19 @@
+import * as v from "valibot";
 import { orGone, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
 import { type Candidate, isForeign, STATE_COMMAND } from "../candidates.ts";
-import { fields, parseObject } from "../../base/json_document.ts";
+import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { RegisteredMaster } from "../registration.ts";
+import { Counter, tryParse } from "../../base/schema.ts";
 
 /** A master that can give promises. */
-export interface Member {
+export type Member = v.InferOutput<typeof Member>;
+const Member = v.object({
   /** `host:port` of its web port. */
-  participant: string;
+  participant: v.string(),
   /** Random for each process. */
-  memberId: string;
-}
+  memberId: v.string(),
+});
 
 /** Orders all records of a cluster: the epoch of a leader, and the number of its write. */
 export interface Revision {
@@ -19,21 +22,15 @@ export interface Revision {
 }
 
 /** Who takes part in failsafe mode. */
-export interface Membership {
+export type Membership = v.InferOutput<typeof Membership>;
+const Membership = v.object({
   /** The leader and all masters that may succeed it. If it is empty, the mode is off. */
-  members: readonly Member[];
+  members: v.pipe(v.array(Member), v.readonly()),
   /** Candidates that ignore the record. They stay listed, because they may return at any time. */
-  incompatible: readonly string[];
+  incompatible: v.pipe(v.array(v.string()), v.readonly()),
   /** The masters that were ever seen to support the mode. */
-  known: readonly string[];
-}
-
-/** The persistent node in which a leader announces on whose promises it may rely. */
-export interface FailsafeRecord extends Revision, Membership {
-  leader: string;
-  /** The duration of the promises that it requests. */
-  promiseMs: number;
-}
+  known: v.pipe(v.array(v.string()), v.readonly()),
+});
 
 const FORMAT = 1;
 /** Limits the delay that a record or a request can cause. */
@@ -41,37 +38,33 @@ export const MAX_PROMISE_MS = 600_000;
 const MAX_KNOWN = 100;
 const FOREIGN = "a candidate other than masterd";
 
+/** What a leader repeats from its record in each request. */
+export type PromiseTerms = v.InferOutput<typeof PromiseTerms>;
+export const PromiseTerms = v.object({
+  leader: v.string(),
+  epoch: Counter,
+  serial: v.number(),
+  /** The duration of the promises that it requests. */
+  promiseMs: v.pipe(v.number(), v.minValue(0), v.maxValue(MAX_PROMISE_MS)),
+});
+
+/** The persistent node in which a leader announces on whose promises it may rely. */
+export type FailsafeRecord = v.InferOutput<typeof FailsafeRecord>;
+const FailsafeRecord = v.object({ ...PromiseTerms.entries, ...Membership.entries });
+
 export function isLater(left: Revision, right: Revision): boolean {
   return left.epoch === right.epoch ? left.serial > right.serial : left.epoch > right.epoch;
 }
 
 export function encodeRecord(record: FailsafeRecord): Uint8Array {
   const document = { format: FORMAT, ...record, epoch: String(record.epoch) };
-  return new TextEncoder().encode(JSON.stringify(document));
+  return encodeJson(document);
 }
 
 /** Undefined for anything but a record, such as the empty node after a reset. */
 export function decodeRecord(bytes: Uint8Array): FailsafeRecord | undefined {
   const document = parseObject(bytes);
-  const { format, members, incompatible, known } = document;
-  const terms = parseTerms(document);
-  if (format !== FORMAT || terms === undefined) return undefined;
-  if (!Array.isArray(members) || !members.every(isMember)) return undefined;
-  if (!Array.isArray(incompatible) || !incompatible.every(isName)) return undefined;
-  if (!Array.isArray(known) || !known.every(isName)) return undefined;
-  return { ...terms, members, incompatible, known };
-}
-
-/** What a leader repeats from its record in each request. */
-export type PromiseTerms = Omit<FailsafeRecord, keyof Membership>;
-
-export function parseTerms(
-  { leader, epoch, serial, promiseMs }: Record<string, unknown>,
-): PromiseTerms | undefined {
-  if (!isName(leader) || typeof epoch !== "string" || !/^\d{1,19}$/.test(epoch)) return undefined;
-  if (typeof serial !== "number" || typeof promiseMs !== "number") return undefined;
-  if (promiseMs < 0 || promiseMs > MAX_PROMISE_MS) return undefined;
-  return { leader, epoch: BigInt(epoch), serial, promiseMs };
+  return document.format === FORMAT ? tryParse(FailsafeRecord, document) : undefined;
 }
 
 /** The record and the version of its node, in one request. Only an existing node is watched. */
@@ -141,12 +134,4 @@ export function planMembership(
   // A record with the leader alone would keep all others from taking over after its crash.
   if (members.length < 2 && masterCount !== 1) return off("no other master is running");
   return { members, incompatible, known };
-}
-
-function isMember(value: unknown): value is Member {
-  return isName(fields(value).participant) && isName(fields(value).memberId);
-}
-
-function isName(value: unknown): value is string {
-  return typeof value === "string";
 }

@@ -1,21 +1,24 @@
-import { parseObject } from "../../base/json_document.ts";
+import * as v from "valibot";
+import { encodeJson, parseObject } from "../../base/json_document.ts";
+import { NonEmpty, orAbsent, tryParse } from "../../base/schema.ts";
 
 /** The request for a planned switchover. */
-export interface SwitchoverRequest {
+export type SwitchoverRequest = v.InferOutput<typeof SwitchoverRequest>;
+const SwitchoverRequest = v.object({
   /** The UUID of this switchover. */
-  id: string;
+  id: NonEmpty,
   /** The new leader and its latch node. */
-  target: { participant: string; latchName: string };
+  target: v.object({ participant: NonEmpty, latchName: NonEmpty }),
   /** The current leader. */
-  from: string;
+  from: NonEmpty,
   /**
    * How long other candidates stay out of the queue, each counted from when it first sees the
    * request.
    */
-  timeoutMs: number;
+  timeoutMs: v.pipe(v.number(), v.gtValue(0), v.transform((ms) => Math.min(ms, MAX_SWITCHOVER_MS))),
   /** The operator accepts the loss of files that are not saved. */
-  isForced?: boolean;
-}
+  isForced: orAbsent<boolean>(v.literal(true)),
+});
 
 /** The version of the format; other versions are ignored. */
 const FORMAT = 1;
@@ -28,37 +31,22 @@ export const CONFIRMATION_LIMIT_MS = 30_000;
 
 /** Encodes a request as JSON. */
 export function encodeRequest(request: SwitchoverRequest): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, ...request }));
+  return encodeJson({ format: FORMAT, ...request });
 }
 
 /** Decodes a request; undefined if it is invalid. Too long a timeout is reduced to the maximum. */
 export function decodeRequest(bytes: Uint8Array): SwitchoverRequest | undefined {
-  const { format, id, target, from, timeoutMs, isForced } = parseObject(bytes);
-  if (format !== FORMAT || !isText(id) || !isText(from)) return undefined;
-  if (typeof target !== "object" || target === null) return undefined;
-  const { participant, latchName } = target as Record<string, unknown>;
-  if (!isText(participant) || !isText(latchName)) return undefined;
-  if (typeof timeoutMs !== "number" || !(timeoutMs > 0)) return undefined;
-  return {
-    id,
-    target: { participant, latchName },
-    from,
-    timeoutMs: Math.min(timeoutMs, MAX_SWITCHOVER_MS),
-    ...(isForced === true && { isForced }),
-  };
+  const document = parseObject(bytes);
+  return document.format === FORMAT ? tryParse(SwitchoverRequest, document) : undefined;
 }
 
 /** Encodes the confirmation of the target that it is ready for this switchover. */
 export function encodeReady(id: string): Uint8Array {
-  return new TextEncoder().encode(JSON.stringify({ format: FORMAT, id }));
+  return encodeJson({ format: FORMAT, id });
 }
 
 /** Decodes a confirmation: the id of the switchover; undefined if it is invalid. */
 export function decodeReady(bytes: Uint8Array): string | undefined {
   const { format, id } = parseObject(bytes);
-  return format === FORMAT && isText(id) ? id : undefined;
-}
-
-function isText(value: unknown): value is string {
-  return typeof value === "string" && value !== "";
+  return format === FORMAT ? tryParse(NonEmpty, id) : undefined;
 }

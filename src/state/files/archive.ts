@@ -4,11 +4,13 @@
  * the parts that have changed, and takes effect with one write of the manifest, which lists all parts.
  * @module
  */
+import * as v from "valibot";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { FILE_PART_BYTES } from "../../config/sections/state_configuration.ts";
 import { StateError } from "../errors.ts";
-import { asObject, parseJsonObject } from "../json.ts";
+import { asObject, parseJson } from "../../base/json_document.ts";
+import { Flag, Integer, NonEmpty, orAbsent, tryParse, validItems } from "../../base/schema.ts";
 
 /** A regular file or a directory. */
 export interface SavedFile {
@@ -22,25 +24,28 @@ export interface SavedFile {
   content?: Uint8Array;
 }
 
+const Details = v.object({
+  /** A random ID, which changes whenever the files move to another host. */
+  writer: orAbsent(v.string()),
+  /** The IDs of the local paths that `masterd state save` has read last. They are no longer originals. */
+  adopted: orAbsent<readonly string[]>(validItems(NonEmpty)),
+  /** Only for display. */
+  savedAt: orAbsent(v.string()),
+  /** Number and size of the regular files. */
+  count: orAbsent(Integer),
+  bytes: orAbsent(Integer),
+  /** Of a generation: the end of its time as the last save, on a clock that runs while a master leads. */
+  replacedAtMs: orAbsent(Integer),
+  /** Of a generation: the next save had lost most of the data, or an operator replaced it. */
+  isProtected: Flag,
+});
+
 /** One save. Earlier releases read and write only `paths`. */
-export interface Manifest {
+export interface Manifest extends Partial<v.InferOutput<typeof Details>> {
   /** For each configured path its archives, and for each archive the entry names of its parts. */
   paths: ReadonlyMap<string, readonly (readonly string[])[]>;
-  /** A random ID, which changes whenever the files move to another host. */
-  writer?: string;
   /** For each path the writer of its first save. Files that do not descend from it are originals. */
   origins: ReadonlyMap<string, string>;
-  /** The IDs of the local paths that `masterd state save` has read last. They are no longer originals. */
-  adopted?: readonly string[];
-  /** Only for display. */
-  savedAt?: string;
-  /** Number and size of the regular files. */
-  count?: number;
-  bytes?: number;
-  /** Of a generation: the end of its time as the last save, on a clock that runs while a master leads. */
-  replacedAtMs?: number;
-  /** Of a generation: the next save had lost most of the data, or an operator replaced it. */
-  isProtected?: boolean;
 }
 
 export const MANIFEST_ENTRY = "masterd.files";
@@ -52,6 +57,7 @@ export const MAX_ARCHIVE_BYTES = 2 * MAX_BYTES;
 
 const FORMAT = 1;
 const PART_ENTRY = /^masterd\.files\.[0-9a-f]{32}$/;
+const Archives = v.array(v.array(v.custom(isPartEntry)));
 
 export function isPartEntry(name: unknown): boolean {
   return typeof name === "string" && PART_ENTRY.test(name);
@@ -95,28 +101,18 @@ export function encodeManifest({ paths, origins, ...details }: Manifest): Buffer
 }
 
 export function decodeManifest(bytes: Uint8Array): Manifest {
-  const { format, paths, origins, ...details } = parseJsonObject(bytes) ?? {};
+  const { format, paths, origins, ...details } = asObject(parseJson(bytes)) ?? {};
   if (format !== FORMAT || typeof paths !== "object" || paths === null) throw invalid("format");
-  const isArchive = (parts: unknown) => Array.isArray(parts) && parts.every(isPartEntry);
-  const isValid = Object.values(paths).every((list) =>
-    Array.isArray(list) && list.every(isArchive)
-  );
-  if (!isValid) throw invalid("list of parts");
-  const text = (value: unknown) => typeof value === "string" ? value : undefined;
-  const number = (value: unknown) => Number.isSafeInteger(value) ? value as number : undefined;
+  if (!Object.values(paths).every((list) => v.is(Archives, list))) throw invalid("list of parts");
   return {
     // Earlier releases saved a lost path without archives. That must not delete the copies of other hosts.
     paths: new Map(Object.entries(paths).filter(([, archives]) => archives.length > 0)),
-    writer: text(details.writer),
     origins: new Map(
-      Object.entries(asObject(origins) ?? {}).map(([path, id]) => [path, text(id) ?? ""]),
+      Object.entries(asObject(origins) ?? {}).map((
+        [path, id],
+      ) => [path, tryParse(NonEmpty, id) ?? ""]),
     ),
-    adopted: Array.isArray(details.adopted) ? details.adopted.filter(text) : undefined,
-    savedAt: text(details.savedAt),
-    count: number(details.count),
-    bytes: number(details.bytes),
-    replacedAtMs: number(details.replacedAtMs),
-    isProtected: details.isProtected === true,
+    ...v.parse(Details, details),
   };
 }
 
@@ -185,7 +181,7 @@ function isInDirectory(name: string, files: ReadonlyMap<string, SavedFile>): boo
 
 function* decodeArchive(archive: Uint8Array): Generator<SavedFile> {
   const end = archive.lastIndexOf(0x0a);
-  const index = parseJsonObject(archive.subarray(end + 1))?.files;
+  const index = asObject(parseJson(archive.subarray(end + 1)))?.files;
   if (!Array.isArray(index)) throw invalid("index");
   let offset = 0;
   for (const item of index) {

@@ -4,9 +4,9 @@ import { electionLayout } from "../../election/layout.ts";
 import { decodeRequest } from "../../election/switchover/documents.ts";
 import { type Fence, writeFenced } from "../fence.ts";
 import { readRoot } from "../identity.ts";
-import { parseJsonObject } from "../json.ts";
 import { stateLayout } from "../layout.ts";
 import type { Lineage } from "./local_path.ts";
+import { asObject, encodeJson, parseJson } from "../../base/json_document.ts";
 
 /** A leader has stopped as planned, but could not save its files. No other host may lead. */
 export interface UnsavedFiles extends Lineage {
@@ -35,7 +35,7 @@ export class Handover {
   async unsaved(options: { signal: AbortSignal }): Promise<UnsavedFiles | undefined> {
     const node = await readRoot(this.#options.zk, this.#path, options);
     if (node === undefined) return undefined;
-    const { master, problem, base, writer } = parseJsonObject(node.data) ?? {};
+    const { master, problem, base, writer } = asObject(parseJson(node.data)) ?? {};
     const text = (value: unknown) => typeof value === "string" ? shortText(value) : undefined;
     return {
       master: text(master) ?? "",
@@ -47,7 +47,7 @@ export class Handover {
 
   async markUnsaved(unsaved: UnsavedFiles): Promise<void> {
     const { zk, fence, acl } = this.#options;
-    const data = new TextEncoder().encode(JSON.stringify(unsaved));
+    const data = encodeJson(unsaved);
     // Each leader clears the node before it starts, so a conflict is our own attempt without a reply.
     await writeFenced(zk, fence, [{ kind: "create", path: this.#path, data, acl }]);
   }

@@ -3,7 +3,6 @@ import { dirname, join } from "node:path";
 import { contains } from "../../config/values/saved_files.ts";
 import type { FilesConfiguration } from "../../config/sections/state_configuration.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
-import { parseJsonObject } from "../json.ts";
 import { idOf, type Manifest, type SavedFile, shortHash } from "./archive.ts";
 import { hasShrunk } from "./generations.ts";
 import {
@@ -17,6 +16,7 @@ import {
 } from "./local_files.ts";
 import { isEqual } from "./restore.ts";
 import { ifExists, replaceFile } from "../../os/files.ts";
+import { asObject, parseJson } from "../../base/json_document.ts";
 
 /** How the files of a host relate to the saves. */
 export interface Lineage {
@@ -87,7 +87,7 @@ export class LocalPath {
   get record(): PathRecord {
     try {
       const fields = Object.entries(
-        this.#unwritten ?? parseJsonObject(Deno.readFileSync(this.#recordFile)) ?? {},
+        this.#unwritten ?? asObject(parseJson(Deno.readFileSync(this.#recordFile))) ?? {},
       );
       return Object.fromEntries(fields.filter(([, value]) => typeof value === "string"));
     } catch {

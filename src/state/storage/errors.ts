@@ -1,22 +1,24 @@
 /** Why a storage operation failed. Callers handle each kind differently. */
-export type StorageErrorKind =
+export type StorageErrorKind = typeof STORAGE_ERROR_KINDS[number];
+export const STORAGE_ERROR_KINDS = [
   /** The blob does not exist. */
-  | "not-found"
+  "not-found",
   /** A blob of this name already exists. */
-  | "exists"
+  "exists",
   /** No space is left, or a quota is exceeded. */
-  | "full"
-  | "read-only"
+  "full",
+  "read-only",
   /** Permission denied, or invalid credentials. */
-  | "denied"
+  "denied",
   /** The configuration is invalid, or its directory or bucket does not exist. */
-  | "misconfigured"
+  "misconfigured",
   /** No server is reachable and able to serve requests. */
-  | "unavailable"
+  "unavailable",
   /** No progress within the timeout. */
-  | "timeout"
+  "timeout",
   /** Any other error of the device or server. */
-  | "failed";
+  "failed",
+] as const;
 
 /** A failed storage operation. The message names the action, the blob or URL, and the cause. */
 export class StorageError extends Error {

@@ -1,13 +1,16 @@
+import * as v from "valibot";
 import { parseConnectString, type SessionCredentials } from "zookeeper";
 import {
   formatVirtualIp,
   parseVirtualIps,
   type VirtualIp,
 } from "../../config/values/virtual_ip.ts";
-import { isHookCall } from "../guard/guard_protocol.ts";
+import { Hook } from "../guard/guard_protocol.ts";
 import { formatSession, parseSession } from "../../zookeeper/relay/session_text.ts";
 import { isWorkloadId, type Workload } from "../workload/workload.ts";
 import type { AccessSettings } from "../../zookeeper/access/settings.ts";
+import { tryParse } from "../../base/schema.ts";
+import { fields, parseJson } from "../../base/json_document.ts";
 
 /** The data that is needed to close the sessions of a dead daemon and of its command. */
 export interface SessionRecord {
@@ -29,6 +32,13 @@ export const MAX_RECORD_BYTES = 64 * 1024;
 const FORMAT = 1;
 /** As many as fit into the file. Sessions beyond this number end with their timeout. */
 const MAX_SESSIONS = 500;
+
+const StoredWorkload = v.object({
+  id: v.custom<string>(isWorkloadId),
+  cgroup: v.optional(v.string()),
+  untracked: v.optional(v.string()),
+  afterStop: v.optional(Hook),
+});
 
 /** Encodes a record as one line. In a file, the rest of an older, longer record may follow. */
 export function encodeRecord(record: SessionRecord): Uint8Array {
@@ -57,7 +67,9 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
   const end = bytes.indexOf(0x0a);
   if (bytes.length === 0 || end === 0) return undefined;
   if (end < 0) throw new SyntaxError("its first line is incomplete");
-  const value = parse(bytes.subarray(0, end));
+  const json = parseJson(bytes.subarray(0, end));
+  if (typeof json !== "object" || json === null) throw new SyntaxError("it is not JSON");
+  const value = fields(json);
   if (value.format !== FORMAT) throw new SyntaxError("it is not of format 1");
   return {
     quorum: quorumOf(value.quorum),
@@ -66,17 +78,6 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
     ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
   };
-}
-
-function parse(bytes: Uint8Array): Record<string, unknown> {
-  try {
-    const value: unknown = JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
-    if (typeof value === "object" && value !== null) return value as Record<string, unknown>;
-  } catch (cause) {
-    // The message of JSON.parse quotes its input, which may contain the password.
-    if (!(cause instanceof SyntaxError) && !(cause instanceof TypeError)) throw cause;
-  }
-  throw new SyntaxError("it is not JSON");
 }
 
 function quorumOf(value: unknown): string {
@@ -100,11 +101,9 @@ function sessionsOf(value: Record<string, unknown>): SessionCredentials[] {
 function workloadsOf(value: unknown): Workload[] {
   if (!Array.isArray(value)) throw new SyntaxError("it has no list of workloads");
   return value.map((item) => {
-    const { id, cgroup, untracked, afterStop } = (item ?? {}) as Partial<Workload>;
-    const isWorkload = typeof id === "string" && isWorkloadId(id) &&
-      [cgroup, untracked].every((text) => text === undefined || typeof text === "string") &&
-      (afterStop === undefined || isHookCall(afterStop));
-    if (!isWorkload) throw new SyntaxError("it has an invalid workload");
+    const workload = tryParse(StoredWorkload, item);
+    if (workload === undefined) throw new SyntaxError("it has an invalid workload");
+    const { id, cgroup, untracked, afterStop } = workload;
     return { id, cgroup, ...(untracked && { untracked }), ...(afterStop && { afterStop }) };
   });
 }

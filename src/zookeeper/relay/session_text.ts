@@ -1,10 +1,21 @@
+import * as v from "valibot";
 import type { SessionCredentials } from "zookeeper";
+import { fields } from "../../base/json_document.ts";
 
 /** The credentials of a session as JSON, in the session file and in messages of the guard. */
-export interface SessionText {
-  readonly sessionId: string;
-  readonly password: string;
-}
+export type SessionText = v.InferOutput<typeof SessionText>;
+export const SessionText = v.object({
+  sessionId: v.pipe(
+    v.message(v.pipe(v.string(), v.regex(/^0x[0-9a-f]{1,16}$/)), "it has no session id"),
+    // With 0, a server would open a new session.
+    v.regex(/[1-9a-f]/, "its session id is 0"),
+  ),
+  // 16 bytes.
+  password: v.message(
+    v.pipe(v.string(), v.regex(/^[A-Za-z0-9+/]{21}[AQgw]==$/)),
+    "it has no session password",
+  ),
+});
 
 /** Formats a session ID as ZooKeeper's own tools do. */
 export function formatSessionId(id: bigint): string {
@@ -17,24 +28,11 @@ export function formatSession({ id, password }: SessionCredentials): SessionText
 
 /** @throws {SyntaxError} */
 export function parseSession(value: unknown): SessionCredentials {
-  const { sessionId, password } = (value ?? {}) as Partial<Record<keyof SessionText, unknown>>;
-  return { id: parseSessionId(sessionId), password: parsePassword(password) };
-}
-
-function parseSessionId(value: unknown): bigint {
-  if (typeof value !== "string" || !/^0x[0-9a-f]{1,16}$/.test(value)) {
-    throw new SyntaxError("it has no session id");
-  }
-  const id = BigInt.asIntN(64, BigInt(value));
-  // With 0, a server would open a new session.
-  if (id === 0n) throw new SyntaxError("its session id is 0");
-  return id;
-}
-
-function parsePassword(value: unknown): Uint8Array {
-  // 16 bytes.
-  if (typeof value === "string" && /^[A-Za-z0-9+/]{21}[AQgw]==$/.test(value)) {
-    return Uint8Array.from(atob(value), (character) => character.charCodeAt(0));
-  }
-  throw new SyntaxError("it has no session password");
+  const { sessionId, password } = fields(value);
+  const { success, output, issues } = v.safeParse(SessionText, { sessionId, password });
+  if (!success) throw new SyntaxError(issues[0].message);
+  return {
+    id: BigInt.asIntN(64, BigInt(output.sessionId)),
+    password: Uint8Array.from(atob(output.password), (character) => character.charCodeAt(0)),
+  };
 }

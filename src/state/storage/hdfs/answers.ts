@@ -1,10 +1,14 @@
+import * as v from "valibot";
 import type { StorageErrorKind } from "../errors.ts";
 import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import type { BlobInfo } from "../storage.ts";
 import type { Refusal } from "./identity.ts";
 import { shownUrl } from "./webhdfs_url.ts";
+import { Count, NonEmpty, validItems } from "../../../base/schema.ts";
+import { fields, parseJson } from "../../../base/json_document.ts";
 
 const MAX_JSON_BYTES = 64 * 1024;
+const FileStatus = v.object({ type: v.literal("FILE"), pathSuffix: NonEmpty, length: Count });
 
 /** A successful answer with invalid content. The message continues "answers … with". */
 export class UnexpectedAnswer extends Error {
@@ -50,15 +54,15 @@ export function redirectOf(answer: HttpAnswer, from: URL): URL | undefined {
 
 /** Parses the answer to RENAME and DELETE: `{"boolean": …}`. */
 export function parseBoolean(json: unknown): boolean {
-  const value = field(json, "boolean");
+  const value = fields(json).boolean;
   if (typeof value === "boolean") return value;
   throw unexpected("no boolean", json);
 }
 
 /** Returns the length of the file from the answer to GETFILESTATUS. */
 export function parseLength(json: unknown): number {
-  const length = field(field(json, "FileStatus"), "length");
-  if (isLength(length)) return length;
+  const length = fields(fields(json).FileStatus).length;
+  if (v.is(Count, length)) return length;
   throw unexpected("no file length", json);
 }
 
@@ -73,7 +77,7 @@ export function parseToken(text: string): string {
 export function parseLifetime(json: unknown, headers: Headers): number | undefined {
   // Hadoop sends the date several times. It is rounded down to seconds.
   const now = Date.parse(/^.*?GMT/.exec(headers.get("date") ?? "")?.[0] ?? "") + 1000;
-  const lifetimeMs = Number(field(json, "long")) - now;
+  const lifetimeMs = Number(fields(json).long) - now;
   return Number.isFinite(lifetimeMs) && lifetimeMs > 0 ? lifetimeMs : undefined;
 }
 
@@ -84,40 +88,25 @@ export function parseListing(json: unknown): BlobInfo[] {
 
 /** Parses the answer to LISTSTATUS_BATCH. */
 export function parseListingPage(json: unknown): ListingPage {
-  const listing = field(json, "DirectoryListing");
-  const statuses = statusesOf(field(listing, "partialListing"));
+  const listing = fields(json).DirectoryListing;
+  const statuses = statusesOf(fields(listing).partialListing);
   const files = filesOf(statuses);
-  if (!(Number(field(listing, "remainingEntries")) > 0)) return { files };
-  const last = field(statuses.at(-1), "pathSuffix");
+  if (!(Number(fields(listing).remainingEntries) > 0)) return { files };
+  const last = fields(statuses.at(-1)).pathSuffix;
   if (typeof last !== "string") throw unexpected("no entries, although there are more", json);
   return { files, continueAfter: last };
 }
 
 function statusesOf(json: unknown): unknown[] {
-  const statuses = field(field(json, "FileStatuses"), "FileStatus");
+  const statuses = fields(fields(json).FileStatuses).FileStatus;
   if (Array.isArray(statuses)) return statuses;
   throw unexpected("no listing", json);
 }
 
 /** Skips entries without a name: the listing of a file contains one for the file itself. */
 function filesOf(statuses: readonly unknown[]): BlobInfo[] {
-  return statuses.flatMap((status) => {
-    const name = field(status, "pathSuffix");
-    const length = field(status, "length");
-    const isFile = field(status, "type") === "FILE";
-    return isFile && typeof name === "string" && name !== "" && isLength(length)
-      ? [{ name, length }]
-      : [];
-  });
-}
-
-function isLength(value: unknown): value is number {
-  return Number.isSafeInteger(value) && Number(value) >= 0;
-}
-
-function field(json: unknown, name: string): unknown {
-  if (typeof json !== "object" || json === null) return undefined;
-  return (json as Record<string, unknown>)[name];
+  const files = v.parse(validItems(FileStatus), statuses);
+  return files.map(({ pathSuffix, length }) => ({ name: pathSuffix, length }));
 }
 
 function unexpected(fact: string, found: unknown, cause?: unknown): UnexpectedAnswer {
@@ -172,15 +161,10 @@ const KERBEROS =
 
 /** Parses the JSON of an error; undefined for any other text. */
 export function parseRemoteException(text: string): RemoteException | undefined {
-  let exception: unknown;
-  try {
-    exception = JSON.parse(text)?.RemoteException;
-  } catch {
-    return undefined;
-  }
-  if (typeof exception !== "object" || exception === null) return undefined;
-  const fields = exception as Record<string, unknown>;
-  return { exception: simpleClassName(fields.exception), message: firstLine(fields.message) };
+  const remote = fields(parseJson(text)).RemoteException;
+  if (typeof remote !== "object" || remote === null) return undefined;
+  const { exception, message } = fields(remote);
+  return { exception: simpleClassName(exception), message: firstLine(message) };
 }
 
 /** Classifies an error answer by its status, headers and body. */

@@ -87,7 +87,7 @@ Deno.test("decodeOrder() reports the invalid field and its expected value", () =
       /environment is not .* whose names are valid in a shell/,
     ],
     [{ ...RUN, environment: { "": "1" } }, /environment/],
-    [{ ...RUN, cwd: 1 }, /cwd is not a string/],
+    [{ ...RUN, cwd: 1 }, /cwd is not \(a string \| undefined\)/],
     [{ ...RUN, logMaxBytes: 0 }, /logMaxBytes is not an integer of at least 1/],
     [{ ...RUN, logKept: -1 }, /logKept is not an integer of at least 0/],
     [{ ...RUN, deadline: undefined }, /deadline is not a number, or null/],
