@@ -16,7 +16,7 @@ import { stateName } from "./ensemble/server_state.ts";
 import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
 import type { MasterStatus } from "./collect/master_status.ts";
 import type { ClusterSnapshot, MasterSnapshot } from "./snapshot.ts";
-import { shortText } from "./text.ts";
+import { shortText } from "../base/text/printable.ts";
 
 /** What the API adds to a snapshot. */
 export interface DocumentOptions {

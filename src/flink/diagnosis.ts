@@ -1,10 +1,10 @@
 import { applyRules, type Diagnosis } from "../diagnosis/rules/diagnosis.ts";
 import { type Rule, rule, type RuleSpec, some } from "../diagnosis/rules/finding.ts";
 import { ZOOKEEPER_RULES } from "../diagnosis/rules/zookeeper_rules.ts";
-import { counted, listed } from "../diagnosis/text.ts";
 import { isActive } from "./rest_api.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 import type { SupervisorReport } from "./supervisor_report.ts";
+import { counted, listed } from "../base/text/phrases.ts";
 
 type Daemon = { name: string; failure?: string; supervisor?: SupervisorReport };
 

@@ -6,7 +6,7 @@ import { formatHostPort, type HostPort, parseHostPort } from "../config/values/h
 import { isLoopback } from "../config/values/locality.ts";
 import { stateOf } from "../diagnosis/ensemble/server_state.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
-import { failureText, isSameName, shortText } from "../diagnosis/text.ts";
+import { failureText, isSameName } from "../diagnosis/text.ts";
 import { latchQueue } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import { decodeLeaderInformation, type PublishedLeader } from "../election/leader_format.ts";
@@ -17,6 +17,7 @@ import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { type FlinkJob, ping, type RegisteredTaskManager, RestApi } from "./rest_api.ts";
 import { readReports, type SupervisorReport } from "./supervisor_report.ts";
+import { shortText } from "../base/text/printable.ts";
 
 /** A Flink cluster at one moment. It has none of masterd's masters, but the same facts about ZooKeeper. */
 export interface FlinkSnapshot extends ClusterSnapshot {

@@ -1,8 +1,8 @@
 import { inParallel } from "../base/async/in_parallel.ts";
-import { listed } from "../diagnosis/text.ts";
 import { OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { type HostFailure, runShell, type SshSettings } from "./ssh.ts";
+import { listed } from "../base/text/phrases.ts";
 
 /** Where an operation reports to the operator. */
 export interface Output {

@@ -2,10 +2,10 @@ import { connect, openServer } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { findClusters, type ListedNode } from "../diagnosis/listing/find_clusters.ts";
-import { counted, listed } from "../diagnosis/text.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { clientOptions } from "../election/services/zookeeper_access.ts";
 import { ask, transport } from "../zookeeper/access/sockets.ts";
+import { counted, listed } from "../base/text/phrases.ts";
 
 const ASK_LIMIT_MS = 2000;
 const LIST_LIMIT_MS = 10_000;

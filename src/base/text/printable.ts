@@ -20,3 +20,11 @@ export class TextCheck {
 export function printable(text: string): string {
   return text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/gu, "?");
 }
+
+const MAX_TEXT = 255;
+
+/** Makes untrusted text safe to print: one line, no control characters, limited length. */
+export function shortText(text: string, maxLength = MAX_TEXT): string {
+  const line = printable(text.slice(0, maxLength + 1));
+  return line.length > maxLength ? `${line.slice(0, maxLength - 1)}…` : line;
+}

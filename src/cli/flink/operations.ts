@@ -1,5 +1,5 @@
 import { formatProblem } from "../../config/config_error.ts";
-import { counted, duration, isSameName } from "../../diagnosis/text.ts";
+import { isSameName } from "../../diagnosis/text.ts";
 import { configuredDaemons } from "../../flink/daemon.ts";
 import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
 import { FlinkCollector } from "../../flink/snapshot.ts";
@@ -16,6 +16,7 @@ import { runOperation } from "../host_operation.ts";
 import type { Options } from "../options.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 import { showStatus } from "./views.ts";
+import { counted, duration } from "../../base/text/phrases.ts";
 
 const DEFAULT_TIMEOUT_SECONDS = 180;
 

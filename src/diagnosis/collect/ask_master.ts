@@ -6,7 +6,8 @@ import { HiddenMasterError, type WebClient, type WebPort } from "../../api/clien
 import { TokenError } from "../../api/access/token_header.ts";
 import { type MasterStatus, requestStatus } from "./master_status.ts";
 import type { Clock, MasterAnswer } from "../snapshot.ts";
-import { failureText, shortText } from "../text.ts";
+import { failureText } from "../text.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 export interface AskOptions {
   clusterId: string;

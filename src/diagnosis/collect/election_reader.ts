@@ -15,7 +15,7 @@ import { latchQueue } from "../../election/latch_order.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
-import { shortText } from "../text.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 /** The candidates, registrations and past leaders of an election. */
 export type Candidates = Required<

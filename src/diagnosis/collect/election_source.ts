@@ -10,7 +10,8 @@ import { readLeader } from "../../election/leader_retrieval.ts";
 import { createLogger } from "../../base/log/logger.ts";
 import { ElectionReader } from "./election_reader.ts";
 import type { Election, ElectionFacts } from "../snapshot.ts";
-import { failureText, shortText } from "../text.ts";
+import { failureText } from "../text.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 /** Leaves time to try another server if one does not answer. */
 const MAX_CONNECT_MS = 2000;

@@ -12,7 +12,8 @@ import type {
   MasterSnapshot,
   Registration,
 } from "../snapshot.ts";
-import { isSameName, shortText } from "../text.ts";
+import { isSameName } from "../text.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 /** What a running master knows about its cluster. */
 export interface MasterView {

@@ -5,7 +5,6 @@ import { WebClient, type WebPort } from "../../api/client/web_client.ts";
 import { fields } from "../../base/json_document.ts";
 import type { NodeStatus, Role, WorkerStatus } from "../../api/status.ts";
 import { STANDBY_FILES_KINDS } from "../../api/status.ts";
-import { shortText } from "../text.ts";
 import {
   Amount,
   Digits,
@@ -19,6 +18,7 @@ import {
   tryParse,
   validItems,
 } from "../../base/schema.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 type OwnFields = Pick<NodeStatus, "leader" | "state" | "virtualIps">;
 

@@ -10,10 +10,11 @@ import {
   withEpoch,
   withPath,
 } from "../snapshot.ts";
-import { isSameName, listed } from "../text.ts";
+import { isSameName } from "../text.ts";
 import { type Finding, printable } from "./finding.ts";
 import { VIRTUAL_IP_ADVICE, virtualIpFailure } from "./master_rules.ts";
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */
 export function diagnoseCandidate(snapshot: ClusterSnapshot, name: string): Finding {

@@ -1,6 +1,6 @@
 import type { Clock } from "../snapshot.ts";
-import { duration, listed } from "../text.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { duration, listed } from "../../base/text/phrases.ts";
 
 /** Tolerates late answers of busy hosts, and times in whole seconds. */
 const STEP_MS = 2000;

@@ -1,6 +1,6 @@
 import { fields } from "../../base/json_document.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
-import { counted } from "../text.ts";
+import { counted } from "../../base/text/phrases.ts";
 
 /** The part of the leader's command status that findings use. */
 export interface CommandCondition {

@@ -11,8 +11,9 @@ import {
   seenElection,
   withPath,
 } from "../snapshot.ts";
-import { counted, describePause, listed } from "../text.ts";
+import { describePause } from "../text.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { counted, listed } from "../../base/text/phrases.ts";
 
 const OWN_CLUSTER_ID = "If that program should run next to masterd, give one of them another " +
   "high-availability.cluster-id and restart it";

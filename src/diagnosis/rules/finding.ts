@@ -1,5 +1,5 @@
 import type { ClusterSnapshot } from "../snapshot.ts";
-import { shortText } from "../text.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 /** `warning`: the cluster works, but an operator should act. */
 export type Severity = "ok" | "warning" | "critical";

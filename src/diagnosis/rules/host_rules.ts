@@ -7,10 +7,10 @@ import {
   standbys,
   withEpoch,
 } from "../snapshot.ts";
-import { counted, listed } from "../text.ts";
 import { stateProblem } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { blindStandbys, describeBlind, sharingNote } from "./standby_state.ts";
+import { counted, listed } from "../../base/text/phrases.ts";
 
 /** Findings about the state storage, and about this host. */
 export const HOST_RULES: readonly Rule[] = [

@@ -9,7 +9,6 @@ import {
   reportedLeaders,
   standbys,
 } from "../snapshot.ts";
-import { listed } from "../text.ts";
 import { commandFailure, commandOf, STOPPED_FOR_LEASE } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import {
@@ -19,6 +18,7 @@ import {
   missingMasters,
   unreachableReason,
 } from "./unreachable_masters.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 /** Findings about the masters, and about the leader's command. */
 export const MASTER_RULES: readonly Rule[] = [

@@ -1,6 +1,6 @@
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
-import { listed } from "../text.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 /** Whether the command could be active on two hosts. */
 export const PROTECTION_RULES: readonly Rule[] = [

@@ -1,5 +1,5 @@
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
-import { listed } from "../text.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 /** Standbys that cannot read the state, and why. */
 export interface BlindStandbys {

@@ -1,7 +1,7 @@
 import type { WorkerCount } from "../collect/worker_count.ts";
 import { actingLeader } from "../snapshot.ts";
-import { counted } from "../text.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { counted } from "../../base/text/phrases.ts";
 
 /** Findings about the workers. */
 export const WORKER_RULES: readonly Rule[] = [

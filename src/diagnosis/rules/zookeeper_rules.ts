@@ -8,9 +8,9 @@ import {
   seenElection,
   type ServerSnapshot,
 } from "../snapshot.ts";
-import { counted, listed } from "../text.ts";
 import { failsafeLeader } from "./failsafe_rules.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { counted, listed } from "../../base/text/phrases.ts";
 
 const WITHOUT_ZOOKEEPER = [
   ...["zookeeper-unreachable", "masters-disconnected", "masters-busy", "servers-missing"],

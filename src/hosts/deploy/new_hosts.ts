@@ -1,9 +1,9 @@
-import { listed } from "../../diagnosis/text.ts";
 import { type Host, localHost } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import { EXIT_NOT_INSTALLED, type Operation, requireInstallation } from "../installation.ts";
 import { quoted, runShell } from "../ssh.ts";
 import { deployTo } from "./deploy.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 const CONF_FILES = "flink-conf.yaml config.yaml masters workers zoo.cfg";
 

@@ -1,9 +1,9 @@
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { listed } from "../../diagnosis/text.ts";
 import { findConfFile, hasConfFile } from "../../config/syntax/conf_file.ts";
 import { SECRET_NAME } from "../../config/secrets.ts";
 import { OperationError } from "../errors.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 const HEADER = "# Written by masterd init";
 

@@ -1,11 +1,11 @@
 import type { Finding } from "../../diagnosis/rules/finding.ts";
-import { duration, listed } from "../../diagnosis/text.ts";
 import { isIPv4, isIPv6 } from "../../config/values/ip_address.ts";
 import { isLoopback } from "../../config/values/locality.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted } from "../ssh.ts";
 import type { HostFacts, HostNeeds } from "./host_facts.ts";
 import { TOOLS } from "./host_needs.ts";
+import { duration, listed } from "../../base/text/phrases.ts";
 
 export type InspectedHost = HostNeeds & HostFacts;
 

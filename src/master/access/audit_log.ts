@@ -1,8 +1,8 @@
 import { delay } from "../../base/async/delay.ts";
-import { shortText } from "../../diagnosis/text.ts";
 import type { Actor } from "../../api/access/audit_records.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Journal } from "../journal/journal.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 type Details = Actor & Readonly<Record<string, string | number | undefined>>;
 /** Frequent events have other kinds than `audit`, so that they do not displace it from the journal. */

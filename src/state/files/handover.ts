@@ -1,5 +1,4 @@
 import { type Acl, type ZooKeeper } from "zookeeper";
-import { shortText } from "../../diagnosis/text.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { decodeRequest } from "../../election/switchover/documents.ts";
 import { type Fence, writeFenced } from "../fence.ts";
@@ -7,6 +6,7 @@ import { readRoot } from "../identity.ts";
 import { stateLayout } from "../layout.ts";
 import type { Lineage } from "./local_path.ts";
 import { asObject, encodeJson, parseJson } from "../../base/json_document.ts";
+import { shortText } from "../../base/text/printable.ts";
 
 /** A leader has stopped as planned, but could not save its files. No other host may lead. */
 export interface UnsavedFiles extends Lineage {

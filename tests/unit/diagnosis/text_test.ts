@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { shortText } from "../../../src/diagnosis/text.ts";
+import { shortText } from "../../../src/base/text/printable.ts";
 
 Deno.test("shortText() keeps names, limits the length and replaces control characters", () => {
   assert.equal(shortText("db-1.example:8081"), "db-1.example:8081");

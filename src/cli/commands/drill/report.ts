@@ -6,8 +6,8 @@ import {
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
-import { counted } from "../../../diagnosis/text.ts";
 import type { DrillResult, RoundResult } from "./rounds.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 /** Prints one line per round of a drill, and the result. */
 export class DrillReport {

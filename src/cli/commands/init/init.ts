@@ -1,5 +1,4 @@
 import { basename, join } from "node:path";
-import { counted, listed } from "../../../diagnosis/text.ts";
 import {
   ConfigError,
   formatProblem,
@@ -48,6 +47,7 @@ import { asLocalFileError, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { runOperation } from "../../host_operation.ts";
 import type { Options } from "../../options.ts";
+import { counted, listed } from "../../../base/text/phrases.ts";
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,

@@ -1,5 +1,4 @@
 import { resolve } from "node:path";
-import { counted } from "../../../diagnosis/text.ts";
 import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
 import {
@@ -21,6 +20,7 @@ import { openTarget } from "./content_target.ts";
 import { exclusiveAccess } from "./exclusive_access.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 const MAX_ATTEMPTS = 10;
 

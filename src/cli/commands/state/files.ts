@@ -1,5 +1,4 @@
 import { join, resolve } from "node:path";
-import { counted } from "../../../diagnosis/text.ts";
 import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { createLogger } from "../../../base/log/logger.ts";
@@ -27,6 +26,7 @@ import { exclusiveAccess } from "./exclusive_access.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
 import { styleFor } from "../../../base/text/style.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 /** Lists the last save and the generations, newest first. */
 export const files = stateCommand({

@@ -3,9 +3,9 @@ import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { openProgress } from "./progress.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
-import { counted } from "../../../diagnosis/text.ts";
 import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 export interface CheckRequest {
   readContents: boolean;

@@ -6,9 +6,9 @@ import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { LeaderCalls } from "./leader_calls.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
-import { counted } from "../../../diagnosis/text.ts";
 import { formatSize, type Paint, styledTitles, table } from "../../../base/text/table.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 export interface CollectRequest {
   /** Default: the value in the configuration of the leader. */

@@ -10,9 +10,9 @@ import {
   versionOption,
 } from "./state_command.ts";
 import { openProgress, withProgress } from "./progress.ts";
-import { counted } from "../../../diagnosis/text.ts";
 import { openTarget, type Target } from "./content_target.ts";
 import { UsageError } from "../../errors.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 export interface GetRequest {
   name: string;

@@ -1,4 +1,3 @@
-import { counted } from "../../../diagnosis/text.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { loadConfiguration } from "../../../config/read_configuration.ts";
 import type { ConfigurationSource } from "../../../config/sources.ts";
@@ -14,6 +13,7 @@ import { openProgress } from "./progress.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";
 import { openStorageOf } from "./zookeeper_access.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 /** Moves the state to another storage while no master runs. */
 export const move = stateCommand({ read: targetSource, act: moveTo });

@@ -14,8 +14,8 @@ import { LeaderCalls } from "./leader_calls.ts";
 import { openProgress, type Progress, withProgress } from "./progress.ts";
 import { findWriteOutcome } from "./write_outcome.ts";
 import { openSource, type Source } from "./content_source.ts";
-import { counted } from "../../../diagnosis/text.ts";
 import { UsageError } from "../../errors.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 export interface PutRequest {
   name: string;

@@ -13,13 +13,14 @@ import {
   type ServerSnapshot,
   withEpoch,
 } from "../../../diagnosis/snapshot.ts";
-import { counted, shortText } from "../../../diagnosis/text.ts";
 import type { WorkerCount } from "../../../diagnosis/collect/worker_count.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { ADD_COMMAND } from "../../../diagnosis/preflight/missing_command.ts";
 import type { FilesStatus } from "../../../api/status.ts";
 import { formatSize, type Paint, styledTitles, table } from "../../../base/text/table.ts";
 import { PLAIN, type Style } from "../../../base/text/style.ts";
+import { shortText } from "../../../base/text/printable.ts";
+import { counted } from "../../../base/text/phrases.ts";
 
 /** The tables, then the summary. */
 export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN): string {

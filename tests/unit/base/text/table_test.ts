@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { formatSize, table } from "../../../../src/base/text/table.ts";
-import { counted } from "../../../../src/diagnosis/text.ts";
+import { counted } from "../../../../src/base/text/phrases.ts";
 
 Deno.test("table() aligns columns, without trailing spaces", () => {
   assert.equal(table(["A", "B"], [["long", ""], ["x", "y"]]), "A     B\nlong\nx     y");
