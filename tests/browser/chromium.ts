@@ -15,7 +15,7 @@ export class Chromium implements AsyncDisposable {
     const profile = await Deno.makeTempDir({ prefix: "masterd-chromium-" });
     stack.defer(() => Deno.remove(profile, { recursive: true }));
     const browser = stack.use(TestProcess.start("chromium", { args: flags(profile) }));
-    const line = await browser.waitForLine((text) => ANNOUNCEMENT.test(text), {
+    const line = await browser.waitForLine(ANNOUNCEMENT, {
       limitMs: TEST_TIMEOUT_MS,
     });
     const tools = await DevTools.connect(ANNOUNCEMENT.exec(line.text)![1]!);

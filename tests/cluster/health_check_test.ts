@@ -1,6 +1,7 @@
-import { childrenWithArgument, descendants, signalProcess } from "../faults/process_tree.ts";
+import { childrenWithArgument, descendants } from "../faults/process_tree.ts";
 import { createAuthority, createCertificate } from "../support/certificates.ts";
 import { until } from "../support/until.ts";
+import { signalProcess } from "../support/process.ts";
 import { install } from "./installation.ts";
 import { rights, whyNot } from "./namespaces.ts";
 import { Network } from "./network.ts";
@@ -45,7 +46,7 @@ Deno.test({
     start("zookeeper");
     for (const check of ["7000", "https://10.77.0.99:7000/"]) {
       const master = start("jobmanager", "-D", `masterd.jobmanager.ready=${check}`);
-      await master.waitForLine((line) => line.includes("leader address published"));
+      await master.waitForLine("leader address published");
       signalProcess(childrenWithArgument(master.pid, "jobmanager")[0]!, "SIGTERM");
       await until(() => descendants(master.pid), ({ length }) => length === 0);
     }

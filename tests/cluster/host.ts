@@ -1,7 +1,7 @@
 import { TEST_TIMEOUT_MS } from "../support/test_timeout.ts";
-import { TestProcess } from "../support/process.ts";
+import { signalProcess, TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
-import { argumentsOf, descendants, isGone, signalProcess } from "../faults/process_tree.ts";
+import { argumentsOf, descendants, isGone } from "../faults/process_tree.ts";
 import { type Identity, userName } from "./identities.ts";
 import { enter, output, success } from "./namespaces.ts";
 import { machinePaths } from "./machine_paths.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { childrenWithArgument, descendants, signalProcess } from "../faults/process_tree.ts";
-import type { TestProcess } from "../support/process.ts";
+import { childrenWithArgument, descendants } from "../faults/process_tree.ts";
+import { signalProcess, type TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
 import type { Host } from "./host.ts";
 import { install } from "./installation.ts";

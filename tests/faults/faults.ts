@@ -1,8 +1,8 @@
 import { delay } from "../../src/base/async/delay.ts";
 import type { ProxyMode, TcpProxy } from "../support/tcp_proxy.ts";
 import type { ZooKeeperServer } from "../support/zookeeper_server.ts";
+import { signalProcess } from "../support/process.ts";
 import type { Master } from "./master.ts";
-import { signalProcess } from "./process_tree.ts";
 
 /** A fault that can be injected and repaired. */
 export interface Fault {

@@ -1,10 +1,10 @@
 import { call } from "../../src/api/client/call.ts";
 import type { NodeStatus } from "../../src/api/status.ts";
-import { TestProcess } from "../support/process.ts";
+import { signalProcess, TestProcess } from "../support/process.ts";
 import type { ProxyMode, TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
 import type { RecorderClock } from "./recorder_clock.ts";
-import { childrenWithArgument, descendants, isGone, signalProcess } from "./process_tree.ts";
+import { childrenWithArgument, descendants, isGone } from "./process_tree.ts";
 
 const ANSWER_LIMIT_MS = 1000;
 

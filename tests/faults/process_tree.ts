@@ -9,15 +9,6 @@ export function childrenWithArgument(pid: number, word: string): number[] {
   return childrenOf(pid).filter((child) => argumentsOf(child).includes(word));
 }
 
-/** Sends a signal, and does nothing if the process has already exited. */
-export function signalProcess(pid: number, signal: Deno.Signal): void {
-  try {
-    Deno.kill(pid, signal);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-}
-
 /** Whether the process has exited and its parent has reaped it. */
 export function isGone(pid: number): boolean {
   return namesIn(`/proc/${pid}`).length === 0;

@@ -1,9 +1,9 @@
-import type { Codec } from "../../src/zookeeper/wire/codec.ts";
 import { OpCode } from "../../src/zookeeper/wire/constants.ts";
 import { JuteWriter } from "../../src/zookeeper/wire/jute_writer.ts";
 import { operations } from "../../src/zookeeper/wire/operations.ts";
 import { connectFrame } from "../support/raw_zookeeper.ts";
 import type { RandomSource } from "../unit/election/random_source.ts";
+import { encode } from "../unit/zookeeper/wire/bytes.ts";
 
 const TEXTS = [
   "/",
@@ -132,29 +132,23 @@ function honestBodies(): Uint8Array[] {
   const creation = { path: "/a", data, acl: ACL, flags: 0 };
   const watches = { relativeZxid: 1n, data: ["/a"], exist: ["/b"], child: ["/"] };
   return [
-    encoded(operations.create.request, creation),
-    encoded(operations.createTTL.request, { ...creation, flags: 5, ttlMs: 10n }),
-    encoded(operations.delete.request, { path: "/a", version: -1 }),
-    encoded(operations.setData.request, { path: "/a", data, version: -1 }),
-    encoded(operations.setACL.request, { path: "/a", acl: [...ACL, ...ACL], version: -1 }),
-    encoded(operations.getData.request, { path: "/a", watch: true }),
-    encoded(operations.setWatches.request, watches),
-    encoded(operations.setWatches2.request, {
+    encode(operations.create.request, creation),
+    encode(operations.createTTL.request, { ...creation, flags: 5, ttlMs: 10n }),
+    encode(operations.delete.request, { path: "/a", version: -1 }),
+    encode(operations.setData.request, { path: "/a", data, version: -1 }),
+    encode(operations.setACL.request, { path: "/a", acl: [...ACL, ...ACL], version: -1 }),
+    encode(operations.getData.request, { path: "/a", watch: true }),
+    encode(operations.setWatches.request, watches),
+    encode(operations.setWatches2.request, {
       ...watches,
       persistent: ["/a"],
       persistentRecursive: ["/b", "/c"],
     }),
-    encoded(operations.multi.request, [
+    encode(operations.multi.request, [
       { operation: "create", body: creation },
       { operation: "check", body: { path: "/a", version: 0 } },
       { operation: "delete", body: { path: "/a", version: -1 } },
     ]),
-    encoded(operations.auth.request, { type: 0, scheme: "digest", credentials: data }),
+    encode(operations.auth.request, { type: 0, scheme: "digest", credentials: data }),
   ];
-}
-
-function encoded<T>(codec: Codec<T>, value: T): Uint8Array {
-  const writer = new JuteWriter();
-  codec.write(writer, value);
-  return writer.finishPayload().slice();
 }

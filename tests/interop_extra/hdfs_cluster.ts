@@ -52,7 +52,7 @@ export class HdfsCluster implements AsyncDisposable {
   /** Sends a command, and waits until it is executed. */
   async order(words: string): Promise<void> {
     const from = this.#process.lines.length;
-    const done = this.#process.waitForLine((line) => /^(ok|failed) /.test(line), {
+    const done = this.#process.waitForLine(/^(ok|failed) /, {
       from,
       limitMs: 60_000,
     });

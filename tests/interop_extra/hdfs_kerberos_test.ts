@@ -68,7 +68,7 @@ security.kerberos.login.keytab: ${login.keytab}
 security.kerberos.krb5-conf.path: ${login.krb5Conf}
 `);
   const leader = cluster.master(cluster.ports[0]);
-  await leader.waitForLine((line) => line.includes("leader address published"));
+  await leader.waitForLine("leader address published");
   const state = await cluster.caller(cluster.ports[0]);
   let writes = 0;
   for (const activeNameNode of [0, 1, 0]) {

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { createLogger } from "../../src/base/log/logger.ts";
 import { HadoopConfiguration } from "../../src/state/storage/hdfs/hadoop_configuration.ts";
 import { DataNodes } from "../../src/state/storage/hdfs/data_nodes.ts";
@@ -11,6 +10,8 @@ import { WebHdfs } from "../../src/state/storage/hdfs/webhdfs.ts";
 import type { HdfsOptions, StorageLocation } from "../../src/state/storage/options.ts";
 import { until } from "../support/until.ts";
 import { failureOf, pieces, whole } from "../integration/storage/hdfs_directory.ts";
+import { digestOf, pieces as words, textOf } from "../unit/state/storage/contents.ts";
+import { checkStorageContract } from "../support/storage_contract.ts";
 import { HdfsCluster } from "./hdfs_cluster.ts";
 
 const MEGABYTE = 1_048_576;
@@ -30,7 +31,7 @@ Deno.test.afterAll(async () => {
  * Defines a test without Deno's resource checks, because the output of the cluster is read across
  * tests.
  */
-function fact(name: string, act: () => Promise<void>): void {
+function fact(name: string, act: (t: Deno.TestContext) => Promise<void>): void {
   Deno.test({ name, fn: act, sanitizeOps: false });
 }
 
@@ -58,40 +59,9 @@ function newName(directory = "state-1"): string {
   return `${directory}/blob.${crypto.randomUUID()}`;
 }
 
-async function text(content: AsyncIterable<Uint8Array>): Promise<string> {
-  return new TextDecoder().decode(await whole(content));
-}
-
-async function* words(content: string): AsyncGenerator<Uint8Array, void, void> {
-  yield await Promise.resolve(new TextEncoder().encode(content));
-}
-
-async function digestOf(content: AsyncIterable<Uint8Array>): Promise<string> {
-  const hash = createHash("sha256");
-  for await (const piece of content) hash.update(piece);
-  return hash.digest("hex");
-}
-
-fact("blobs can be written, read, listed and deleted, and directories are created", async () => {
+fact("the storage keeps the contract", async (t) => {
   await using storage = await open();
-  const name = newName("state-first");
-  assert.deepEqual(await Array.fromAsync(storage.list("state-first", { signal })), []);
-  await storage.write(name, pieces(100_000), { signal });
-  assert.deepEqual(await whole(storage.read(name, { signal })), await whole(pieces(100_000)));
-  assert.deepEqual(await Array.fromAsync(storage.list("state-first", { signal })), [
-    { name: name.split("/")[1], length: 100_000 },
-  ]);
-  await storage.delete(name, { signal });
-  await storage.delete(name, { signal });
-  await failureOf(whole(storage.read(name, { signal })), "not-found");
-  assert.deepEqual(await Array.fromAsync(storage.list("state-first", { signal })), []);
-});
-
-fact("an empty blob can be written and read", async () => {
-  await using storage = await open();
-  const name = newName();
-  await storage.write(name, pieces(0), { signal });
-  assert.equal(await text(storage.read(name, { signal })), "");
+  await checkStorageContract(t, storage);
 });
 
 fact("every form of the URL leads to the same directory", async () => {
@@ -104,24 +74,8 @@ fact("every form of the URL leads to the same directory", async () => {
   const authorities = ["hdfs://minidfs-ns", `hdfs://${rpc}`, `webhdfs://${http}`];
   for (const authority of authorities) {
     await using other = await open({ url: `${authority}/flink/recovery` });
-    assert.equal(await text(other.read(name, { signal })), "same");
+    assert.equal(await textOf(other.read(name, { signal })), "same");
   }
-});
-
-fact("exactly one of many concurrent writers of a name succeeds", async () => {
-  await using storage = await open();
-  const name = newName();
-  const writes = Array.from(
-    { length: 8 },
-    (_, index) => storage.write(name, words(`writer ${index}`), { signal }).then(() => index),
-  );
-  const results = await Promise.allSettled(writes);
-  const winners = results.flatMap((result) => result.status === "fulfilled" ? [result.value] : []);
-  assert.equal(winners.length, 1);
-  for (const write of writes) {
-    if (write !== writes[winners[0]!]) await failureOf(write, "exists");
-  }
-  assert.equal(await text(storage.read(name, { signal })), `writer ${winners[0]}`);
 });
 
 fact("100 MiB are written and read back unchanged", async () => {
@@ -161,7 +115,7 @@ fact(
     }
     stop.abort();
     await writers;
-    for (const name of written) assert.equal(await text(storage.read(name, { signal })), name);
+    for (const name of written) assert.equal(await textOf(storage.read(name, { signal })), name);
   },
 );
 
@@ -172,7 +126,7 @@ fact("a name node that is gone is skipped", async () => {
   await cluster.order("stop-name-node 0");
   try {
     await storage.write(name, words("second"), { signal });
-    assert.equal(await text(storage.read(name, { signal })), "second");
+    assert.equal(await textOf(storage.read(name, { signal })), "second");
   } finally {
     await cluster.order("start-name-node 0");
   }
@@ -201,8 +155,8 @@ fact(
     try {
       const name = newName();
       await storage.write(name, words("alive"), { signal });
-      assert.equal(await text(storage.read(name, { signal })), "alive");
-      const reads = names.map((name) => text(storage.read(name, { signal })));
+      assert.equal(await textOf(storage.read(name, { signal })), "alive");
+      const reads = names.map((name) => textOf(storage.read(name, { signal })));
       const results = await Promise.allSettled(reads);
       const lost = reads.filter((_, index) => results[index]!.status === "rejected");
       assert.ok(lost.length > 0 && lost.length < names.length);
@@ -221,7 +175,7 @@ fact("safe mode is reported as read-only", async () => {
   try {
     await failureOf(storage.write(newName(), words("x"), { signal }), "read-only");
     await failureOf(storage.delete(name, { signal }), "read-only");
-    assert.equal(await text(storage.read(name, { signal })), "before");
+    assert.equal(await textOf(storage.read(name, { signal })), "before");
   } finally {
     await cluster.order("safe-mode LEAVE");
   }

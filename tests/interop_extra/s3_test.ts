@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { createHash } from "node:crypto";
 import { createLogger } from "../../src/base/log/logger.ts";
 import type { S3Options } from "../../src/state/storage/options.ts";
 import { openS3Storage, type S3Storage } from "../../src/state/storage/s3/s3_storage.ts";
 import type { Bytes } from "../../src/state/storage/storage.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
-import { manyPieces, pieces, textOf } from "../unit/state/storage/contents.ts";
+import { digestOf, listed, manyPieces, pieces, textOf } from "../unit/state/storage/contents.ts";
+import { checkStorageContract } from "../support/storage_contract.ts";
 import { RealS3 } from "./s3_program.ts";
 
 const MIB = 1024 * 1024;
@@ -25,7 +25,7 @@ Deno.test.afterAll(async () => {
  * Defines a test without Deno's resource checks, because the output of the server is read across
  * tests.
  */
-function fact(name: string, act: () => Promise<void>): void {
+function fact(name: string, act: (t: Deno.TestContext) => Promise<void>): void {
   Deno.test({ name, fn: act, sanitizeOps: false });
 }
 
@@ -45,32 +45,9 @@ function newDirectory(): string {
   return `state-${crypto.randomUUID()}`;
 }
 
-async function listed(storage: S3Storage, directory: string): Promise<string[]> {
-  const blobs = await Array.fromAsync(storage.list(directory, { signal }));
-  return blobs.map(({ name, length }) => `${name} ${length}`).sort();
-}
-
-async function digestOf(content: Bytes): Promise<string> {
-  const hash = createHash("sha256");
-  for await (const piece of content) hash.update(piece);
-  return hash.digest("hex");
-}
-
-fact("blobs are written, read, listed and deleted", async () => {
+fact("the storage keeps the contract", async (t) => {
   await using storage = open();
-  const directory = newDirectory();
-  assert.deepEqual(await listed(storage, directory), []);
-  await storage.write(`${directory}/job.1~2`, pieces("one", "two"), { signal });
-  await storage.write(`${directory}/empty`, pieces(), { signal });
-  assert.deepEqual(await listed(storage, directory), ["empty 0", "job.1~2 6"]);
-  assert.equal(await textOf(storage.read(`${directory}/job.1~2`, { signal })), "onetwo");
-  assert.equal(await textOf(storage.read(`${directory}/empty`, { signal })), "");
-  for (const name of ["job.1~2", "job.1~2", "empty"]) {
-    await storage.delete(`${directory}/${name}`, { signal });
-  }
-  assert.deepEqual(await listed(storage, directory), []);
-  const gone = storage.read(`${directory}/empty`, { signal });
-  await assert.rejects(textOf(gone), { kind: "not-found" });
+  await checkStorageContract(t, storage);
 });
 
 fact("an existing name is rejected, for short and long blobs", async () => {
@@ -80,19 +57,6 @@ fact("an existing name is rejected, for short and long blobs", async () => {
   await assert.rejects(storage.write(name, pieces("second"), { signal }), { kind: "exists" });
   await assert.rejects(storage.write(name, manyPieces(9, MIB), { signal }), { kind: "exists" });
   assert.equal(await textOf(storage.read(name, { signal })), "first");
-});
-
-fact("exactly one of many concurrent writers of a name succeeds", async () => {
-  await using storage = open();
-  const name = `${newDirectory()}/job`;
-  const writers = Array.from(
-    { length: 8 },
-    (_, index) => storage.write(name, pieces(`writer ${index}`), { signal }),
-  );
-  const results = await Promise.allSettled(writers);
-  const winners = results.flatMap(({ status }, index) => status === "fulfilled" ? [index] : []);
-  assert.equal(winners.length, 1);
-  assert.equal(await textOf(storage.read(name, { signal })), `writer ${winners[0]}`);
 });
 
 fact("a long blob is uploaded in parts, even if a connection breaks", async () => {

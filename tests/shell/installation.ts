@@ -3,6 +3,7 @@ import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
+import { signalProcess } from "../support/process.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
 const fixtures = join(import.meta.dirname!, "fixtures");
@@ -215,11 +216,7 @@ export async function isAlive(pid: number): Promise<boolean> {
 
 /** Kills a process and waits until it is gone, which takes longer on a busy machine. */
 export async function crash(pid: number): Promise<void> {
-  try {
-    Deno.kill(pid, "SIGKILL");
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
+  signalProcess(pid, "SIGKILL");
   await until(() => isAlive(pid), (alive) => !alive);
 }
 

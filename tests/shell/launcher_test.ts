@@ -112,12 +112,12 @@ Deno.test("the launcher", async ({ step }) => {
       args: ["jobmanager", "--host", "localhost", "--webui-port", `${freePort()}`],
       env: { MASTERD_HOME: home },
     });
-    await master.waitForLine((line) => line.includes("master bound"));
+    await master.waitForLine("master bound");
     await sleep(DEBUGGER_DELAY_MS);
     master.signal("SIGUSR1");
     for (const signal of ["SIGHUP", "SIGUSR2"] as const) {
       master.signal(signal);
-      await master.waitForLine((line) => line.includes(`signal=${signal}`));
+      await master.waitForLine(`signal=${signal}`);
     }
     master.signal("SIGTERM");
     assert.equal((await master.ends()).code, 0);

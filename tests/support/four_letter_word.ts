@@ -1,4 +1,5 @@
 import { TEST_TIMEOUT_MS } from "./test_timeout.ts";
+import { close } from "./ports.ts";
 
 /** Sends one of ZooKeeper's four letter words and returns the answer; fails after `limitMs`. */
 export async function fourLetterWord(
@@ -23,10 +24,3 @@ export async function fourLetterWord(
 }
 
 // The stream may already have closed the connection.
-function close(connection: Deno.Conn): void {
-  try {
-    connection.close();
-  } catch (error) {
-    if (!(error instanceof Deno.errors.BadResource)) throw error;
-  }
-}

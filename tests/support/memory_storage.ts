@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { abortable, aborted } from "../../src/base/async/abortable.ts";
 import { StorageError, type StorageErrorKind } from "../../src/state/storage/errors.ts";
 import type { BlobInfo, Bytes, Storage } from "../../src/state/storage/storage.ts";
@@ -127,11 +128,5 @@ async function collect(content: Bytes, signal: AbortSignal): Promise<Uint8Array>
     signal.throwIfAborted();
     pieces.push(piece);
   }
-  const all = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    all.set(piece, at);
-    at += piece.length;
-  }
-  return all;
+  return new Uint8Array(Buffer.concat(pieces));
 }

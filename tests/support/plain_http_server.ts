@@ -1,4 +1,5 @@
-import { freePort, listenAgain } from "./ports.ts";
+import { close, freePort, listenAgain } from "./ports.ts";
+import { Buffer } from "node:buffer";
 
 /** A request whose body is read on demand. */
 export interface PlainRequest {
@@ -234,19 +235,5 @@ async function writeAll(connection: Deno.Conn, content: Uint8Array | string): Pr
 }
 
 function joined(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const all = new Uint8Array(pieces.reduce((length, piece) => length + piece.length, 0));
-  let at = 0;
-  for (const piece of pieces) {
-    all.set(piece, at);
-    at += piece.length;
-  }
-  return all;
-}
-
-function close(connection: Deno.Conn): void {
-  try {
-    connection.close();
-  } catch (error) {
-    if (!(error instanceof Deno.errors.BadResource)) throw error;
-  }
+  return new Uint8Array(Buffer.concat(pieces));
 }

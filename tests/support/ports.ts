@@ -103,3 +103,11 @@ function table(family: string): string {
     throw error;
   }
 }
+
+export function close(connection: Deno.Conn): void {
+  try {
+    connection.close();
+  } catch (error) {
+    if (!(error instanceof Deno.errors.BadResource)) throw error;
+  }
+}

@@ -84,6 +84,14 @@ export class TestProcess implements AsyncDisposable {
     }
   }
 
+  /** Waits until the process exits, and returns its lines by stream. */
+  async output(): Promise<{ code: number; out: string[]; errors: string[] }> {
+    const { code } = await this.ends();
+    const linesOf = (stream: ProcessLine["from"]) =>
+      this.#lines.filter(({ from }) => from === stream).map(({ text }) => text);
+    return { code, out: linesOf("stdout"), errors: linesOf("stderr") };
+  }
+
   /** Writes a line to the standard input of the process. */
   async writeLine(text: string): Promise<void> {
     await this.#input.write(new TextEncoder().encode(`${text}\n`));
@@ -94,10 +102,14 @@ export class TestProcess implements AsyncDisposable {
    * Rejects if the process exits first or the timeout (by default `TEST_TIMEOUT_MS`) passes.
    */
   waitForLine(
-    matches: (text: string) => boolean,
+    expected: string | RegExp | ((text: string) => boolean),
     options: { from?: number; limitMs?: number } = {},
   ): Promise<ProcessLine> {
     const { from = 0, limitMs = TEST_TIMEOUT_MS } = options;
+    const matches = (text: string) => {
+      if (typeof expected === "string") return text.includes(expected);
+      return expected instanceof RegExp ? expected.test(text) : expected(text);
+    };
     const present = this.#lines.slice(from).find((line) => matches(line.text));
     if (present) return Promise.resolve(present);
     return new Promise((resolve, reject) => {
@@ -117,11 +129,7 @@ export class TestProcess implements AsyncDisposable {
 
   /** Sends a signal; does nothing if the process has already exited. */
   signal(signal: Deno.Signal): void {
-    try {
-      Deno.kill(this.pid, signal);
-    } catch (error) {
-      if (!(error instanceof Deno.errors.NotFound)) throw error;
-    }
+    signalProcess(this.pid, signal);
   }
 
   /** Stops the process with SIGTERM, or with SIGKILL if that takes too long. */
@@ -172,5 +180,14 @@ export class TestProcess implements AsyncDisposable {
     return new Error(
       `${this.#name} did not write the awaited line ${when}; it wrote:\n${this.text}`,
     );
+  }
+}
+
+/** Sends a signal, and does nothing if the process has already exited. */
+export function signalProcess(pid: number, signal: Deno.Signal): void {
+  try {
+    Deno.kill(pid, signal);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
 }

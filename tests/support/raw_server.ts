@@ -1,3 +1,5 @@
+import { close } from "./ports.ts";
+
 /** An accepted connection. */
 export interface Visit {
   /**
@@ -100,12 +102,4 @@ function visitOf(connection: Deno.Conn): Visit {
       close(connection);
     },
   };
-}
-
-function close(connection: Deno.Conn): void {
-  try {
-    connection.close();
-  } catch (error) {
-    if (!(error instanceof Deno.errors.BadResource)) throw error;
-  }
 }

@@ -1,6 +1,6 @@
 import { delay } from "../../src/base/async/delay.ts";
 import { LatestValue } from "../../src/base/async/latest_value.ts";
-import { freePort, listenAgain } from "./ports.ts";
+import { close, freePort, listenAgain } from "./ports.ts";
 
 /**
  * How the proxy handles data and new connections. Delayed data is delivered when the mode allows it
@@ -184,12 +184,4 @@ function passes(mode: ProxyMode, direction: Direction): boolean {
 async function writeAll(connection: Deno.Conn, bytes: Uint8Array): Promise<void> {
   let written = 0;
   while (written < bytes.length) written += await connection.write(bytes.subarray(written));
-}
-
-function close(connection: Deno.Conn): void {
-  try {
-    connection.close();
-  } catch (error) {
-    if (!(error instanceof Deno.errors.BadResource)) throw error;
-  }
 }

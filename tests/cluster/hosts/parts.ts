@@ -99,7 +99,7 @@ function runUnderLoad(cluster: InitCluster, durationMs: number): Promise<Observa
 /** Starts keepalived on hosts 4 to 6. Returns a function that measures the loss of the host with its address. */
 export async function keepalivedLoss(network: Network): Promise<() => Promise<Observation>> {
   const hosts = network.hosts.slice(3);
-  await startScript(hosts[0]!, "shared_state.ts").waitForLine((line) => line.includes("Listening"));
+  await startScript(hosts[0]!, "shared_state.ts").waitForLine("Listening");
   const system = await startKeepalived(hosts, `http://${hosts[0]!.addresses[0]}:7100`);
   const witnesses = hosts.map((host) => startScript(host, "witness.ts", ...system.ips));
   const report = async () => (await Promise.all(witnesses.map((one) => ask<Period>(one)))).flat();

@@ -89,7 +89,7 @@ async function startAll(
   options: { standby: string; startS: number },
 ): Promise<Observed> {
   const operator = network.host(7);
-  await startScript(operator, "shared_state.ts").waitForLine((line) => line.includes("Listening"));
+  await startScript(operator, "shared_state.ts").waitForLine("Listening");
   const masterd = await startMasterd(network, {
     ...options,
     hosts: network.hosts.slice(0, 3),
@@ -107,7 +107,7 @@ async function startAll(
     "--listen",
     "7001",
   )
-    .waitForLine((line) => line.includes("forwarding to the leader"));
+    .waitForLine("forwarding to the leader");
   const [four, six] = masterd.ips;
   const addresses = [
     "127.0.0.1:7001",

@@ -1,10 +1,10 @@
 /** The example queue on three hosts, under masterd and under keepalived, and the faults of both. */
-import { signalProcess } from "../../faults/process_tree.ts";
 import { until } from "../../support/until.ts";
 import { Cluster } from "../cluster.ts";
 import type { Host } from "../host.ts";
 import { quoted } from "../installation.ts";
 import type { Network } from "../network.ts";
+import { signalProcess } from "../../support/process.ts";
 
 export const FAULTS = ["kill", "switchover", "partition", "freeze", "zookeeper"] as const;
 export type Fault = typeof FAULTS[number];

@@ -41,7 +41,7 @@ rest.bind-address: localhost
     "conf/masters": `localhost:${port}\n`,
   });
   const process = home.start("jobmanager", "--host", "localhost", "--webui-port", String(port));
-  await process.waitForLine((line) => line.includes("leader address published"));
+  await process.waitForLine("leader address published");
   return { home, process, address: `http://localhost:${port}` };
 }
 

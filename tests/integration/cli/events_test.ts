@@ -1,27 +1,25 @@
 import assert from "node:assert/strict";
+import { PUBLISHED } from "../daemon/masterd_home.ts";
 import { StatusCluster } from "./status_cluster.ts";
-
-const PUBLISHED = (line: string) => line.includes("leader address published");
 
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
   await using cluster = await StatusCluster.create({
     conf: "masterd.zookeeper.tick-time: 500 ms\n",
   });
   const [first, second] = cluster.names;
-  const leader = cluster.master(cluster.ports[0]);
-  await leader.waitForLine(PUBLISHED);
+  const leader = await cluster.leader(cluster.ports[0]);
   const standby = cluster.master(cluster.ports[1]);
   const follower = cluster.home.start("events", "--follow");
   const documents = cluster.home.start("events", "-f", "--json", second);
   await follower.waitForLine((line) => line.endsWith(`following ${first}`));
-  await follower.waitForLine((line) => / role {8}leads /.test(line));
-  await documents.waitForLine((line) => line.includes(`"message":"${first} leads"`));
+  await follower.waitForLine(/ role {8}leads /);
+  await documents.waitForLine(`"message":"${first} leads"`);
 
   await leader.kill();
   await standby.waitForLine(PUBLISHED);
   await follower.waitForLine((line) => line.endsWith(`following ${second}`));
-  await follower.waitForLine((line) => line.includes(`  ${second} leads  `));
-  const own = await documents.waitForLine((line) => line.includes(`"message":"${second} leads"`));
+  await follower.waitForLine(`  ${second} leads  `);
+  const own = await documents.waitForLine(`"message":"${second} leads"`);
   const { kind, leader: name, id } = JSON.parse(own.text);
   assert.deepEqual([kind, name], ["leader", second]);
   assert.match(id, /^[0-9a-f]{8}\.\d+$/);

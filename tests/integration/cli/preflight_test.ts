@@ -2,23 +2,18 @@ import assert from "node:assert/strict";
 import { connect } from "zookeeper";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { clusterConf, MasterdHome } from "../daemon/masterd_home.ts";
 
 const PUBLISHED = (line: string) => line.includes("leader address published");
 
 /** Creates an installation with one master; each line of `conf` replaces or adds a setting. */
 async function createHome(quorum: string, conf: string, files: Record<string, string> = {}) {
   const port = freePort();
-  const home = await MasterdHome.create({
-    "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${quorum}
-high-availability.zookeeper.client.session-timeout: 4 s
-high-availability.cluster-id: /test
-high-availability.storageDir: state
+  const settings = `high-availability.cluster-id: /test
 masterd.zookeeper.tick-time: 500 ms
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${conf}`,
+${conf}`;
+  const home = await MasterdHome.create({
+    "conf/flink-conf.yaml": clusterConf(quorum, "4 s", settings),
     "conf/masters": `localhost:${port}\n`,
     "conf/workers": "localhost\n",
     ...files,
@@ -35,8 +30,8 @@ Deno.test("check-config --online and the master's log report a missing chroot", 
   const { home, master } = await createHome(`${server.address}/apps/one`, "");
   await using _ = home;
   const running = master();
-  await running.waitForLine((line) =>
-    /configuration problem.*the path \/apps\/one does not exist in ZooKeeper/.test(line)
+  await running.waitForLine(
+    /configuration problem.*the path \/apps\/one does not exist in ZooKeeper/,
   );
   assert.ok(!running.lines.some(({ text }) => PUBLISHED(text)));
   assert.equal((await checkConfig(home)).code, 0);
@@ -61,7 +56,7 @@ Deno.test("check-config --online and the master's log report a different tick ti
   await using _ = home;
   const received =
     /tickTime of 1000 ms, .* with 500 ms: .*write masterd\.zookeeper\.tick-time: 1000 ms/;
-  await master().waitForLine((line) => received.test(line));
+  await master().waitForLine(received);
   const { code, text } = await checkConfig(home, "--online");
   assert.equal(code, 0);
   assert.match(text, received);
@@ -106,8 +101,8 @@ Deno.test("check-config rejects a command that no leader can run", async () => {
   );
   await using _ = home;
   const running = master();
-  await running.waitForLine((line) => /configuration problem.*cannot run bin\/serve/.test(line));
-  await running.waitForLine((line) => /cannot be started/.test(line));
+  await running.waitForLine(/configuration problem.*cannot run bin\/serve/);
+  await running.waitForLine(/cannot be started/);
   const missing = await checkConfig(home);
   assert.equal(missing.code, 78);
   assert.match(

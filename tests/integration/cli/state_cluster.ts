@@ -2,8 +2,8 @@ import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { fromFileUrl, main, permissions } from "../daemon/source_tree.ts";
+import { clusterConf, MasterdHome } from "../daemon/masterd_home.ts";
+import { SOURCE_PROGRAM } from "../../faults/program.ts";
 
 /** The result of a command. */
 export interface Run {
@@ -30,15 +30,7 @@ export class StateCluster implements AsyncDisposable {
     const server = await ZooKeeperServer.start({ tickTimeMs: 500 });
     const ports = freePorts(2);
     const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: 5 s
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: state
-env.pid.dir: run
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${conf}`,
+      "conf/flink-conf.yaml": clusterConf(server.address, "5 s", conf),
       "conf/masters": ports.map((port) => `localhost:${port}\n`).join(""),
     });
     return new StateCluster(server, home, ports);
@@ -64,7 +56,7 @@ ${conf}`,
   /** Starts a master and waits until it leads. */
   async leader(index: 0 | 1 = 0): Promise<TestProcess> {
     const master = this.master(index);
-    await master.waitForLine((line) => line.includes("leader address published"));
+    await master.waitForLine("leader address published");
     return master;
   }
 
@@ -79,11 +71,7 @@ ${conf}`,
   /** Starts `masterd state` with these arguments. */
   start(words: readonly string[]): RunningCommand {
     const child = new Deno.Command("setpriv", {
-      args: [
-        ...["--pdeathsig", "KILL", "--", Deno.execPath()],
-        ...["run", "--quiet", "--no-prompt", ...permissions, fromFileUrl(main)],
-        ...["state", ...words],
-      ],
+      args: ["--pdeathsig", "KILL", "--", ...SOURCE_PROGRAM, "state", ...words],
       cwd: this.home.homeDir,
       env: { MASTERD_HOME: this.home.homeDir },
       stdin: "piped",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
+import { memoryOf } from "../process/processes.ts";
 import { StateCluster } from "./state_cluster.ts";
 
 Deno.test("the command line can store, list, read and delete an entry", async () => {
@@ -59,7 +60,7 @@ Deno.test("a put to a frozen leader reports, once another leads, that nothing wa
   await using cluster = await StateCluster.create();
   const leader = await cluster.leader();
   const standby = cluster.master(1);
-  await standby.waitForLine((line) => line.includes("web UI"));
+  await standby.waitForLine("web UI");
   await cluster.state(["put", "a"], "before");
   // The put must start before the leader freezes; a later one might find the next leader.
   const { input, ended } = cluster.start(["put", "a"]);
@@ -135,7 +136,7 @@ Deno.test("large contents are streamed with little memory", async () => {
   const { child, input, ended } = cluster.start(["put", "a", "--json"]);
   const chunk = crypto.getRandomValues(new Uint8Array(64 * 1024));
   for (let left = 200 * 16; left > 0; left--) await input.write(chunk);
-  const peakBytes = await memoryPeak(child.pid);
+  const peakBytes = await memoryOf(child.pid, "VmHWM");
   await input.close();
   const { code, out, errors } = await ended;
   assert.equal(code, 0, errors);
@@ -143,12 +144,6 @@ Deno.test("large contents are streamed with little memory", async () => {
   // The runtime needs about 75 MiB; buffering the content would add 200 MiB.
   assert.ok(peakBytes < 200 * 1024 * 1024, `${peakBytes} bytes`);
 });
-
-/** Returns the peak memory of a process. */
-async function memoryPeak(pid: number): Promise<number> {
-  const status = await Deno.readTextFile(`/proc/${pid}/status`);
-  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)![1]) * 1024;
-}
 
 Deno.test("the cluster token gives access where the leadership token cannot be read", async () => {
   await using cluster = await StateCluster.create("masterd.token-file: token\n");

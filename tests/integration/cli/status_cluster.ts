@@ -4,7 +4,8 @@ import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { clusterConf, MasterdHome } from "../daemon/masterd_home.ts";
+import { LocalCluster } from "../daemon/local_cluster.ts";
 
 /** The result of `masterd status`. */
 export interface StatusRun {
@@ -32,11 +33,7 @@ export interface StatusJson {
 }
 
 /** A ZooKeeper server and a cluster of up to two masters and a worker. */
-export class StatusCluster implements AsyncDisposable {
-  readonly server: ZooKeeperServer;
-  readonly home: MasterdHome;
-  readonly ports: readonly [number, number];
-
+export class StatusCluster extends LocalCluster {
   static async create(
     options: {
       conf?: string;
@@ -49,33 +46,20 @@ export class StatusCluster implements AsyncDisposable {
     const ports = freePorts(2) as [number, number];
     const masters = options.masters?.(ports) ??
       ports.map((port) => `localhost:${port}\n`).join("");
-    const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: ${options.sessionTimeout ?? "5 s"}
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: state
-env.pid.dir: run
-heartbeat.interval: 100 ms
+    const settings = `heartbeat.interval: 100 ms
 heartbeat.timeout: 1 s
 cluster.registration.error-delay: 50 ms
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${options.conf ?? ""}`,
+${options.conf ?? ""}`;
+    const home = await MasterdHome.create({
+      "conf/flink-conf.yaml": clusterConf(
+        server.address,
+        options.sessionTimeout ?? "5 s",
+        settings,
+      ),
       "conf/masters": masters,
       "conf/workers": "localhost\n",
     });
     return new StatusCluster(server, home, ports);
-  }
-
-  private constructor(
-    server: ZooKeeperServer,
-    home: MasterdHome,
-    ports: readonly [number, number],
-  ) {
-    this.server = server;
-    this.home = home;
-    this.ports = ports;
   }
 
   /** Names of the masters, such as `localhost:8081`. */
@@ -84,18 +68,13 @@ ${options.conf ?? ""}`,
     return [`localhost:${first}`, `localhost:${second}`];
   }
 
-  master(port: number): TestProcess {
-    return this.home.start("jobmanager", "--host", "localhost", "--webui-port", String(port));
-  }
-
   worker(): TestProcess {
     return this.home.start("taskmanager");
   }
 
   /** Starts all daemons; the first master leads, and the second is its standby. */
   async start(): Promise<{ leader: TestProcess; standby: TestProcess; worker: TestProcess }> {
-    const leader = this.master(this.ports[0]);
-    await leader.waitForLine((line) => line.includes("leader address published"));
+    const leader = await this.leader(this.ports[0]);
     const standby = this.master(this.ports[1]);
     const worker = this.worker();
     const isQueued = ({ masters }: ClusterDocument) =>
@@ -115,22 +94,13 @@ ${options.conf ?? ""}`,
     return this.home.start("status", ...args);
   }
 
-  async status(...args: string[]): Promise<StatusRun> {
-    const process = this.begin(...args);
-    const { code } = await process.ends();
-    const from = (stream: "stdout" | "stderr") =>
-      process.lines.filter((line) => line.from === stream).map(({ text }) => text);
-    return { code, out: from("stdout"), errors: from("stderr") };
+  status(...args: string[]): Promise<StatusRun> {
+    return this.begin(...args).output();
   }
 
   async json(...args: string[]): Promise<StatusJson & { code: number }> {
     const { code, out, errors } = await this.status("--json", ...args);
     if (out.length !== 1) throw new Error(`No JSON: ${[...out, ...errors].join("\n")}`);
     return { code, ...JSON.parse(out[0]!) };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.home[Symbol.asyncDispose]();
-    await this.server[Symbol.asyncDispose]();
   }
 }

@@ -94,7 +94,7 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
   }
   const [name] = cluster.names;
   cluster.worker();
-  await cluster.master(cluster.ports[0]).waitForLine((line) => line.includes("address published"));
+  await cluster.master(cluster.ports[0]).waitForLine("address published");
   await using zk = await connect(cluster.server.address, { signal: testTimeout() });
   const foreign = ["{", "null", '{"participant":7}', '{"participant":"-oProxyCommand=id:1"}'];
   for (const [index, text] of [...foreign, '{"participant":"localhost:1"}'].entries()) {
@@ -152,9 +152,9 @@ Deno.test("status --watch prints a line for each change until it is interrupted"
   await cluster.start();
   assert.equal((await cluster.status("--wait", "60")).code, 0);
   const watching = cluster.begin("--watch");
-  await watching.waitForLine((line) => line.includes(`${first} leads`));
+  await watching.waitForLine(`${first} leads`);
   assert.equal((await cluster.home.run("switchover")).code, 0);
-  await watching.waitForLine((line) => line.includes(`${second} leads`));
+  await watching.waitForLine(`${second} leads`);
   watching.signal("SIGINT");
   assert.equal((await watching.ends()).code, 130);
 });

@@ -7,12 +7,12 @@ import { EventReader } from "../../support/event_reader.ts";
 import { samples } from "../../support/prometheus_text.ts";
 import { until } from "../../support/until.ts";
 import { StatusCluster } from "../cli/status_cluster.ts";
+import { PUBLISHED } from "./masterd_home.ts";
 
 const CONF = "masterd.zookeeper.tick-time: 500 ms\n";
 /** Of StatusCluster. */
 const SESSION_TIMEOUT_MS = 5000;
 const HISTORY = "/flink/cluster_one/masterd/history";
-const PUBLISHED = (line: string) => line.includes("leader address published");
 const BOUND = (line: string) => line.includes("master bound");
 const signal = new AbortController().signal;
 
@@ -51,8 +51,7 @@ const causes = ({ history }: ClusterDocument) => history.map(({ cause }) => caus
 async function start(conf = CONF) {
   const cluster = await StatusCluster.create({ conf });
   const [first, second] = cluster.ports;
-  const leader = cluster.master(first);
-  await leader.waitForLine(PUBLISHED);
+  const leader = await cluster.leader(first);
   const standby = cluster.master(second);
   await standby.waitForLine(BOUND);
   await untilDocument(second, ({ history }) => history.length === 1);
@@ -151,7 +150,7 @@ Deno.test("an unreadable history is replaced, and one of another version is kept
   await zk.createPath(HISTORY, { signal });
   await zk.setData(HISTORY, new Uint8Array(1_000_000).fill(123), { signal });
   const one = cluster.master(first);
-  await one.waitForLine((line) => line.includes("the history is invalid and will be replaced"));
+  await one.waitForLine("the history is invalid and will be replaced");
   await untilDocument(first, (document) => causes(document).join() === "first");
   const other = new TextEncoder().encode('{"format":2}');
   await zk.setData(HISTORY, other, { signal });

@@ -23,7 +23,7 @@ function commandHome(script: string, conf = ""): Promise<MasterdHome> {
 }
 
 async function says(process: TestProcess, text: string): Promise<number> {
-  await process.waitForLine((line) => line.includes(text));
+  await process.waitForLine(text);
   return process.lines.findIndex((line) => line.text.includes(text));
 }
 

@@ -4,7 +4,6 @@ import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import type { TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
-import type { TestProcess } from "../../support/process.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "./masterd_home.ts";
@@ -18,9 +17,6 @@ masterd.${port}.tls.ca-file: ca.pem
 ).join("");
 const MUTUAL =
   `${FILES}security.ssl.enabled: true\nsecurity.ssl.rest.authentication-enabled: true\n`;
-
-const says = (process: TestProcess, text: string) =>
-  process.waitForLine((line) => line.includes(text));
 
 async function issue({ homeDir }: MasterdHome, days?: number): Promise<TlsClientSettings> {
   const issuer = await createAuthority(`${homeDir}/ca`);
@@ -51,7 +47,7 @@ Deno.test("masters, workers, the command and the command line work with client c
     return text;
   };
   const leader = cluster.master(one);
-  await says(leader, "leader address published");
+  await leader.waitForLine("leader address published");
   cluster.master(other);
   home.start("taskmanager");
   assert.match(await run("status", "--wait", "60"), /workers: 1 registered/);
@@ -82,7 +78,7 @@ Deno.test("masters, workers, the command and the command line work with client c
     }
   }
   for (const reason of ["unknown CA", "no certificate", "does not use TLS"]) {
-    await says(leader, reason);
+    await leader.waitForLine(reason);
   }
 
   await issue(home);
@@ -118,7 +114,7 @@ for (const isSecure of [false, true]) {
       "--webui-port",
       `${web}`,
     );
-    await says(master, "leader address published");
+    await master.waitForLine("leader address published");
     const status = async () => (await get(web, "/api/v1/status", tls)).body as NodeStatus;
     const { node, leader } = await status();
     let slowestMs = 0;

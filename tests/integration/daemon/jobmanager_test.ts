@@ -21,16 +21,12 @@ function factoryHome(
   });
 }
 
-function says(process: TestProcess, text: string) {
-  return process.waitForLine((line) => line.includes(text));
-}
-
 function get(port: number, path: string) {
   return call(`http://127.0.0.1:${port}${path}`, { method: "GET", signal });
 }
 
 async function publishedBy(home: MasterdHome, process: TestProcess) {
-  await says(process, LEADING);
+  await process.waitForLine(LEADING);
   return JSON.parse(await Deno.readTextFile(`${home.homeDir}/published-${process.pid}`));
 }
 
@@ -127,7 +123,7 @@ Deno.test("a master releases leadership on SIGTERM while its status returns 503,
     console.error("released, status " + answer.status + " " + (await answer.json()).role);`;
   await using home = await factoryHome("", { release, close: 'console.error("closed");' });
   const master = home.start("jobmanager", "--host", "localhost", "--webui-port", `${port}`);
-  await says(master, LEADING);
+  await master.waitForLine(LEADING);
   assert.equal((await get(port, "/leader")).status, 200);
   const { code } = await master.stop();
   assert.equal(code, 0);
@@ -139,7 +135,7 @@ Deno.test("a master releases leadership on SIGTERM while its status returns 503,
 Deno.test("SIGINT stops a master like SIGTERM", async () => {
   await using home = await factoryHome();
   const master = home.start("jobmanager");
-  await says(master, LEADING);
+  await master.waitForLine(LEADING);
   master.signal("SIGINT");
   assert.equal((await master.ends()).code, 0);
   assert.match(master.text, /leadership released/);
@@ -148,9 +144,9 @@ Deno.test("SIGINT stops a master like SIGTERM", async () => {
 Deno.test("a second signal stops a master immediately", async () => {
   await using home = await factoryHome("", { close: "await new Promise(() => {});" });
   const master = home.start("jobmanager");
-  await says(master, LEADING);
+  await master.waitForLine(LEADING);
   master.signal("SIGTERM");
-  await says(master, "leadership released");
+  await master.waitForLine("leadership released");
   master.signal("SIGTERM");
   assert.equal((await master.ends()).code, 143);
 });
@@ -159,7 +155,7 @@ Deno.test("cluster.services.shutdown-timeout limits a stop that hangs", async ()
   const conf = "cluster.services.shutdown-timeout: 200 ms\n";
   await using home = await factoryHome(conf, { close: "await new Promise(() => {});" });
   const master = home.start("jobmanager");
-  await says(master, LEADING);
+  await master.waitForLine(LEADING);
   assert.equal((await master.stop()).code, 2);
   assert.match(master.text, /shutdown timed out.*shutdownTimeoutMs=200/);
 });
@@ -182,7 +178,7 @@ Deno.test("the first signal after an unexpected error does not interrupt the gra
     console.error("closed");`;
   await using home = await factoryHome("", { publish, close });
   const master = home.start("jobmanager");
-  await says(master, "closing");
+  await master.waitForLine("closing");
   master.signal("SIGTERM");
   assert.equal((await master.ends()).code, 2);
   assert.match(master.text, /\nclosed/);
@@ -193,11 +189,11 @@ Deno.test("clients cannot use up a low limit of file descriptors", async () => {
   await using home = await factoryHome();
   const address = ["--host", "localhost", "--webui-port", `${port}`];
   const master = home.startWithOpenFiles(100, "jobmanager", ...address);
-  await says(master, LEADING);
+  await master.waitForLine(LEADING);
   using crowd = new DisposableStack();
   for (let count = 0; count < 200; count++) crowd.use(await Deno.connect({ port }));
   assert.equal((await get(port, "/leader")).status, 200);
-  await says(master, "too many connections");
+  await master.waitForLine("too many connections");
   assert.doesNotMatch(master.text, /open files/);
   assert.equal((await master.stop()).code, 0);
 });

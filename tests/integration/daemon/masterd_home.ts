@@ -1,12 +1,26 @@
-import { fromFileUrl, main, permissions } from "./source_tree.ts";
+import { SOURCE_PROGRAM } from "../../faults/program.ts";
 import { TestProcess } from "../../support/process.ts";
 
 /** `MASTERD_BIN` selects a built binary or launcher. */
 const BUILT = Deno.env.get("MASTERD_BIN");
-const COMMAND: readonly string[] = BUILT ? [BUILT] : [
-  Deno.execPath(),
-  ...["run", "--quiet", "--no-prompt", ...permissions, fromFileUrl(main)],
-];
+const COMMAND: readonly string[] = BUILT ? [BUILT] : SOURCE_PROGRAM;
+
+/** Part of the line that a master logs when it starts to lead. */
+export const PUBLISHED = "leader address published";
+
+/** The flink-conf.yaml of a cluster on this host, without the keys that `more` sets again. */
+export function clusterConf(quorum: string, sessionTimeout: string, more = ""): string {
+  const defaults = Object.entries({
+    "high-availability": "zookeeper",
+    "high-availability.zookeeper.quorum": quorum,
+    "high-availability.zookeeper.client.session-timeout": sessionTimeout,
+    "high-availability.cluster-id": "/cluster_one",
+    "high-availability.storageDir": "state",
+    "jobmanager.bind-host": "localhost",
+    "rest.bind-address": "localhost",
+  }).filter(([key]) => !`\n${more}`.includes(`\n${key}:`));
+  return defaults.map(([key, value]) => `${key}: ${value}\n`).join("") + more;
+}
 
 /** An installation directory in which daemons run as real processes. */
 export class MasterdHome implements AsyncDisposable {

@@ -16,8 +16,7 @@ const WAITS = (line: string) => line.includes("not taking over because failovers
 async function start() {
   // The lease must be longer than a restart of ZooKeeper, even on a busy machine.
   const cluster = await StatusCluster.create({ conf: CONF, sessionTimeout: "10 s" });
-  const leader = cluster.master(cluster.ports[0]);
-  await leader.waitForLine(PUBLISHED);
+  const leader = await cluster.leader(cluster.ports[0]);
   const standby = cluster.master(cluster.ports[1]);
   await until(
     () => cluster.status("--roles"),
@@ -111,7 +110,7 @@ Deno.test("the master that led at the pause leads again, although a standby is b
   assert.equal((await pause(cluster)).code, 0);
   await leader.kill();
   await standby.waitForLine(WAITS);
-  await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
+  await cluster.leader(cluster.ports[0]);
   assert.equal(published(standby, 0), false);
 });
 
@@ -125,7 +124,7 @@ Deno.test("masterd pause waits for a leader, and does nothing without one unless
   assert.deepEqual([none.code, none.outcome], [75, "no-leader"]);
   assert.equal((await cluster.home.run("resume")).text, "failovers are not paused");
   const pausing = cluster.home.start("pause", "--json");
-  await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
+  await cluster.leader(cluster.ports[0]);
   assert.equal((await pausing.ends()).code, 0, pausing.text);
   assert.equal((await cluster.home.run("resume")).code, 0);
   const forced = await pause(cluster, "--force", "-z", "/cluster_two");

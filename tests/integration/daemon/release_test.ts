@@ -12,6 +12,7 @@ import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
+import { isAlive } from "../process/processes.ts";
 import { MasterdHome } from "./masterd_home.ts";
 import { fromFileUrl } from "./source_tree.ts";
 
@@ -69,11 +70,6 @@ class TestDaemon implements AsyncDisposable {
     await this.holder.stop();
     await this.#stack.disposeAsync();
   }
-}
-
-async function isAlive(pid: number): Promise<boolean> {
-  const stat = await Deno.readTextFile(`/proc/${pid}/stat`).catch(() => "");
-  return stat !== "" && !/^[ZX]/.test(stat.slice(stat.lastIndexOf(")") + 2));
 }
 
 // An aborted wait for the lock ends shortly after its owner exits: see lockWithin().

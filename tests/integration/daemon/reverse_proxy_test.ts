@@ -69,7 +69,7 @@ masterd.rest.proxy.password-file: login
     const url = `http://localhost:${ports[1]}/api/v1/cluster`;
     return (await call(url, { method: "GET", signal: testTimeout() })).body as ClusterDocument;
   };
-  await start(0).waitForLine((line) => line.includes("leader address published"));
+  await start(0).waitForLine("leader address published");
   const standby = start(1);
 
   const status = await home.run("status", "--wait", "60");
@@ -79,7 +79,7 @@ masterd.rest.proxy.password-file: login
     masters.map(({ url }) => url),
     [0, 1].map((index) => `${origin}/node${index}.invalid/`),
   );
-  await home.start("events", "--follow").waitForLine((line) => /epoch/.test(line));
+  await home.start("events", "--follow").waitForLine(/epoch/);
   const refused = await home.run("status", "-Dmasterd.rest.proxy.password-file=wrong");
   assert.match(refused.text, /HTTP 401; check masterd.rest.proxy.password-file/);
 

@@ -4,7 +4,7 @@ import { StateCluster } from "./state_cluster.ts";
 Deno.test("a standby that cannot read the storage of the leader says so, also before the first entry", async () => {
   await using cluster = await StateCluster.create("", { "conf/workers": "" });
   const [first, second] = cluster.ports;
-  await cluster.master(first).waitForLine((line) => line.includes("leader address published"));
+  await cluster.master(first).waitForLine("leader address published");
   const place = ["--host", "localhost", "--webui-port", String(second)];
   cluster.home.start("jobmanager", ...place, "-Dhigh-availability.storageDir=other");
 
@@ -32,7 +32,7 @@ Deno.test("a standby that cannot read the storage of the leader says so, also be
 Deno.test("a standby with the storage of the leader reports that it can read the state", async () => {
   await using cluster = await StateCluster.create();
   const [first, second] = cluster.ports;
-  await cluster.master(first).waitForLine((line) => line.includes("leader address published"));
+  await cluster.master(first).waitForLine("leader address published");
   cluster.master(second);
   const { stateAccess } = await cluster.untilStatus(
     second,

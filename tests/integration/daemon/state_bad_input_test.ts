@@ -1,35 +1,15 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StateCluster, TOKEN } from "./state_cluster.ts";
+import { memoryOf } from "../process/processes.ts";
+import { leading, StateCluster, TOKEN } from "./state_cluster.ts";
 
-const PUBLISHED = "leader address published";
 const MEBIBYTE = 1024 * 1024;
-
-async function leading(conf = "") {
-  const cluster = await StateCluster.create(conf);
-  const [port] = cluster.ports;
-  const master = cluster.master(port);
-  await master.waitForLine((line) => line.includes(PUBLISHED));
-  return {
-    cluster,
-    master,
-    port,
-    state: await cluster.caller(port),
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  };
-}
 
 async function* zeros(megabytes: number): AsyncGenerator<Uint8Array, void, void> {
   for (let count = 0; count < megabytes; count++) {
     await Promise.resolve();
     yield new Uint8Array(MEBIBYTE);
   }
-}
-
-/** Returns the peak memory of a process in bytes. */
-async function peakMemoryOf(pid: number): Promise<number> {
-  const status = await Deno.readTextFile(`/proc/${pid}/status`);
-  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(status)![1]) * 1024;
 }
 
 Deno.test("the state API explains the rule to requests with an invalid name", async () => {
@@ -89,7 +69,7 @@ Deno.test("memory use does not depend on the length of the content", async () =>
   for (const megabytes of [50, 250]) {
     assert.ok((await state.put("big", zeros(megabytes))).status < 300);
     assert.equal(await state.lengthOf("big"), megabytes * MEBIBYTE);
-    peaks.push(await peakMemoryOf(master.pid));
+    peaks.push(await memoryOf(master.pid, "VmHWM"));
   }
   const [first, second] = peaks as [number, number];
   const moreMiB = Math.round((second - first) / MEBIBYTE);
@@ -161,7 +141,7 @@ Deno.test("a leader that loses leadership during a put does not apply it, and re
   const putting = state.put("checkpoint", slow());
   await begun.promise;
   await cluster.server.stop();
-  await master.waitForLine((line) => line.includes("leadership lost"));
+  await master.waitForLine("leadership lost");
   finish.resolve();
   const reply = await putting;
   assert.ok([409, 503].includes(reply.status), `answered ${reply.status} ${reply.text}`);

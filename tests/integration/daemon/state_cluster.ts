@@ -1,14 +1,12 @@
-import { connect, type ZooKeeper } from "zookeeper";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { exchange, type HttpAnswer } from "../../../src/net/http/client/client.ts";
 import type { Bytes } from "../../../src/state/storage/storage.ts";
-import { testTimeout } from "../../support/test_timeout.ts";
 import { freePorts } from "../../support/ports.ts";
-import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { clusterConf, MasterdHome } from "./masterd_home.ts";
+import { LocalCluster } from "./local_cluster.ts";
 
 /** With it a leader keeps its lease on a busy machine. */
 export const SESSION_TIMEOUT_MS = 5000;
@@ -17,35 +15,16 @@ const TICK_MS = 500;
 const signal = new AbortController().signal;
 
 /** A ZooKeeper server, and masters that keep their state in a local directory. */
-export class StateCluster implements AsyncDisposable {
-  readonly server: ZooKeeperServer;
-  readonly home: MasterdHome;
-  readonly ports: readonly [number, number];
-
-  private constructor(
-    server: ZooKeeperServer,
-    home: MasterdHome,
-    ports: readonly [number, number],
-  ) {
-    this.server = server;
-    this.home = home;
-    this.ports = ports;
-  }
-
+export class StateCluster extends LocalCluster {
   static async create(conf = "", files: Record<string, string> = {}): Promise<StateCluster> {
     const server = await ZooKeeperServer.start({ tickTimeMs: TICK_MS });
     const ports = freePorts(2) as [number, number];
-    const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: ${SESSION_TIMEOUT_MS} ms
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: storage
+    const settings = `high-availability.storageDir: storage
 masterd.zookeeper.tick-time: ${TICK_MS} ms
 masterd.token-file: token
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${conf}`,
+${conf}`;
+    const home = await MasterdHome.create({
+      "conf/flink-conf.yaml": clusterConf(server.address, `${SESSION_TIMEOUT_MS} ms`, settings),
       "conf/masters": ports.map((port) => `localhost:${port}\n`).join(""),
       "token": `${TOKEN}\n`,
       ...files,
@@ -57,10 +36,6 @@ ${conf}`,
   /** The directory of the blobs. */
   get storageDir(): string {
     return `${this.home.homeDir}/storage/cluster_one`;
-  }
-
-  master(port: number): TestProcess {
-    return this.home.start("jobmanager", "--host", "localhost", "--webui-port", String(port));
   }
 
   async status(port: number): Promise<NodeStatus> {
@@ -85,10 +60,6 @@ ${conf}`,
     );
   }
 
-  connect(): Promise<ZooKeeper> {
-    return connect(this.server.address, { signal: testTimeout() });
-  }
-
   /** Returns the paths of an entry's blobs. */
   async blobsOf(name: string): Promise<string[]> {
     const paths: string[] = [];
@@ -101,11 +72,6 @@ ${conf}`,
       }
     }
     return paths;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.home[Symbol.asyncDispose]();
-    await this.server[Symbol.asyncDispose]();
   }
 }
 
@@ -199,4 +165,18 @@ function parseJson(text: string): unknown {
   } catch {
     return undefined;
   }
+}
+
+/** Starts a cluster and returns a client of its leader. */
+export async function leading(conf = "") {
+  const cluster = await StateCluster.create(conf);
+  const [port] = cluster.ports;
+  const master = await cluster.leader(port);
+  return {
+    cluster,
+    master,
+    port,
+    state: await cluster.caller(port),
+    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
+  };
 }

@@ -1,16 +1,15 @@
 import assert from "node:assert/strict";
 import type { StateStatus } from "../../../src/api/status.ts";
 import { StateCluster } from "./state_cluster.ts";
+import { PUBLISHED } from "./masterd_home.ts";
 
-const PUBLISHED = "leader address published";
 const REQUIRED = "masterd.state.required: checkpoint, later\n";
 
 /** A cluster with an entry written by a former leader. */
 async function clusterWithState(conf = ""): Promise<StateCluster> {
   const cluster = await StateCluster.create(conf);
   const [port] = cluster.ports;
-  const master = cluster.master(port);
-  await master.waitForLine((line) => line.includes(PUBLISHED));
+  const master = await cluster.leader(port);
   const state = await cluster.caller(port);
   assert.equal((await state.put("checkpoint", "content")).status, 201);
   assert.equal((await state.put("other", "content")).status, 201);
@@ -27,8 +26,7 @@ async function flipOneBit(path: string): Promise<void> {
 Deno.test("a leader reports a required entry that was never written, and leads", async () => {
   await using cluster = await StateCluster.create(REQUIRED);
   const [port] = cluster.ports;
-  const master = cluster.master(port);
-  await master.waitForLine((line) => line.includes(PUBLISHED));
+  const master = await cluster.leader(port);
   const warnings = master.lines.filter(({ text }) => text.includes("does not exist yet"));
   assert.deepEqual(warnings.map(({ text }) => /name=(\w+)/.exec(text)?.[1]), [
     "checkpoint",
@@ -45,13 +43,13 @@ Deno.test("a master that cannot recover required entries hands leadership to one
   await flipOneBit(blob!);
   const [first, second] = cluster.ports;
   const blind = cluster.master(first);
-  const { text } = await blind.waitForLine((line) => line.includes("gave up leadership"));
+  const { text } = await blind.waitForLine("gave up leadership");
   assert.match(text, /checkpoint is broken: its blob has the wrong checksum/);
   const able = cluster.home.start(
     ...["jobmanager", "--host", "localhost", "--webui-port", String(second)],
     ...["-D", "high-availability.storageDir=intact"],
   );
-  await able.waitForLine((line) => line.includes(PUBLISHED));
+  await able.waitForLine(PUBLISHED);
   assert.equal((await cluster.status(first)).role, "standby");
   assert.ok(!blind.text.includes(PUBLISHED));
 });
@@ -61,8 +59,7 @@ Deno.test("a damaged optional entry is reported and does not affect the others",
   const [blob] = await cluster.blobsOf("checkpoint");
   await Deno.truncate(blob!, 3);
   const [port] = cluster.ports;
-  const master = cluster.master(port);
-  await master.waitForLine((line) => line.includes(PUBLISHED));
+  const master = await cluster.leader(port);
   const { state: status } = await cluster.status(port);
   assert.deepEqual([status!.kind, status!.entries, status!.brokenCount], ["degraded", 2, 1]);
   assert.match(JSON.stringify(status!.broken), /checkpoint.*3 of 7 bytes/);
@@ -100,8 +97,7 @@ Deno.test("a leader without storage keeps leading, reports this, and recovers wh
   await using cluster = await clusterWithState();
   const bringBack = await hideStorage(cluster);
   const [port] = cluster.ports;
-  const master = cluster.master(port);
-  await master.waitForLine((line) => line.includes(PUBLISHED));
+  const master = await cluster.leader(port);
   const degraded = (await cluster.status(port)).state as StateStatus;
   assert.deepEqual([degraded.kind, degraded.entries], ["degraded", null]);
   assert.match(degraded.lastError!, /storage\/cluster_one/);
@@ -120,7 +116,7 @@ Deno.test("a master without storage does not lead if entries are required", asyn
   await using cluster = await clusterWithState("masterd.state.required: checkpoint\n");
   await hideStorage(cluster);
   const master = cluster.master(cluster.ports[0]);
-  const { text } = await master.waitForLine((line) => line.includes("gave up leadership"));
+  const { text } = await master.waitForLine("gave up leadership");
   assert.match(text, /cannot check the required entries.*checkpoint/);
   assert.ok(!master.text.includes(PUBLISHED));
 });
@@ -132,7 +128,7 @@ Deno.test("a master with a different storage directory than its cluster writes n
     ...["jobmanager", "--host", "localhost", "--webui-port", String(port)],
     ...["-D", "high-availability.storageDir=elsewhere"],
   );
-  await master.waitForLine((line) => line.includes(PUBLISHED));
+  await master.waitForLine(PUBLISHED);
   const state = await cluster.caller(port);
   const refused = await state.put("checkpoint", "two");
   assert.deepEqual([refused.status, refused.json.kind], [503, "wrong-storage"]);

@@ -1,23 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StateApiClient, StateCluster } from "./state_cluster.ts";
-
-const PUBLISHED = "leader address published";
-
-/** Starts a cluster and returns a client of its leader. */
-async function leading(conf = "") {
-  const cluster = await StateCluster.create(conf);
-  const [port] = cluster.ports;
-  const master = cluster.master(port);
-  await master.waitForLine((line) => line.includes(PUBLISHED));
-  return {
-    cluster,
-    master,
-    port,
-    state: await cluster.caller(port),
-    [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
-  };
-}
+import { leading, StateApiClient, StateCluster } from "./state_cluster.ts";
 
 Deno.test("the state API writes, reads, lists and deletes", async () => {
   await using own = await leading();
@@ -151,9 +134,9 @@ Deno.test("the state API accepts only the cluster token and the leadership token
 Deno.test("a worker sends the cluster token", async () => {
   await using own = await leading();
   const worker = own.cluster.home.start("taskmanager");
-  await worker.waitForLine((line) => line.includes("registered with leader"));
+  await worker.waitForLine("registered with leader");
   const intruder = own.cluster.home.start("taskmanager", "-D", "masterd.token-file=other");
-  await intruder.waitForLine((line) => line.includes("there is no such file"));
+  await intruder.waitForLine("there is no such file");
   assert.equal((await intruder.ends()).code, 1);
 });
 

@@ -1,39 +1,28 @@
 import assert from "node:assert/strict";
-import { connect, type ZooKeeper } from "zookeeper";
+import { type ZooKeeper } from "zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
-import { testTimeout } from "../../support/test_timeout.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
+import { LocalCluster } from "./local_cluster.ts";
 
 const NAMESPACE = "/flink/cluster_one";
 const REQUEST = `${NAMESPACE}/masterd/switchover/request`;
-const PUBLISHED = "leader address published";
 
 /** A ZooKeeper server and three masters: the first one leads, the others wait in order. */
-class Cluster implements AsyncDisposable {
-  readonly server: ZooKeeperServer;
-  readonly home: MasterdHome;
-  readonly ports: readonly number[];
+class Cluster extends LocalCluster<ZooKeeperServer, readonly number[]> {
   readonly masters: TestProcess[] = [];
 
   static async create(options: { masters?: number; conf?: string } = {}): Promise<Cluster> {
     const { masters = 3, conf = "" } = options;
     const server = await ZooKeeperServer.start({ tickTimeMs: 500 });
     const ports = freePorts(3);
+    const settings = `masterd.zookeeper.tick-time: 500 ms\n${conf}`;
     const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: 4 s
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: state
-masterd.zookeeper.tick-time: 500 ms
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${conf}`,
+      "conf/flink-conf.yaml": clusterConf(server.address, "4 s", settings),
       "conf/masters": ports.map((port) => `localhost:${port}\n`).join(""),
     });
     const cluster = new Cluster(server, home, ports);
@@ -42,18 +31,11 @@ ${conf}`,
     return cluster;
   }
 
-  private constructor(server: ZooKeeperServer, home: MasterdHome, ports: readonly number[]) {
-    this.server = server;
-    this.home = home;
-    this.ports = ports;
-  }
-
   /** Starts a master and waits until it is registered, and leads if it is the first. */
   async start(zk: ZooKeeper, port: number, ...words: string[]): Promise<void> {
-    const args = ["--host", "localhost", "--webui-port", String(port), ...words];
-    this.masters.push(this.home.start("jobmanager", ...args));
+    this.masters.push(this.master(port, ...words));
     const count = this.masters.length;
-    if (count === 1) await this.masters[0]!.waitForLine((line) => line.includes(PUBLISHED));
+    if (count === 1) await this.masters[0]!.waitForLine(PUBLISHED);
     const known = `${NAMESPACE}/masterd/masters`;
     await until(() => zk.exists(known), (stat) => stat?.numChildren === count);
     const latch = `${NAMESPACE}/leader/latch`;
@@ -65,22 +47,9 @@ ${conf}`,
     await until(() => zk.exists(latch), (stat) => stat?.numChildren === count);
   }
 
-  connect(): Promise<ZooKeeper> {
-    return connect(this.server.address, { signal: testTimeout() });
-  }
-
   /** Runs the command and returns stdout and stderr separately. */
-  async switchover(...args: string[]) {
-    const process = this.home.start("switchover", ...args);
-    const { code } = await process.ends();
-    const linesOf = (stream: string) =>
-      process.lines.filter(({ from }) => from === stream).map(({ text }) => text);
-    return { code, out: linesOf("stdout"), errors: linesOf("stderr") };
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.home[Symbol.asyncDispose]();
-    await this.server[Symbol.asyncDispose]();
+  switchover(...args: string[]) {
+    return this.home.start("switchover", ...args).output();
   }
 }
 

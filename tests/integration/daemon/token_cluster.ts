@@ -2,7 +2,8 @@ import { createAuthority, createCertificate } from "../../support/certificates.t
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { clusterConf, MasterdHome } from "./masterd_home.ts";
+import { LocalCluster } from "./local_cluster.ts";
 
 export function secretOf(name: string): string {
   return `the-secret-token-of-${name}`;
@@ -15,29 +16,18 @@ ${secretOf("cluster")}
 `;
 
 /** Two masters with a token for each role. */
-export class TokenCluster implements AsyncDisposable {
+export class TokenCluster extends LocalCluster<EmbeddedServer> {
   /** One for each port, because a client would resume its TLS session of one on the other. */
   #tlsClients: Deno.HttpClient[] = [];
-
-  private constructor(
-    readonly server: EmbeddedServer,
-    readonly home: MasterdHome,
-    readonly ports: readonly [number, number],
-  ) {}
 
   static async create(conf = ""): Promise<TokenCluster> {
     const server = await EmbeddedServer.start({ settings: { tickTimeMs: 2000 } });
     const ports = freePorts(2) as [number, number];
-    const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: 40 s
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: storage
+    const settings = `high-availability.storageDir: storage
 masterd.token-file: conf/tokens
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${conf}`,
+${conf}`;
+    const home = await MasterdHome.create({
+      "conf/flink-conf.yaml": clusterConf(server.address, "40 s", settings),
       "conf/masters": ports.map((port) => `localhost:${port}\n`).join(""),
       "conf/workers": "",
     });
@@ -71,17 +61,6 @@ masterd.${port}.tls.key-file: ${keyFile}
     return Deno.writeTextFile(`${this.home.homeDir}/conf/tokens`, text, { mode: 0o640 });
   }
 
-  master(port: number, ...args: string[]): TestProcess {
-    return this.home.start("jobmanager", "--webui-port", String(port), ...args);
-  }
-
-  /** Starts a master, and waits until it leads. */
-  async leader(port: number): Promise<TestProcess> {
-    const master = this.master(port);
-    await logged(master, /leader address published/);
-    return master;
-  }
-
   fetch(port: number, path: string, init?: RequestInit): Promise<Response> {
     const client = this.#tlsClients[this.ports.includes(port) ? 0 : 1];
     return fetch(`${client ? "https" : "http"}://localhost:${port}${path}`, { ...init, client });
@@ -95,10 +74,9 @@ masterd.${port}.tls.key-file: ${keyFile}
     return response.status;
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  override async [Symbol.asyncDispose](): Promise<void> {
     for (const client of this.#tlsClients) client.close();
-    await this.home[Symbol.asyncDispose]();
-    await this.server[Symbol.asyncDispose]();
+    await super[Symbol.asyncDispose]();
   }
 }
 
@@ -107,5 +85,5 @@ export function bearer(name: string): { headers: Record<string, string> } {
 }
 
 export async function logged(process: TestProcess, pattern: RegExp): Promise<void> {
-  await process.waitForLine((line) => pattern.test(line));
+  await process.waitForLine(pattern);
 }

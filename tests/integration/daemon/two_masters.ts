@@ -51,7 +51,7 @@ export class TestMaster {
   }
 
   says(text: string): Promise<unknown> {
-    return this.process.waitForLine((line) => line.includes(text));
+    return this.process.waitForLine(text);
   }
 
   /** The wall clock time of the last log line with this text. */

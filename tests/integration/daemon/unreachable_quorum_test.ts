@@ -37,7 +37,7 @@ Deno.test("a master without a quorum keeps retrying, logs this, and is not ready
 Deno.test("a worker without a quorum stops on SIGTERM", async () => {
   await using home = await unreachableHome();
   const worker = home.start("taskmanager");
-  await worker.waitForLine((text) => text.includes("ZooKeeper cannot be reached"));
+  await worker.waitForLine("ZooKeeper cannot be reached");
   assert.equal((await worker.stop()).code, 0);
 });
 

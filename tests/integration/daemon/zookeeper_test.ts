@@ -1,74 +1,30 @@
 import assert from "node:assert/strict";
-import { connect, joinPath, type ZooKeeper } from "zookeeper";
+import { joinPath } from "zookeeper";
 import { call } from "../../../src/api/client/call.ts";
-import { testTimeout } from "../../support/test_timeout.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
-import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
+import { LocalCluster } from "./local_cluster.ts";
 
 const SESSION_TIMEOUT_MS = 2000;
 const TICK_MS = 500;
 // Extra time for a busy machine.
 const SLACK_MS = 3000;
 const NAMESPACE = "/flink/cluster_one";
-const PUBLISHED = "leader address published";
 const signal = new AbortController().signal;
 
 /** A ZooKeeper server and a cluster of two masters. */
-class Cluster implements AsyncDisposable {
-  readonly server: ZooKeeperServer;
-  readonly home: MasterdHome;
-  readonly ports: readonly [number, number];
-
+class Cluster extends LocalCluster {
   static async create(conf = ""): Promise<Cluster> {
     const server = await ZooKeeperServer.start({ tickTimeMs: TICK_MS });
     const [first, second] = freePorts(2) as [number, number];
     const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: ${SESSION_TIMEOUT_MS} ms
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: state
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${conf}`,
+      "conf/flink-conf.yaml": clusterConf(server.address, `${SESSION_TIMEOUT_MS} ms`, conf),
       "conf/masters": `localhost:${first}\nlocalhost:${second}\n`,
     });
     return new Cluster(server, home, [first, second]);
   }
-
-  private constructor(
-    server: ZooKeeperServer,
-    home: MasterdHome,
-    ports: readonly [number, number],
-  ) {
-    this.server = server;
-    this.home = home;
-    this.ports = ports;
-  }
-
-  master(port: number): TestProcess {
-    return this.home.start("jobmanager", "--host", "localhost", "--webui-port", String(port));
-  }
-
-  connect(): Promise<ZooKeeper> {
-    return connect(this.server.address, { signal: testTimeout() });
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.home[Symbol.asyncDispose]();
-    await this.server[Symbol.asyncDispose]();
-  }
-}
-
-function says(
-  process: TestProcess,
-  text: string,
-  options: { limitMs?: number; from?: number } = {},
-) {
-  return process.waitForLine((line) => line.includes(text), options);
 }
 
 async function statusOf(port: number, path: string): Promise<number> {
@@ -84,18 +40,18 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
   await using cluster = await Cluster.create();
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
-  await says(leader, PUBLISHED);
+  await leader.waitForLine(PUBLISHED);
   const standby = cluster.master(second);
   await untilStatus(second, "/standby", 200);
   assert.equal(await statusOf(first, "/leader"), 200);
   assert.equal(await statusOf(second, "/leader"), 503);
   const worker = cluster.home.start("taskmanager");
-  await says(worker, `registered with leader address=http://localhost:${first}`);
+  await worker.waitForLine(`registered with leader address=http://localhost:${first}`);
 
   await leader.kill();
-  await says(standby, PUBLISHED, { limitMs: SESSION_TIMEOUT_MS + TICK_MS + SLACK_MS });
+  await standby.waitForLine(PUBLISHED, { limitMs: SESSION_TIMEOUT_MS + TICK_MS + SLACK_MS });
   await untilStatus(second, "/leader", 200);
-  await says(worker, `registered with leader address=http://localhost:${second}`);
+  await worker.waitForLine(`registered with leader address=http://localhost:${second}`);
   cluster.master(first);
   await untilStatus(first, "/standby", 200);
   assert.equal(await statusOf(first, "/leader"), 503);
@@ -109,7 +65,7 @@ Deno.test("a stopped leader is replaced before its session could expire, 10 time
     "high-availability.zookeeper.client.session-timeout: 10 s\n",
   );
   const masters = cluster.ports.map((port) => ({ port, process: cluster.master(port) }));
-  await Promise.any(masters.map(({ process }) => says(process, PUBLISHED)));
+  await Promise.any(masters.map(({ process }) => process.waitForLine(PUBLISHED)));
   await Promise.all(masters.map(({ port }) => untilStatus(port, "/ready", 200)));
   for (let round = 0; round < 10; round++) {
     const statuses = await Promise.all(masters.map(({ port }) => statusOf(port, "/leader")));
@@ -119,7 +75,7 @@ Deno.test("a stopped leader is replaced before its session could expire, 10 time
     const from = standby.process.lines.length;
     assert.equal((await leader.process.stop()).code, 0);
     assert.ok(leader.process.text.includes("leadership released"), leader.process.text);
-    await says(standby.process, PUBLISHED, { from, limitMs: SLACK_MS });
+    await standby.process.waitForLine(PUBLISHED, { from, limitMs: SLACK_MS });
     await untilStatus(standby.port, "/leader", 200);
     leader.process = cluster.master(leader.port);
     await untilStatus(leader.port, "/standby", 200);
@@ -130,13 +86,13 @@ Deno.test("masters survive a restart of ZooKeeper, and one leads again", async (
   await using cluster = await Cluster.create();
   const [port] = cluster.ports;
   const master = cluster.master(port);
-  await says(master, PUBLISHED);
+  await master.waitForLine(PUBLISHED);
   await cluster.server.stop();
-  await says(master, "leadership lost");
+  await master.waitForLine("leadership lost");
   await untilStatus(port, "/leader", 503);
   const from = master.lines.length;
   await cluster.server.restart();
-  await says(master, PUBLISHED, { from });
+  await master.waitForLine(PUBLISHED, { from });
   await untilStatus(port, "/leader", 200);
 });
 
@@ -171,7 +127,7 @@ Deno.test("other nodes in the latch path are reported once and do not block the 
   await zk.setData(information, new Uint8Array(100_000).fill(0xac));
   const [port] = cluster.ports;
   const master = cluster.master(port);
-  await says(master, PUBLISHED);
+  await master.waitForLine(PUBLISHED);
   assert.equal(await statusOf(port, "/leader"), 200);
   assert.equal((await master.stop()).code, 0);
   const warnings = master.text.split("\n").filter((line) => line.includes("not a candidate"));

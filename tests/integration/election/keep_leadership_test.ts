@@ -4,7 +4,7 @@ import type { Leadership } from "../../../src/election/leadership.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
-import { deleteAll, layout, LIMIT_MS, loss, TestElection } from "./test_election.ts";
+import { deleteAll, layout, LIMIT_MS, loss, renewal, TestElection } from "./test_election.ts";
 
 const signal = AbortSignal.timeout(LIMIT_MS * 5);
 
@@ -18,12 +18,6 @@ async function registrations(election: TestElection): Promise<Map<bigint, string
   return new Map(
     nodes.map(({ data, stat }) => [stat.ephemeralOwner, new TextDecoder().decode(data)]),
   );
-}
-
-/** Resolves when a heartbeat has extended the deadline. */
-async function renewal(leadership: Leadership): Promise<void> {
-  const before = leadership.deadline();
-  await until(() => leadership.deadline(), (deadline) => deadline > before, { intervalMs: 5 });
 }
 
 Deno.test("Leadership survives a restart of its server with the same epoch and node", async () => {

@@ -5,7 +5,7 @@ import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { Candidate, layout, LIMIT_MS, loss, openSession } from "./test_election.ts";
+import { Candidate, layout, LIMIT_MS, loss, openSession, renewal } from "./test_election.ts";
 
 const SESSION_TIMEOUT_MS = 2000;
 
@@ -18,11 +18,6 @@ async function candidate(
   sessionTimeoutMs = SESSION_TIMEOUT_MS,
 ): Promise<Candidate> {
   return new Candidate(participant, await openSession(address, { sessionTimeoutMs }));
-}
-
-async function renewal(leadership: Leadership): Promise<void> {
-  const before = leadership.deadline();
-  await until(() => leadership.deadline(), (deadline) => deadline > before, { intervalMs: 5 });
 }
 
 function serverOf({ state }: ZooKeeper): string | undefined {

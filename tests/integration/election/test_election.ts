@@ -169,3 +169,9 @@ export async function deleteAll(zk: ZooKeeper, path: string): Promise<void> {
 export function errorOf(promise: Promise<unknown>): Promise<unknown> {
   return promise.then(() => undefined, (error) => error);
 }
+
+/** Resolves when a heartbeat has extended the deadline. */
+export async function renewal(leadership: Leadership): Promise<void> {
+  const before = leadership.deadline();
+  await until(() => leadership.deadline(), (deadline) => deadline > before, { intervalMs: 5 });
+}

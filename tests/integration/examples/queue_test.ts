@@ -37,7 +37,7 @@ Deno.test("the example queue takes its jobs and its log to a hot standby on anot
   await using one = await MasterdHome.create(files);
   await using other = await MasterdHome.create(files);
   const first = one.start("jobmanager", "--host", "localhost", "--webui-port", web[0]);
-  await first.waitForLine((line) => line.includes("leader address published"));
+  await first.waitForLine("leader address published");
   other.start("jobmanager", "--host", "localhost", "--webui-port", web[1]);
 
   const ids = Array.from({ length: 20 }, (_, index) => String(index));

@@ -86,7 +86,7 @@ Deno.test("T20 kill -9 of the daemon kills its command before the session is rel
   );
   const pids = await until(() => readPids(log), (found) => found.length === FAMILY.length);
   daemon.signal("SIGKILL");
-  await daemon.waitForLine((line) => line.includes("no session to release"));
+  await daemon.waitForLine("no session to release");
   assert.deepEqual(await alive(pids), []);
   await Deno.remove(log);
 });

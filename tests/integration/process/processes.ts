@@ -34,3 +34,9 @@ export async function childrenOf(parent: number, word: string): Promise<number[]
   const commands = await Promise.all(pids.map((pid) => Deno.readTextFile(`/proc/${pid}/cmdline`)));
   return pids.filter((_, index) => commands[index]!.split("\0").includes(word));
 }
+
+/** The resident memory of a process in bytes: the current size, or with `VmHWM` the peak. */
+export async function memoryOf(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): Promise<number> {
+  const status = await Deno.readTextFile(`/proc/${pid}/status`);
+  return parseInt(status.split(`${field}:`)[1]!) * 1024;
+}

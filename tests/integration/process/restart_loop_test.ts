@@ -3,8 +3,9 @@ import { CoolDown } from "../../../src/supervisor/cool_down.ts";
 import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
 import { type RestartLoopOptions, runWithRestarts } from "../../../src/supervisor/restart_loop.ts";
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
+import { FakeRunContext } from "../../unit/supervisor/fake_guard.ts";
 import { alive } from "./processes.ts";
-import { SupervisedHost, TestRunContext } from "./supervised_host.ts";
+import { SupervisedHost } from "./supervised_host.ts";
 
 const RESTART = { initialDelayMs: 10, maxDelayMs: 40, attempts: 3, stableAfterMs: 60_000 };
 
@@ -21,7 +22,7 @@ function wellWhile(file: string): HealthOptions {
 
 function keep(host: SupervisedHost, options: Partial<RestartLoopOptions> = {}) {
   const states: CommandState[] = [];
-  const end = runWithRestarts(host.supervisor, new TestRunContext(), {
+  const end = runWithRestarts(host.supervisor, new FakeRunContext(), {
     restart: RESTART,
     coolDown: new CoolDown(1000),
     onState: (state) => void states.push(state),

@@ -1,5 +1,5 @@
 import { createLogger } from "../../../src/base/log/logger.ts";
-import type { CommandOptions, RunContext } from "../../../src/supervisor/command_options.ts";
+import type { CommandOptions } from "../../../src/supervisor/command_options.ts";
 import {
   type GuardLimits,
   type GuardSystem,
@@ -89,30 +89,5 @@ export class SupervisedHost implements AsyncDisposable {
         return guard;
       },
     };
-  }
-}
-
-/** A leadership that lasts until the test ends it. */
-export class TestRunContext implements RunContext {
-  readonly environment = { MASTERD_EPOCH: "7" };
-  readonly #listeners = new Set<() => void>();
-  #deadline: number;
-
-  constructor(deadline = Infinity) {
-    this.#deadline = deadline;
-  }
-
-  deadline(): number {
-    return this.#deadline;
-  }
-
-  renew(deadline: number): void {
-    this.#deadline = deadline;
-    for (const listener of this.#listeners) listener();
-  }
-
-  onRenewal(listener: () => void): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
   }
 }

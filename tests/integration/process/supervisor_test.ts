@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { CommandStartError } from "../../../src/supervisor/command_state.ts";
+import { FakeRunContext } from "../../unit/supervisor/fake_guard.ts";
 import { alive } from "./processes.ts";
-import { SupervisedHost, TestRunContext } from "./supervised_host.ts";
+import { SupervisedHost } from "./supervised_host.ts";
 
 const LIMIT = { signal: new AbortController().signal };
 
@@ -19,7 +20,7 @@ Deno.test("start() runs the command with its environment, and stop() stops it", 
   await using host = await SupervisedHost.start({
     command: 'echo "epoch=$MASTERD_EPOCH"; exec sleep 1000',
   });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   assert.deepEqual(await host.numbers("epoch"), [7]);
   assert.deepEqual(await alive([running.pid]), [running.pid]);
   const end = await running.stop();
@@ -35,7 +36,7 @@ Deno.test("start() runs the command with its environment, and stop() stops it", 
 
 Deno.test("stop() of a command that ignores SIGTERM resolves only when all its processes are dead (T17)", async () => {
   await using host = await SupervisedHost.start({ command: STUBBORN, stopGraceMs: 300 });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   const [self] = await host.numbers("self");
   const end = await running.stop();
   assert.deepEqual(await alive([self!]), []);
@@ -45,7 +46,7 @@ Deno.test("stop() of a command that ignores SIGTERM resolves only when all its p
 
 Deno.test("stop() also kills processes that left the process group (T16)", async () => {
   await using host = await SupervisedHost.start({ command: FORKS_AWAY });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   const pids = await host.numbers("self", "away");
   const end = await running.stop();
   assert.deepEqual(await alive(pids), []);
@@ -55,7 +56,7 @@ Deno.test("stop() also kills processes that left the process group (T16)", async
 
 Deno.test("stop() stops a command with excessive output", async () => {
   await using host = await SupervisedHost.start({ command: "exec yes flood" });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   await until(() => Deno.stat(`${host.logFile}.1`), ({ size }) => size > 0);
   assert.equal((await running.stop()).signal, "SIGTERM");
   for await (const { name } of Deno.readDir(host.directory)) {
@@ -65,7 +66,7 @@ Deno.test("stop() stops a command with excessive output", async () => {
 
 Deno.test("ended resolves with the exit code of a command that exits immediately", async () => {
   await using host = await SupervisedHost.start({ command: "exit 3" });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   const { cause, code } = await running.ended;
   assert.deepEqual([cause, code], ["exit", 3]);
 });
@@ -73,7 +74,7 @@ Deno.test("ended resolves with the exit code of a command that exits immediately
 Deno.test("start() reports why a program cannot run, and that a retry is useless", async () => {
   for (const program of ["/no/such/program", "no-such-program", "/etc/passwd"]) {
     await using host = await SupervisedHost.start({ command: [program] });
-    const error = await host.supervisor.start(new TestRunContext(), LIMIT).catch((error) => error);
+    const error = await host.supervisor.start(new FakeRunContext(), LIMIT).catch((error) => error);
     assert.ok(error instanceof CommandStartError);
     assert.match(error.message, new RegExp(`Cannot run ${program}`));
     assert.deepEqual([error.isPermanent, error.problem], [true, "command"]);
@@ -82,7 +83,7 @@ Deno.test("start() reports why a program cannot run, and that a retry is useless
 
 Deno.test("a command killed by hand is reported as ended (T33)", async () => {
   await using host = await SupervisedHost.start({ command: SERVE });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   Deno.kill(running.pid, "SIGKILL");
   const { cause, signal } = await running.ended;
   assert.deepEqual([cause, signal], ["exit", "SIGKILL"]);
@@ -96,7 +97,7 @@ Deno.test("signal() reaches the command", async () => {
   await using host = await SupervisedHost.start({
     command: 'trap "echo hup=1" HUP; echo ready=1; while :; do sleep 0.02; done',
   });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   await host.numbers("ready");
   running.signal("SIGHUP");
   await host.numbers("hup");
@@ -104,7 +105,7 @@ Deno.test("signal() reaches the command", async () => {
 
 Deno.test("the command is dead by its deadline, even if the daemon is silent (T4)", async () => {
   await using host = await SupervisedHost.start({ command: STUBBORN, stopGraceMs: 0 });
-  const term = new TestRunContext(performance.now() + 1500);
+  const term = new FakeRunContext(performance.now() + 1500);
   const running = await host.supervisor.start(term, LIMIT);
   const [self] = await host.numbers("self");
   const { cause } = await running.ended;
@@ -115,7 +116,7 @@ Deno.test("the command is dead by its deadline, even if the daemon is silent (T4
 Deno.test("a renewed deadline keeps the command running", async () => {
   await using host = await SupervisedHost.start({ command: SERVE, stopGraceMs: 0 });
   const first = performance.now() + 1500;
-  const term = new TestRunContext(first);
+  const term = new FakeRunContext(first);
   const running = await host.supervisor.start(term, LIMIT);
   term.renew(Infinity);
   await until(() => performance.now(), (now) => now > first + 200);
@@ -124,7 +125,7 @@ Deno.test("a renewed deadline keeps the command running", async () => {
 
 Deno.test("a command whose guard is killed is dead before it is reported as ended (T20)", async () => {
   await using host = await SupervisedHost.start({ command: FORKS_AWAY });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   const pids = await host.numbers("self", "away");
   Deno.kill(host.guardPids[0]!, "SIGKILL");
   const end = await running.ended;
@@ -138,7 +139,7 @@ Deno.test("stop() kills the command even if the guard is frozen", async () => {
     command: FORKS_AWAY,
     limits: { answerMs: 1000 },
   });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   const pids = await host.numbers("self", "away");
   Deno.kill(host.guardPids[0]!, "SIGSTOP");
   const end = await running.stop(100);
@@ -153,17 +154,17 @@ Deno.test("a frozen guard is detected and replaced", async () => {
     command: SERVE,
     limits: { answerMs: 500, checkIntervalMs: 50 },
   });
-  const running = await host.supervisor.start(new TestRunContext(), LIMIT);
+  const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   const [self] = await host.numbers("self");
   Deno.kill(host.guardPids[0]!, "SIGSTOP");
   assert.equal((await running.ended).cause, "guard-frozen");
   assert.deepEqual(await alive([self!]), []);
-  await host.supervisor.start(new TestRunContext(), LIMIT);
+  await host.supervisor.start(new FakeRunContext(), LIMIT);
 });
 
 Deno.test("the supervisor leaves no process behind when it is closed", async () => {
   const host = await SupervisedHost.start({ command: FORKS_AWAY });
-  await host.supervisor.start(new TestRunContext(), LIMIT);
+  await host.supervisor.start(new FakeRunContext(), LIMIT);
   const pids = await host.numbers("self", "away");
   await host.supervisor[Symbol.asyncDispose]();
   assert.deepEqual(await alive([...pids, ...host.guardPids]), []);

@@ -7,16 +7,14 @@ import {
   type RunOrder,
 } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { readLines } from "../../../src/base/text/lines.ts";
-import { fromFileUrl, main, permissions } from "../daemon/source_tree.ts";
+import { fromFileUrl, main } from "../daemon/source_tree.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
+import { SOURCE_PROGRAM } from "../../faults/program.ts";
 import { withEnvironment } from "./processes.ts";
 
 /** `masterd guard`, with the permissions it has in production. */
-export const GUARD: readonly string[] = [
-  ...[Deno.execPath(), "run", "--quiet", "--no-prompt", ...permissions],
-  ...[fromFileUrl(main), "guard"],
-];
+export const GUARD: readonly string[] = [...SOURCE_PROGRAM, "guard"];
 
 // Hides the cgroup directories from this process.
 const WITHOUT_CGROUP = `

@@ -18,7 +18,7 @@ export function open(zookeeper: ZooKeeperConfiguration): Promise<ZooKeeper> {
 }
 
 export function logged(process: TestProcess, pattern: RegExp, from = 0): Promise<ProcessLine> {
-  return process.waitForLine((line) => pattern.test(line), { from });
+  return process.waitForLine(pattern, { from });
 }
 
 export function leads(master: TestProcess): Promise<ProcessLine> {

@@ -6,7 +6,8 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { bytesOf, StateMaster, textOf } from "./state_master.ts";
+import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { StateMaster } from "./state_master.ts";
 
 /** Delays this master's write of the pointer from now on. */
 function holdWrites({ zk }: StateMaster, proxy: TcpProxy): Promise<void> {
@@ -42,14 +43,14 @@ Deno.test("put() of a former leader fails if it arrives after the next leader's 
   const storage = new MemoryStorage();
   await using former = await StateMaster.start(proxy.address, { storage, signal });
   await using next = await StateMaster.start(server.address, { storage, signal });
-  await former.store.put("a", bytesOf("v1"), { signal });
+  await former.store.put("a", pieces("v1"), { signal });
 
   const held = holdWrites(former, proxy);
-  const late = former.store.put("a", bytesOf("late"), { signal }).catch((error) => error);
+  const late = former.store.put("a", pieces("late"), { signal }).catch((error) => error);
   await isHeld(held, late);
   // The session is still alive: only the check of the latch node can reject the write.
   await next.zk.delete(former.latch, { signal });
-  const { entry } = await next.store.put("a", bytesOf("v2"), { signal });
+  const { entry } = await next.store.put("a", pieces("v2"), { signal });
   await proxy.setMode("pass");
 
   assert.ok(isStateError(await late, "not-leading"));
@@ -71,15 +72,15 @@ Deno.test("put() of a leader frozen past its session expiry changes nothing when
   const storage = new MemoryStorage();
   await using former = await StateMaster.start(proxy.address, { storage, signal });
   await using next = await StateMaster.start(server.address, { storage, signal });
-  await former.store.put("a", bytesOf("v1"), { signal });
+  await former.store.put("a", pieces("v1"), { signal });
 
   const held = holdWrites(former, proxy);
-  const late = former.store.put("a", bytesOf("late"), { signal }).catch((error) => error);
+  const late = former.store.put("a", pieces("late"), { signal }).catch((error) => error);
   await isHeld(held, late);
   const lateDeletion = former.store.delete("a", { signal }).catch((error) => error);
   await endSession(former, { server, signal });
   await until(() => next.zk.exists(former.latch, { signal }), (stat) => stat === undefined);
-  await next.store.put("a", bytesOf("v2"), { signal });
+  await next.store.put("a", pieces("v2"), { signal });
   await proxy.setMode("pass");
 
   assert.ok(isStateError(await late, "not-leading", "unknown-outcome"), Deno.inspect(await late));
@@ -96,9 +97,9 @@ Deno.test("collect() of a former leader deletes nothing that belongs to the next
   const storage = new MemoryStorage();
   await using former = await StateMaster.start(server.address, { storage, signal });
   await using next = await StateMaster.start(server.address, { storage, signal });
-  await former.store.put("a", bytesOf("v1"), { signal });
+  await former.store.put("a", pieces("v1"), { signal });
   await next.zk.delete(former.latch, { signal });
-  await next.store.put("b", bytesOf("v1"), { signal });
+  await next.store.put("b", pieces("v1"), { signal });
   const collecting = former.store.collect({ graceMs: 0, isDryRun: false, signal });
   await assert.rejects(collecting, (error) => isStateError(error, "not-leading"));
   assert.equal(await textOf((await next.store.reader.get("b", { signal })).content), "v1");
@@ -111,9 +112,9 @@ Deno.test("put() during which leadership ends reports an unknown outcome and kee
   const storage = new MemoryStorage();
   await using master = await StateMaster.start(proxy.address, { storage, signal });
   await using other = await StateMaster.start(server.address, { storage, signal });
-  await master.store.put("a", bytesOf("v1"), { signal });
+  await master.store.put("a", pieces("v1"), { signal });
   const held = holdWrites(master, proxy);
-  const put = master.store.put("a", bytesOf("v2"), { signal }).catch((error) => error);
+  const put = master.store.put("a", pieces("v2"), { signal }).catch((error) => error);
   await isHeld(held, put);
   master.lost.abort(new Error("Leadership ended"));
   assert.ok(isStateError(await put, "unknown-outcome"));

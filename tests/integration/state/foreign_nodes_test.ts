@@ -5,7 +5,8 @@ import { isStateError } from "../../../src/state/errors.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { bytesOf, StateMaster, textOf } from "./state_master.ts";
+import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { StateMaster } from "./state_master.ts";
 
 const STATE = "/flink/cluster/masterd/state";
 const ENTRIES = `${STATE}/entries`;
@@ -17,7 +18,7 @@ Deno.test("nodes created by other programs are reported and do not affect other 
   const storage = new MemoryStorage();
   await using master = await StateMaster.start(server.address, { storage, signal });
   const { zk, store } = master;
-  await store.put("good", bytesOf("v1"), { signal });
+  await store.put("good", pieces("v1"), { signal });
   const { data } = await zk.getData(`${ENTRIES}/good`, { signal });
   const text = (text: string) => new TextEncoder().encode(text);
   const foreign: Record<string, Uint8Array> = {
@@ -49,11 +50,11 @@ Deno.test("nodes created by other programs are reported and do not affect other 
   assert.deepEqual(report.problems.map(({ name }) => name), names);
   for (const name of ["copied", "empty", "garbage", "huge", "newer", "closed"]) {
     const isBroken = (error: unknown) => isStateError(error, "broken");
-    await assert.rejects(store.put(name, bytesOf("mine"), { signal }), isBroken, name);
+    await assert.rejects(store.put(name, pieces("mine"), { signal }), isBroken, name);
     await assert.rejects(store.delete(name, { signal }), isBroken, name);
     await assert.rejects(store.reader.get(name, { signal }), isBroken, name);
   }
-  await store.put("good", bytesOf("v2"), { signal });
+  await store.put("good", pieces("v2"), { signal });
   await store.collect({ graceMs: 0, isDryRun: false, signal });
   assert.equal(await textOf((await store.reader.get("good", { signal })).content), "v2");
 });
@@ -64,7 +65,7 @@ Deno.test("with the ACL `creator`, all nodes are protected, and other masters of
   const storage = new MemoryStorage();
   const options = { storage, acl: CREATOR_ACL, digest: DIGEST, signal };
   await using master = await StateMaster.start(server.address, options);
-  await master.store.put("a", bytesOf("v1"), { signal });
+  await master.store.put("a", pieces("v1"), { signal });
   for (const path of ["/flink/cluster/masterd", STATE, ENTRIES, `${ENTRIES}/a`]) {
     const { acl } = await master.zk.getAcl(path, { signal });
     assert.equal(acl.length, 1);
@@ -72,8 +73,8 @@ Deno.test("with the ACL `creator`, all nodes are protected, and other masters of
   }
   await master.zk.delete(master.latch, { signal });
   await using next = await StateMaster.start(server.address, options);
-  await next.store.put("a", bytesOf("v2"), { signal });
-  await next.store.put("b", bytesOf("v1"), { signal });
+  await next.store.put("a", pieces("v2"), { signal });
+  await next.store.put("b", pieces("v1"), { signal });
   await next.store.delete("a", { signal });
   assert.equal((await next.zk.getAcl(`${ENTRIES}/b`, { signal })).acl[0]?.id.scheme, "digest");
 
@@ -87,11 +88,11 @@ Deno.test("after its ZooKeeper nodes are deleted, a state continues with the nex
   const storage = new MemoryStorage();
   await using master = await StateMaster.start(server.address, { storage, signal });
   const { zk, store } = master;
-  await store.put("a", bytesOf("v1"), { signal });
+  await store.put("a", pieces("v1"), { signal });
   for (const path of [`${ENTRIES}/a`, ENTRIES, STATE, "/flink/cluster/masterd"]) {
     await zk.delete(path, { signal });
   }
-  await store.put("a", bytesOf("v2"), { signal });
+  await store.put("a", pieces("v2"), { signal });
   await zk.delete(master.latch, { signal });
   await using next = await StateMaster.start(server.address, { storage, signal });
   assert.deepEqual((await next.store.recover({ required: ["a"], signal })).broken, []);

@@ -5,7 +5,8 @@ import { isStateError } from "../../../src/state/errors.ts";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { bytesOf, StateMaster, textOf } from "./state_master.ts";
+import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { StateMaster } from "./state_master.ts";
 
 const COLLECT = { graceMs: 0, isDryRun: false };
 
@@ -36,7 +37,7 @@ Deno.test("a master with a different storage directory reports this and changes 
     storage: directory.storage("one"),
     signal,
   });
-  await former.store.put("a", bytesOf("v1"), { signal });
+  await former.store.put("a", pieces("v1"), { signal });
   await former.zk.delete(former.latch, { signal });
   await using other = await StateMaster.start(server.address, {
     storage: directory.storage("two"),
@@ -45,7 +46,7 @@ Deno.test("a master with a different storage directory reports this and changes 
   for (
     const acting of [
       () => other.store.recover({ required: ["a"], signal }),
-      () => other.store.put("a", bytesOf("v2"), { signal }),
+      () => other.store.put("a", pieces("v2"), { signal }),
       () => other.store.collect({ ...COLLECT, signal }),
       () => get(other, "a"),
       () => checkState(other.store.reader, { readContents: true, signal }),
@@ -74,10 +75,10 @@ Deno.test("a moved storage directory is recognized, and an emptied one is reject
     storage: directory.storage("one"),
     signal,
   });
-  await master.store.put("a", bytesOf("v1"), { signal });
+  await master.store.put("a", pieces("v1"), { signal });
   await Deno.rename(`${directory.path}/one`, `${directory.path}/two`);
   await assert.rejects(
-    master.store.put("a", bytesOf("v2"), { signal }),
+    master.store.put("a", pieces("v2"), { signal }),
     (error) => isStateError(error, "wrong-storage") && /mounted on this host/.test(error.message),
   );
   await using moved = await StateMaster.start(server.address, {
@@ -85,7 +86,7 @@ Deno.test("a moved storage directory is recognized, and an emptied one is reject
     signal,
   });
   assert.equal(await get(moved, "a"), "v1");
-  await moved.store.put("a", bytesOf("v2"), { signal });
+  await moved.store.put("a", pieces("v2"), { signal });
   assert.equal(await get(moved, "a"), "v2");
 });
 
@@ -100,9 +101,9 @@ Deno.test("clusters with the same name in two ZooKeeper ensembles can share a di
     masters.push(servers.use(await StateMaster.start(server.address, { storage, signal })));
   }
   const [one, other] = masters as [StateMaster, StateMaster];
-  await Promise.all(masters.map(({ store }) => store.put("a", bytesOf("v1"), { signal })));
-  await one.store.put("a", bytesOf("of one"), { signal });
-  await other.store.put("a", bytesOf("of the other"), { signal });
+  await Promise.all(masters.map(({ store }) => store.put("a", pieces("v1"), { signal })));
+  await one.store.put("a", pieces("of one"), { signal });
+  await other.store.put("a", pieces("of the other"), { signal });
   for (const { store } of masters) {
     assert.deepEqual((await store.collect({ ...COLLECT, signal })).removed, []);
     const report = await checkState(store.reader, { readContents: true, signal });
@@ -124,7 +125,7 @@ Deno.test("clusters with different names in one ZooKeeper can share a directory"
   for (const namespace of ["/flink/one", "/flink/two"]) {
     const options = { storage: directory.storage("shared"), namespace, signal };
     const master = stack.use(await StateMaster.start(server.address, options));
-    await master.store.put("a", bytesOf(namespace), { signal });
+    await master.store.put("a", pieces(namespace), { signal });
     masters.push(master);
   }
   for (const { store } of masters) await store.collect({ ...COLLECT, signal });
@@ -139,13 +140,13 @@ Deno.test("put() fails while the storage directory is missing, and works again o
   const signal = testTimeout();
   const storage = directory.storage("one");
   await using master = await StateMaster.start(server.address, { storage, signal });
-  await master.store.put("x".repeat(200), bytesOf("v1"), { signal });
+  await master.store.put("x".repeat(200), pieces("v1"), { signal });
   await Deno.rename(`${directory.path}/one`, `${directory.path}/away`);
-  const late = master.store.put("a", bytesOf("v2"), { signal });
+  const late = master.store.put("a", pieces("v2"), { signal });
   await assert.rejects(late, (error) => isStateError(error, "wrong-storage"));
   await Deno.remove(`${directory.path}/one`, { recursive: true }).catch(() => {});
   await Deno.rename(`${directory.path}/away`, `${directory.path}/one`);
-  await master.store.put("a", bytesOf("v2"), { signal });
+  await master.store.put("a", pieces("v2"), { signal });
   assert.equal(await get(master, "x".repeat(200)), "v1");
   assert.equal(await get(master, "a"), "v2");
 });

@@ -3,7 +3,8 @@ import { createLogger } from "../../../src/base/log/logger.ts";
 import { checkState } from "../../../src/state/check.ts";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { bytesOf, StateMaster } from "./state_master.ts";
+import { pieces } from "../../unit/state/storage/contents.ts";
+import { StateMaster } from "./state_master.ts";
 
 const ENTRIES = Number(Deno.env.get("ENTRIES") ?? 10_000);
 const PARALLEL_PUTS = 50;
@@ -32,7 +33,7 @@ Deno.test(`${ENTRIES} entries are listed, recovered, checked and collected`, asy
     for (let at = 0; at < ENTRIES; at += PARALLEL_PUTS) {
       await Promise.all(Array.from(
         { length: PARALLEL_PUTS },
-        (_, index) => store.put(`entry-${at + index}`, bytesOf("x".repeat(100)), { signal }),
+        (_, index) => store.put(`entry-${at + index}`, pieces("x".repeat(100)), { signal }),
       ));
     }
   });

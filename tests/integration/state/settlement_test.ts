@@ -8,7 +8,8 @@ import { type ProxyMode, TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
-import { bytesOf, StateMaster, textOf } from "./state_master.ts";
+import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { StateMaster } from "./state_master.ts";
 
 const CUTS = 25;
 
@@ -44,9 +45,9 @@ for (const mode of ["hold-replies", "hold-requests"] as const) {
     await using _other = other;
     const { store } = master;
     const { reader } = other.store;
-    const { entry: { version } } = await store.put("a", bytesOf("v1"), { signal });
+    const { entry: { version } } = await store.put("a", pieces("v1"), { signal });
     const broken = breakNextWrite(master, proxy, mode);
-    const putting = store.put("a", bytesOf("v2"), { signal, expect: { version } });
+    const putting = store.put("a", pieces("v2"), { signal, expect: { version } });
     await broken;
     if (mode === "hold-replies") {
       await until(() => reader.history("a", { signal }), (versions) => versions.length === 2);
@@ -88,7 +89,7 @@ Deno.test("put() survives repeated disconnects without losing or repeating a wri
   const writers = [...written].map(async ([name, entries]) => {
     let expect: { version: bigint } | "absent" = "absent";
     while (!stop.signal.aborted) {
-      const { entry } = await master.store.put(name, bytesOf(`${name}${entries.length}`), {
+      const { entry } = await master.store.put(name, pieces(`${name}${entries.length}`), {
         signal,
         expect,
       });
@@ -140,7 +141,7 @@ Deno.test("follow() reports each change across disconnects and a server restart"
   for (const trouble of ["none", "cut", "dark", "restart"] as const) {
     if (trouble !== "none") await proxy.setMode("refuse");
     if (trouble !== "none") proxy.cutConnections();
-    const { entry } = await other.store.put("a", bytesOf(trouble), { signal });
+    const { entry } = await other.store.put("a", pieces(trouble), { signal });
     if (trouble === "restart") await server.restart();
     await proxy.setMode("pass");
     await isSeen(entry.version);

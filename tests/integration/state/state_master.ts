@@ -1,7 +1,7 @@
 import { type Acl, connect, digestAuthentication, OPEN_ACL, type ZooKeeper } from "zookeeper";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { StateStore } from "../../../src/state/state_store.ts";
-import type { Bytes, Storage } from "../../../src/state/storage/storage.ts";
+import type { Storage } from "../../../src/state/storage/storage.ts";
 
 const NAMESPACE = "/flink/cluster";
 
@@ -61,16 +61,4 @@ export class StateMaster implements AsyncDisposable {
     await this.store[Symbol.asyncDispose]();
     await this.zk.close();
   }
-}
-
-/** Converts text to content. */
-export async function* bytesOf(text: string): Bytes & AsyncGenerator<Uint8Array, void, void> {
-  await Promise.resolve();
-  yield new TextEncoder().encode(text);
-}
-
-export async function textOf(content: Bytes): Promise<string> {
-  let text = "";
-  for await (const piece of content) text += new TextDecoder().decode(piece);
-  return text;
 }

@@ -9,7 +9,9 @@ import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { bytesOf, StateMaster, textOf } from "./state_master.ts";
+import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { checkStorageContract } from "../../support/storage_contract.ts";
+import { StateMaster } from "./state_master.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -17,6 +19,9 @@ const MIB = 1024 * KIB;
 const contentOf = (bytes: Uint8Array): Bytes => ReadableStream.from([bytes]);
 const zeros = (length: number): Bytes => contentOf(new Uint8Array(length));
 const joined = async (content: Bytes) => Buffer.concat(await Array.fromAsync(content));
+
+Deno.test("MemoryStorage, which other tests use, keeps the contract", (t) =>
+  checkStorageContract(t, new MemoryStorage()));
 
 Deno.test("ZooKeeperStorage", async (t) => {
   await using server = await ZooKeeperServer.start();
@@ -40,6 +45,8 @@ Deno.test("ZooKeeperStorage", async (t) => {
     const nodes = () => zk.getAllChildrenNumber(`${namespace}/masterd/blobs`);
     return { master, zk, fence, storage, nodes, multi: zk.multi.bind(zk) };
   }
+
+  await checkStorageContract(t, (await lead("/contract")).storage);
 
   await t.step("stores any length in transactions of at most 64 KiB", async () => {
     const { zk, multi, storage, nodes } = await lead("/lengths");
@@ -98,7 +105,7 @@ Deno.test("ZooKeeperStorage", async (t) => {
 
   await t.step("rejects a former leader, whose pieces the next one deletes", async () => {
     const { zk, multi, fence, storage: former, nodes } = await lead("/fence");
-    await former.write("d/kept", bytesOf("kept"), options);
+    await former.write("d/kept", pieces("kept"), options);
     let calls = 0;
     zk.multi = async (steps, options) => {
       if (++calls === 3) await zk.delete(fence.path);
@@ -117,8 +124,8 @@ Deno.test("ZooKeeperStorage", async (t) => {
 
   await t.step("moveState() moves everything or nothing", async () => {
     const { master: { store }, zk, fence, storage, nodes } = await lead("/move");
-    const { entry: { version } } = await store.put("a", bytesOf("old"), options);
-    await store.put("a", bytesOf("new"), options);
+    const { entry: { version } } = await store.put("a", pieces("old"), options);
+    await store.put("a", pieces("new"), options);
     await store.put("big", zeros(5 * MIB), options);
     const move = () => moveState(store.reader, storage, { fence, ...options });
     await assert.rejects(move(), /Cannot move big: .* at most 4 MiB/);

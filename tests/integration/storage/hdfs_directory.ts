@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import {
   isStorageError,
@@ -39,11 +40,7 @@ export async function* pieces(length: number): AsyncGenerator<Uint8Array, void, 
 }
 
 export async function whole(content: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
-  return new Uint8Array(await new Blob(await Array.fromAsync(content, toPart)).arrayBuffer());
-}
-
-function toPart(piece: Uint8Array): Uint8Array<ArrayBuffer> {
-  return new Uint8Array(piece);
+  return new Uint8Array(Buffer.concat(await Array.fromAsync(content)));
 }
 
 /** Returns the error of an operation, which must be a StorageError of this kind. */

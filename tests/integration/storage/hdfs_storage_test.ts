@@ -1,8 +1,24 @@
 import assert from "node:assert/strict";
 import { WebHdfsCluster } from "../../support/webhdfs_server.ts";
+import { checkInvalidNames, checkStorageContract } from "../../support/storage_contract.ts";
 import { DIRECTORY, failureOf, openDirectory, pieces, signal, whole } from "./hdfs_directory.ts";
 
 const NAME = "state-1/checkpoint.5~_-";
+
+const SERVERS = { "over IPv6": { hostname: "::1" }, "without pages and flags": { isOld: true } };
+
+for (const [name, options] of Object.entries(SERVERS)) {
+  Deno.test(`the storage keeps the contract, ${name}`, async (t) => {
+    await using cluster = WebHdfsCluster.start(options);
+    await using storage = await openDirectory(cluster);
+    await checkInvalidNames(storage);
+    assert.equal(cluster.calls.length, 0);
+    await checkStorageContract(t, storage);
+    assert.ok(
+      cluster.callsOf("DELETE").every(({ parameters }) => parameters.recursive === "false"),
+    );
+  });
+}
 
 Deno.test("write() creates a file readable only by its owner, and read() returns its content", async () => {
   await using cluster = WebHdfsCluster.start();
@@ -41,14 +57,6 @@ Deno.test("write() uses a file name with a leading dot until the file is complet
   await storage.write(NAME, pieces(10), { signal });
   assert.equal(during.length, 1);
   assert.match(during[0]!, /^\/flink\/c 1\/state-1\/\.unfinished-[0-9a-f-]{36}$/);
-});
-
-Deno.test("write() and read() support an empty blob", async () => {
-  await using cluster = WebHdfsCluster.start();
-  await using storage = await openDirectory(cluster);
-  await storage.write(NAME, pieces(0), { signal });
-  assert.equal(cluster.files.get(`${DIRECTORY}/${NAME}`)!.content.length, 0);
-  assert.equal((await whole(storage.read(NAME, { signal }))).length, 0);
 });
 
 Deno.test("write() rejects an existing name and leaves its blob unchanged", async () => {
@@ -115,12 +123,6 @@ Deno.test("list() returns blobs and their lengths, page by page, and nothing els
   assert.ok(cluster.callsOf("LISTSTATUS_BATCH").length > 3);
 });
 
-Deno.test("list() of a missing directory is empty", async () => {
-  await using cluster = WebHdfsCluster.start();
-  await using storage = await openDirectory(cluster);
-  assert.deepEqual(await Array.fromAsync(storage.list("state-1", { signal })), []);
-});
-
 Deno.test("list() of 10,000 blobs requests ten pages", async () => {
   await using cluster = WebHdfsCluster.start();
   await using storage = await openDirectory(cluster);
@@ -128,46 +130,6 @@ Deno.test("list() of 10,000 blobs requests ten pages", async () => {
   const infos = await Array.fromAsync(storage.list("state-1", { signal }));
   assert.equal(new Set(infos.map(({ name }) => name)).size, 10_000);
   assert.equal(cluster.callsOf("LISTSTATUS_BATCH").length, 10);
-});
-
-Deno.test("all operations work on servers that support neither pages nor flags", async () => {
-  await using cluster = WebHdfsCluster.start({ isOld: true });
-  await using storage = await openDirectory(cluster);
-  await storage.write(NAME, pieces(5), { signal });
-  assert.deepEqual(await Array.fromAsync(storage.list("state-1", { signal })), [
-    { name: "checkpoint.5~_-", length: 5 },
-  ]);
-  assert.deepEqual(await whole(storage.read(NAME, { signal })), await whole(pieces(5)));
-  assert.deepEqual(await Array.fromAsync(storage.list("state-2", { signal })), []);
-});
-
-Deno.test("delete() deletes a blob, and succeeds if it is already gone", async () => {
-  await using cluster = WebHdfsCluster.start();
-  await using storage = await openDirectory(cluster);
-  await storage.write(NAME, pieces(5), { signal });
-  await storage.delete(NAME, { signal });
-  assert.deepEqual(cluster.files.paths, []);
-  await storage.delete(NAME, { signal });
-  assert.ok(cluster.callsOf("DELETE").every(({ parameters }) => parameters.recursive === "false"));
-});
-
-Deno.test("every operation rejects a name that leads outside the directory", async () => {
-  await using cluster = WebHdfsCluster.start();
-  await using storage = await openDirectory(cluster);
-  for (const name of ["", "a/b/c", "../x", "a/..", "a//b", "/a", "a/é", "a/.b", "a?b", "%2e"]) {
-    await failureOf(storage.write(name, pieces(1), { signal }), "misconfigured");
-    await failureOf(whole(storage.read(name, { signal })), "misconfigured");
-    await failureOf(storage.delete(name, { signal }), "misconfigured");
-  }
-  await failureOf(Array.fromAsync(storage.list("..", { signal })), "misconfigured");
-  assert.deepEqual(cluster.calls, []);
-});
-
-Deno.test("all operations work over IPv6", async () => {
-  await using cluster = WebHdfsCluster.start({ hostname: "::1" });
-  await using storage = await openDirectory(cluster);
-  await storage.write(NAME, pieces(5), { signal });
-  assert.deepEqual(await whole(storage.read(NAME, { signal })), await whole(pieces(5)));
 });
 
 Deno.test("removeUnfinished() deletes files of other writers, but not its own", async () => {

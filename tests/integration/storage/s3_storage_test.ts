@@ -3,7 +3,15 @@ import { openS3Storage } from "../../../src/state/storage/s3/s3_storage.ts";
 import { recordedLog } from "../../unit/election/services/fakes.ts";
 import { ACCESS_KEY, SECRET_KEY } from "../../support/s3_server.ts";
 import { manyPieces, pieces } from "../../unit/state/storage/contents.ts";
+import { checkInvalidNames, checkStorageContract } from "../../support/storage_contract.ts";
 import { S3Directory } from "./s3_directory.ts";
+
+Deno.test("the storage keeps the contract, over IPv6", async (t) => {
+  await using directory = S3Directory.start({ hostname: "::1" });
+  await checkInvalidNames(directory.storage);
+  assert.deepEqual(directory.server.calls, []);
+  await checkStorageContract(t, directory.storage);
+});
 
 Deno.test("write() creates an object from path and name, which read() returns", async () => {
   await using directory = S3Directory.start();
@@ -92,36 +100,10 @@ Deno.test("list() returns the blobs of a directory from all pages, and nothing e
   }
 });
 
-Deno.test("delete() deletes a blob, and succeeds if it is already gone", async () => {
-  await using directory = S3Directory.start();
-  await directory.write("state-1/job", pieces("x"));
-  await directory.storage.delete("state-1/job", directory);
-  await directory.storage.delete("state-1/job", directory);
-  assert.deepEqual(directory.keys, []);
-});
-
-Deno.test("invalid names are rejected before a request is sent", async () => {
-  await using directory = S3Directory.start();
-  for (const name of ["", "a/b/c", "../x", ".x", "a/.b", "a b", "ä", "x".repeat(256)]) {
-    const refused = { kind: "misconfigured" };
-    await assert.rejects(directory.write(name, pieces("x")), refused);
-    await assert.rejects(directory.read(name), refused);
-    await assert.rejects(directory.storage.delete(name, directory), refused);
-  }
-  await assert.rejects(directory.list("a/b"), { kind: "misconfigured" });
-  assert.deepEqual(directory.server.calls, []);
-});
-
 Deno.test("every request contains the session token", async () => {
   const sessionToken = "FwoGZXIvYXdzE/+=";
   const keys = new Map([[ACCESS_KEY, { secretKey: SECRET_KEY, sessionToken }]]);
   await using directory = S3Directory.start({ keys, s3: { sessionToken } });
-  await directory.write("state-1/job", pieces("x"));
-  assert.equal(await directory.read("state-1/job"), "x");
-});
-
-Deno.test("requests reach a server over IPv6", async () => {
-  await using directory = S3Directory.start({ hostname: "::1" });
   await directory.write("state-1/job", pieces("x"));
   assert.equal(await directory.read("state-1/job"), "x");
 });

@@ -12,7 +12,7 @@ Deno.test("ServiceManager notifies an abstract socket through systemd-notify", a
   await using receiver = TestProcess.start("systemd-socket-activate", {
     args: ["--datagram", `--listen=${address}`, "sh", "-c", PRINT_DATAGRAMS],
   });
-  await receiver.waitForLine((text) => /^Listening on/.test(text));
+  await receiver.waitForLine(/^Listening on/);
   const { logger, lines } = recordedLog();
   await using manager = new ServiceManager({ NOTIFY_SOCKET: address }, logger);
   manager.status("standby; no leader");

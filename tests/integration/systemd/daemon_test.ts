@@ -1,31 +1,23 @@
 import assert from "node:assert/strict";
 import { NotifyReceiver } from "../../support/notify_receiver.ts";
 import { freePorts } from "../../support/ports.ts";
-import { TestProcess } from "../../support/process.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { fromFileUrl, main, permissions } from "../daemon/source_tree.ts";
+import { MasterdHome } from "../daemon/masterd_home.ts";
 
 const WATCHDOG_USEC = String(300_000);
 
 /** An installation, and a fake service manager that starts its daemons. */
 async function installation(lines: readonly string[]) {
-  const homeDir = await Deno.makeTempDir({ prefix: "masterd_systemd_" });
+  const home = await MasterdHome.create({ "conf/flink-conf.yaml": `${lines.join("\n")}\n` });
   const receiver = await NotifyReceiver.open();
-  await Deno.mkdir(`${homeDir}/conf`);
-  await Deno.writeTextFile(`${homeDir}/conf/flink-conf.yaml`, `${lines.join("\n")}\n`);
-  const processes = new AsyncDisposableStack();
+  const variables = [`NOTIFY_SOCKET=${receiver.path}`, `WATCHDOG_USEC=${WATCHDOG_USEC}`];
   return {
     receiver,
     start: (...words: string[]) =>
-      processes.use(TestProcess.start(Deno.execPath(), {
-        args: ["run", "--quiet", "--no-prompt", ...permissions, fromFileUrl(main), ...words],
-        cwd: homeDir,
-        env: { MASTERD_HOME: homeDir, NOTIFY_SOCKET: receiver.path, WATCHDOG_USEC },
-      })),
+      home.startBy(["env", "-u", "MASTERD_READY_FILE", ...variables], ...words),
     async [Symbol.asyncDispose]() {
-      await processes[Symbol.asyncDispose]();
+      await home[Symbol.asyncDispose]();
       await receiver[Symbol.asyncDispose]();
-      await Deno.remove(homeDir, { recursive: true });
     },
   };
 }

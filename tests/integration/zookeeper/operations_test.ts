@@ -7,12 +7,12 @@ import {
   Permission,
   READ_ACL,
   TransactionError,
-  type ZkErrorCode,
   ZooKeeper,
 } from "../../../src/zookeeper/mod.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { reached } from "../../unit/zookeeper/client/session_trace.ts";
+import { failsWith } from "../../unit/zookeeper/client/frames.ts";
 import { bound, bytes, newRoot, open, shared } from "./clients.ts";
 
 let server: ZooKeeperServer;
@@ -30,10 +30,6 @@ Deno.test.afterAll(async () => {
 
 async function openRoot(): Promise<ZooKeeper> {
   return await open(`${server.address}${await newRoot(server.address)}`);
-}
-
-function failsWith(code: ZkErrorCode): (error: unknown) => boolean {
-  return (error) => isZkError(error, code);
 }
 
 Deno.test("create(), getData(), setData(), exists() and delete() work", shared, async () => {

@@ -27,7 +27,7 @@ async function installation() {
   });
   const start = async (words: readonly string[] = []) => {
     const process = home.startBy(["env", ...words], "zookeeper");
-    await process.waitForLine((line) => line.includes("zookeeper - serving"));
+    await process.waitForLine("zookeeper - serving");
     return process;
   };
   const log = `${home.homeDir}/data/masterd-zookeeper/0000000000000001.log`;

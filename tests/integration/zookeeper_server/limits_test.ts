@@ -12,6 +12,7 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { RawZooKeeper, request } from "../../support/raw_zookeeper.ts";
 import { until } from "../../support/until.ts";
+import { TestDirectory } from "../../unit/os/test_directory.ts";
 
 const OPEN_TO_ALL = [{ permissions: 31, id: { scheme: "world", id: "anyone" } }];
 const LIMIT = 0xfffff;
@@ -171,33 +172,30 @@ Deno.test("a server disconnects a client with more identities than fit into an A
 
 Deno.test("a server with a full tree reports this, keeps serving, and accepts data once there is room", async () => {
   const signal = testTimeout();
-  const directory = await Deno.makeTempDir({ prefix: "masterd_full_tree_" });
-  try {
-    const options = { directory, settings: { maxTreeBytes: 100_000 } };
-    await using full = await EmbeddedServer.start(options);
-    await using zk = await connect(full.address, { sessionTimeoutMs: 10_000, signal });
-    const data = new Uint8Array(1000);
-    let count = 0;
-    for (let isFull = false; !isFull; count++) {
-      isFull = await zk.create(`/${count}`, data, { signal }).then(
-        () => false,
-        (error) => isZkError(error, "SystemError"),
-      );
-    }
-    assert.ok(count > 50 && count < 100, String(count));
-    assert.match(full.log, /WARN .*nodes have almost reached/);
-    assert.match(full.log, /ERROR .*nodes have reached their memory limit/);
-    const monitored = await full.fourLetterWord("mntr");
-    assert.match(monitored, /^zk_masterd_tree_bytes\t10\d{4}$/m);
-    assert.match(monitored, /^zk_masterd_max_tree_bytes\t100000$/m);
-    await zk.create("/lock", data, { mode: "ephemeral", signal });
-    await full.stop();
-    await using again = await EmbeddedServer.start(options);
-    assert.match(again.log, /ERROR .*nodes have reached their memory limit/);
-    await using other = await connect(again.address, { sessionTimeoutMs: 10_000, signal });
-    for (let at = 0; at < 20; at++) await other.delete(`/${at}`, { signal });
-    await other.create("/more", data, { signal });
-  } finally {
-    await Deno.remove(directory, { recursive: true });
+  await using temporary = await TestDirectory.create();
+  const directory = temporary.path();
+  const options = { directory, settings: { maxTreeBytes: 100_000 } };
+  await using full = await EmbeddedServer.start(options);
+  await using zk = await connect(full.address, { sessionTimeoutMs: 10_000, signal });
+  const data = new Uint8Array(1000);
+  let count = 0;
+  for (let isFull = false; !isFull; count++) {
+    isFull = await zk.create(`/${count}`, data, { signal }).then(
+      () => false,
+      (error) => isZkError(error, "SystemError"),
+    );
   }
+  assert.ok(count > 50 && count < 100, String(count));
+  assert.match(full.log, /WARN .*nodes have almost reached/);
+  assert.match(full.log, /ERROR .*nodes have reached their memory limit/);
+  const monitored = await full.fourLetterWord("mntr");
+  assert.match(monitored, /^zk_masterd_tree_bytes\t10\d{4}$/m);
+  assert.match(monitored, /^zk_masterd_max_tree_bytes\t100000$/m);
+  await zk.create("/lock", data, { mode: "ephemeral", signal });
+  await full.stop();
+  await using again = await EmbeddedServer.start(options);
+  assert.match(again.log, /ERROR .*nodes have reached their memory limit/);
+  await using other = await connect(again.address, { sessionTimeoutMs: 10_000, signal });
+  for (let at = 0; at < 20; at++) await other.delete(`/${at}`, { signal });
+  await other.create("/more", data, { signal });
 });

@@ -22,7 +22,7 @@ async function installation(lines: readonly string[] = []) {
   });
   const start = async () => {
     const process = home.start("zookeeper");
-    await process.waitForLine((line) => line.includes("zookeeper - serving"));
+    await process.waitForLine("zookeeper - serving");
     return process;
   };
   return { home, port, address: `127.0.0.1:${port}`, start };

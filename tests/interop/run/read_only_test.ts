@@ -19,7 +19,7 @@ Deno.test("masterd run leaves the read-only session of a server without a quorum
     ...["run", "--session-file", `${home.homeDir}/session`, "--zookeeper", ensemble.address, "--"],
     ...[ZK_CLI, "-r", "-server", "{zookeeper}"],
   );
-  await run.waitForLine((line) => line.includes("state:ConnectedReadOnly"));
+  await run.waitForLine("state:ConnectedReadOnly");
   await run.writeLine("ls /");
   await run.waitForLine((line) => line === "[zookeeper]");
   run.signal("SIGTERM");

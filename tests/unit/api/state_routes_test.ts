@@ -6,6 +6,7 @@ import { stateRoutes } from "../../../src/api/state_routes.ts";
 import type { Entry } from "../../../src/state/entry.ts";
 import { StateError } from "../../../src/state/errors.ts";
 import { StorageError } from "../../../src/state/storage/errors.ts";
+import { pieces } from "../state/storage/contents.ts";
 
 const BASE = "/rpc/v1/leaderships/current/state";
 const MEBIBYTE = 1024 * 1024;
@@ -20,14 +21,6 @@ function entry(changes: Partial<Entry> = {}): Entry {
     writtenAt: "2026-01-02T03:04:05.678Z",
     ...changes,
   };
-}
-
-async function* pieces(...all: (Uint8Array | Error)[]): AsyncGenerator<Uint8Array, void, void> {
-  for (const piece of all) {
-    await Promise.resolve();
-    if (piece instanceof Error) throw piece;
-    yield piece;
-  }
 }
 
 /** Functions that the test does not expect to be called. */

@@ -1,19 +1,42 @@
-import { join } from "node:path";
+import assert from "node:assert/strict";
+import { dirname, join } from "node:path";
+import { ConfigError, formatProblem } from "../../../src/config/config_error.ts";
+import {
+  loadConfiguration,
+  type LoadedConfiguration,
+} from "../../../src/config/read_configuration.ts";
+import { type ConfigurationSource } from "../../../src/config/sources.ts";
+import { TestDirectory } from "../os/test_directory.ts";
 
 /** Runs the test with a temporary configuration directory `conf` that contains these files. */
-export async function withConfDir(
+export async function withConfDir<T>(
   files: Readonly<Record<string, string>>,
-  test: (confDir: string) => Promise<void>,
-): Promise<void> {
-  const homeDir = await Deno.makeTempDir({ prefix: "masterd-config-" });
-  try {
-    const confDir = join(homeDir, "conf");
-    await Deno.mkdir(confDir);
-    for (const [name, text] of Object.entries(files)) {
-      await Deno.writeTextFile(join(confDir, name), text);
-    }
-    await test(confDir);
-  } finally {
-    await Deno.remove(homeDir, { recursive: true });
+  test: (confDir: string) => Promise<T>,
+): Promise<T> {
+  await using temporary = await TestDirectory.create();
+  const homeDir = temporary.path();
+  const confDir = join(homeDir, "conf");
+  await Deno.mkdir(confDir);
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(join(confDir, name), text);
   }
+  return await test(confDir);
+}
+
+type Given = Partial<Omit<ConfigurationSource, "confDir" | "homeDir">>;
+
+export function loadFrom(confDir: string, given: Given = {}): Promise<LoadedConfiguration> {
+  const homeDir = dirname(confDir);
+  return loadConfiguration({ confDir, homeDir, environment: {}, dynamicProperties: [], ...given });
+}
+
+/** Loads the text of a flink-conf.yaml. */
+export function load(text: string, given: Given = {}): Promise<LoadedConfiguration> {
+  return withConfDir({ "flink-conf.yaml": text }, (confDir) => loadFrom(confDir, given));
+}
+
+export async function problemsOf(text: string, given: Given = {}): Promise<string[]> {
+  const error = await load(text, given).then(() => undefined, (error) => error);
+  assert.ok(error instanceof ConfigError, "no ConfigError was thrown");
+  return error.problems.map(formatProblem);
 }

@@ -6,8 +6,7 @@ import {
   type LoadedConfiguration,
   readConfiguration,
 } from "../../../src/config/read_configuration.ts";
-import type { ConfigurationSource } from "../../../src/config/sources.ts";
-import { withConfDir } from "./conf_dir.ts";
+import { load, loadFrom, withConfDir } from "./conf_dir.ts";
 
 const EXAMPLE = `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181
@@ -15,21 +14,6 @@ high-availability.zookeeper.path.root: /flink
 high-availability.cluster-id: /cluster_one
 high-availability.storageDir: hdfs:///flink/recovery
 `;
-
-type Given = Partial<Omit<ConfigurationSource, "confDir" | "homeDir">>;
-
-async function load(text: string, given: Given = {}): Promise<LoadedConfiguration> {
-  const loaded: LoadedConfiguration[] = [];
-  await withConfDir({ "flink-conf.yaml": text }, async (confDir) => {
-    loaded.push(await loadFrom(confDir, given));
-  });
-  return loaded[0]!;
-}
-
-function loadFrom(confDir: string, given: Given = {}): Promise<LoadedConfiguration> {
-  const homeDir = dirname(confDir);
-  return loadConfiguration({ confDir, homeDir, environment: {}, dynamicProperties: [], ...given });
-}
 
 async function problemsOf(load: Promise<unknown>): Promise<string[]> {
   const error = await load.then(() => undefined, (error) => error);

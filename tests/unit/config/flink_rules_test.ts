@@ -2,16 +2,7 @@ import assert from "node:assert/strict";
 import { decodeConfText } from "../../../src/config/syntax/conf_text.ts";
 import { parseConfigYaml, parseFlinkConf } from "../../../src/config/syntax/flink_conf.ts";
 import { parseYamlFragment } from "../../../src/config/syntax/yaml_fragment.ts";
-
-/** Returns a generator of numbers between 0 and 1 that depends only on the seed (mulberry32). */
-function randomFrom(seed: number): () => number {
-  return () => {
-    seed = (seed + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(seed ^ (seed >>> 15), 1 | seed);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed);
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
+import { seeded } from "../election/random_source.ts";
 
 function pickFrom(random: () => number): <T>(values: readonly T[]) => T {
   return (values) => values[Math.floor(random() * values.length)]!;
@@ -40,7 +31,7 @@ const PLAIN_VALUES = [
 const LINES = ["", "  ", "# c", "  # a: b", "word", "key:value", "\t# c", "---"];
 
 Deno.test("parseFlinkConf() reads plain files as Flink does", async () => {
-  const random = randomFrom(13);
+  const random = seeded(13);
   const pick = pickFrom(random);
   for (let round = 0; round < 1000; round++) {
     const lines = Array.from({ length: 1 + Math.floor(random() * 8) }, () => {
@@ -82,7 +73,7 @@ const YAML_VALUES = [
 ];
 
 Deno.test("parseFlinkConf() and parseConfigYaml() read YAML like the YAML package", async () => {
-  const random = randomFrom(1342);
+  const random = seeded(1342);
   const pick = pickFrom(random);
   let accepted = 0;
   for (let round = 0; round < 1000; round++) {
@@ -115,7 +106,7 @@ const PIECES = [
 ];
 
 Deno.test("parseFlinkConf() and parseConfigYaml() read any text without failing", async () => {
-  const pick = pickFrom(randomFrom(7));
+  const pick = pickFrom(seeded(7));
   for (let round = 0; round < 1500; round++) {
     const text = Array.from({ length: 25 }, () => pick(PIECES)).join("");
     await parseFlinkConf(text, "f");

@@ -6,27 +6,7 @@ import {
   type LoadedConfiguration,
 } from "../../../src/config/read_configuration.ts";
 import type { Environment } from "../../../src/config/environment.ts";
-import { withConfDir } from "./conf_dir.ts";
-
-interface Given {
-  environment?: Environment;
-  dynamicProperties?: string[];
-}
-
-async function load(text: string, given: Given = {}): Promise<LoadedConfiguration> {
-  const loaded: LoadedConfiguration[] = [];
-  await withConfDir({ "flink-conf.yaml": text }, async (confDir) => {
-    const source = { confDir, homeDir: dirname(confDir), environment: {}, dynamicProperties: [] };
-    loaded.push(await loadConfiguration({ ...source, ...given }));
-  });
-  return loaded[0]!;
-}
-
-async function problemsOf(text: string, given: Given = {}): Promise<string[]> {
-  const error = await load(text, given).then(() => undefined, (error) => error);
-  assert.ok(error instanceof ConfigError, "no ConfigError was thrown");
-  return error.problems.map(formatProblem);
-}
+import { load, problemsOf, withConfDir } from "./conf_dir.ts";
 
 const warningsOf = ({ warnings }: LoadedConfiguration) => warnings.map(formatProblem);
 

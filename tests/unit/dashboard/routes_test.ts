@@ -4,31 +4,12 @@ import { dashboardRoutes } from "../../../src/dashboard/routes.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { request } from "../api/requests.ts";
+import { STATUS as EXAMPLE } from "../api/node_status.ts";
 
 const STATUS: NodeStatus = {
-  node: {
-    host: "localhost",
-    webuiPort: 8081,
-    rpcPort: 50010,
-    pid: 42,
-    version: "1.2.3",
-    startedAt: "2026-01-02T03:04:05.678Z",
-    now: "2026-01-02T04:00:00.000Z",
-    clockStepMs: 0,
-  },
-  clusterId: "/cluster_one",
+  ...EXAMPLE,
   role: "standby",
-  leader: {
-    address: "http://localhost:8082",
-    leaderSessionId: "6c7bb16e-6f70-4d5a-b3a8-4b3ad2ef0b3f",
-    epoch: "9007199254740993",
-    own: false,
-    leaseLeftMs: null,
-  },
-  connection: { kind: "connected", sessionId: "0x1", server: "localhost:2181" },
-  workers: [],
-  command: null,
-  state: null,
+  leader: { ...EXAMPLE.leader!, address: "http://localhost:8082", own: false, leaseLeftMs: null },
 };
 
 async function ask(method: string, path: string, changes: Partial<NodeStatus> = {}) {

@@ -14,6 +14,7 @@ import { switchoverRoutes } from "../../../src/election/switchover/operation/swi
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
 import project from "../../../deno.json" with { type: "json" };
+import { STATUS as EXAMPLE } from "../api/node_status.ts";
 import {
   checkAnswer,
   differences,
@@ -25,25 +26,7 @@ import {
 } from "./openapi.ts";
 
 const STATUS: NodeStatus = {
-  node: {
-    host: "localhost",
-    webuiPort: 8081,
-    rpcPort: 50_010,
-    pid: 42,
-    version: "1.2.3",
-    startedAt: "2026-01-02T03:04:05.678Z",
-    now: "2026-01-02T04:00:00.000Z",
-    clockStepMs: 0,
-  },
-  clusterId: "/cluster_one",
-  role: "leader",
-  leader: {
-    address: "http://localhost:8081",
-    leaderSessionId: "6c7bb16e-6f70-4d5a-b3a8-4b3ad2ef0b3f",
-    epoch: "18",
-    own: true,
-    leaseLeftMs: 6200,
-  },
+  ...EXAMPLE,
   connection: { kind: "connected", sessionId: "0x1" },
   workers: [{ workerId: "w", host: "localhost", pid: 7, millisecondsSinceHeartbeat: 12.5 }],
   command: { kind: "running", pid: 8 },

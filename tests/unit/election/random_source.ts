@@ -11,17 +11,22 @@ export interface RandomSource {
 export function randomSource(
   seed = Number(Deno.env.get("SEED") ?? crypto.getRandomValues(new Uint32Array(1))[0]),
 ): RandomSource {
-  let state = seed;
-  const below = (limit: number) => {
-    // Mulberry32: short, and uniform enough for tests.
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), state | 1);
-    mixed ^= mixed + Math.imul(mixed ^ (mixed >>> 7), mixed | 61);
-    return Math.floor((((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32) * limit);
-  };
+  const next = seeded(seed);
+  const below = (limit: number) => Math.floor(next() * limit);
   return {
     seed: `SEED=${seed}`,
     below,
     bytes: (length) => Uint8Array.from({ length }, () => below(256)),
+  };
+}
+
+/** Returns a generator of numbers from 0 to 1 that depends only on the seed (mulberry32). */
+export function seeded(seed: number): () => number {
+  let state = seed;
+  return () => {
+    state = (state + 0x6d2b79f5) | 0;
+    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
+    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
+    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
   };
 }

@@ -3,6 +3,7 @@ import { CommandLogFile } from "../../faults/command_log_file.ts";
 import { RecorderClock } from "../../faults/recorder_clock.ts";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
+import { TestDirectory } from "../os/test_directory.ts";
 
 const RECORDER = new URL("../../faults/recorder.pl", import.meta.url).pathname;
 
@@ -14,12 +15,9 @@ function record(file: CommandLogFile, epoch: number, ...options: string[]): Test
 }
 
 async function withFile(test: (file: CommandLogFile) => Promise<void>): Promise<void> {
-  const directory = await Deno.makeTempDir();
-  try {
-    await test(new CommandLogFile(`${directory}/record`));
-  } finally {
-    await Deno.remove(directory, { recursive: true });
-  }
+  await using temporary = await TestDirectory.create();
+  const directory = temporary.path();
+  await test(new CommandLogFile(`${directory}/record`));
 }
 
 Deno.test("recorders that run at the same time are reported as an overlap", () =>

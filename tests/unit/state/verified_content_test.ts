@@ -11,18 +11,12 @@ import {
 import { StorageError } from "../../../src/state/storage/errors.ts";
 import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { bytesOf, forever, textOf } from "./state_fixture.ts";
+import { pieces } from "./storage/contents.ts";
 
 const measureOf = (text: string): Measure => ({
   length: text.length,
   sha256: createHash("sha256").update(text).digest("hex"),
 });
-
-async function* pieces(...texts: string[]): Bytes & AsyncGenerator<Uint8Array, void, void> {
-  for (const text of texts) {
-    await Promise.resolve();
-    yield new TextEncoder().encode(text);
-  }
-}
 
 /** Returns what a reader has received when the content fails. */
 async function readUntilFailure(content: Bytes): Promise<{ text: string; error: unknown }> {

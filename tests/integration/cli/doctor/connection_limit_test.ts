@@ -2,11 +2,10 @@ import assert from "node:assert/strict";
 import { freePorts } from "../../../support/ports.ts";
 import { RawZooKeeper } from "../../../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
-import { MasterdHome } from "../../daemon/masterd_home.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../daemon/masterd_home.ts";
 import { doctor, namesOf } from "./doctor_cluster.ts";
 
 const LIMIT = 5;
-const PUBLISHED = (line: string) => line.includes("leader address published");
 
 /** Opens connections until the server accepts no more from this host. */
 async function takeAllConnections(port: number): Promise<Disposable> {
@@ -27,16 +26,9 @@ for (const kind of ["apache", "embedded"] as const) {
       settings: { maxClientCnxns: LIMIT },
     });
     const [port] = freePorts(1) as [number];
+    const settings = "masterd.zookeeper.tick-time: 500 ms\n";
     await using home = await MasterdHome.create({
-      "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${server.address}
-high-availability.zookeeper.client.session-timeout: 5 s
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: state
-masterd.zookeeper.tick-time: 500 ms
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-`,
+      "conf/flink-conf.yaml": clusterConf(server.address, "5 s", settings),
       "conf/masters": `localhost:${port}\n`,
       "conf/workers": "",
       "conf/zoo.cfg": `tickTime=500\nclientPort=${server.port}\nserver.1=127.0.0.1\n`,
@@ -49,7 +41,7 @@ rest.bind-address: localhost
     {
       using _ = await takeAllConnections(server.port);
       master.signal("SIGCONT");
-      await master.waitForLine((line) => line.includes("leadership lost"));
+      await master.waitForLine("leadership lost");
       const diagnosis = await doctor({ home });
       assert.match(
         diagnosis.verdict.sentence,

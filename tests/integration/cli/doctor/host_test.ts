@@ -88,7 +88,7 @@ Deno.test("doctor rejects invalid arguments, and diagnoses a master without high
   assert.deepEqual([nobody.code, nobody.verdict.name], [69, "no-masters"]);
   const rpc = ["-D", `jobmanager.rpc.port=${freePort()}`];
   const master = home.start("jobmanager", ...rpc);
-  await master.waitForLine((line) => line.includes("leader address published"));
+  await master.waitForLine("leader address published");
   const well = await doctor({ home }, `localhost:${port}`);
   assert.deepEqual([well.code, namesOf(well), well.prospect?.name], [0, ["well"], "leads"]);
 });

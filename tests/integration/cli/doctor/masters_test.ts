@@ -6,13 +6,12 @@ import { electionLayout } from "../../../../src/election/layout.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { until } from "../../../support/until.ts";
-import { MasterdHome } from "../../daemon/masterd_home.ts";
+import { MasterdHome, PUBLISHED } from "../../daemon/masterd_home.ts";
 import { StatusCluster } from "../status_cluster.ts";
 import { doctor, doctorFinds, namesOf } from "./doctor_cluster.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 const LAYOUT = electionLayout("/flink/cluster_one");
-const PUBLISHED = (line: string) => line.includes("leader address published");
 
 function session({ server }: StatusCluster) {
   return connect(server.address, { signal: testTimeout() });
@@ -96,7 +95,7 @@ Deno.test("doctor reports a candidate other than masterd that blocks the queue o
 
 Deno.test("doctor, status, check-config and the log report Flink in the queue, and what to do", async () => {
   await using cluster = await StatusCluster.create({ conf: TICK });
-  await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
+  await cluster.leader(cluster.ports[0]);
   await using zk = await session(cluster);
   // Like Flink's candidate: a node of Curator's LeaderLatch without data.
   const node = joinPath(LAYOUT.latch, candidatePrefix(crypto.randomUUID()));
@@ -125,7 +124,7 @@ Deno.test("doctor reports two clusters with the same ID", async () => {
     "conf/workers": "",
   });
   await Deno.writeTextFile(`${cluster.home.homeDir}/conf/masters`, `${cluster.names[0]}\n`);
-  await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
+  await cluster.leader(cluster.ports[0]);
   other.start("jobmanager");
   const here = await doctorFinds(cluster, "unlisted-masters");
   assert.match(
@@ -153,7 +152,7 @@ masterd.jobmanager.cool-down: 60 s
   cluster.home.start("jobmanager", "--host", "localhost", "-r", port, ...failing);
   const alone = await doctorFinds(cluster, "command-failing");
   assert.match(alone.verdict.sentence, new RegExp(`fails on ${first} \\(.*exit code 3\\)$`));
-  await cluster.master(cluster.ports[1]).waitForLine(PUBLISHED);
+  await cluster.leader(cluster.ports[1]);
   const cooling = await doctorFinds(cluster, "cooling-down", first);
   assert.equal(cooling.prospect?.name, "cooling-down");
   assert.ok(!namesOf(cooling).includes("command-failing"));
@@ -173,7 +172,7 @@ Deno.test("doctor reports masters of different versions", async () => {
     const clusterId = "/cluster_one";
     return JSON.stringify({ node, clusterId, role: "standby", leader, connection, workers: [] });
   }
-  await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
+  await cluster.leader(cluster.ports[0]);
   const { findings, code } = await doctor(cluster);
   const sentence = findings.find(({ name }) => name === "different-versions")?.sentence;
   assert.match(sentence ?? "", /9\.9\.9 on 127\.0\.0\.1:\d+$/);

@@ -10,7 +10,7 @@ import type { TestProcess } from "../../../support/process.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
-import { MasterdHome } from "../../daemon/masterd_home.ts";
+import { clusterConf, MasterdHome } from "../../daemon/masterd_home.ts";
 import { doctor } from "./doctor_cluster.ts";
 
 /** Three ZooKeeper servers, a leader and a standby. What its methods change is undone after each state. */
@@ -175,23 +175,18 @@ async function assertAllViews(
 
 Deno.test("status, --wait, doctor, page, metrics and operations give the same verdict", async (t) => {
   await using ensemble = await ZooKeeperEnsemble.start({ tickTimeMs: 2000 });
-  await using home = await MasterdHome.create({
-    "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${ensemble.address}
-high-availability.zookeeper.client.session-timeout: 30 s
-high-availability.cluster-id: /one
+  const settings = `high-availability.cluster-id: /one
 high-availability.storageDir: "zookeeper:"
 masterd.drill.allowed: true
-env.pid.dir: run
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-`,
+`;
+  await using home = await MasterdHome.create({
+    "conf/flink-conf.yaml": clusterConf(ensemble.address, "30 s", settings),
     "conf/masters": "",
     "conf/workers": "",
   });
   const cluster = new Cluster(ensemble, home);
   await cluster.list(...cluster.ports);
-  await cluster.start(cluster.ports[0]).waitForLine((line) => line.includes("address published"));
+  await cluster.start(cluster.ports[0]).waitForLine("address published");
   cluster.start(cluster.ports[1]);
   for (const state of STATES) {
     const [name, , , cause] = state;

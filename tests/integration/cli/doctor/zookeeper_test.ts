@@ -5,25 +5,17 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
-import { MasterdHome } from "../../daemon/masterd_home.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../daemon/masterd_home.ts";
 import { StatusCluster } from "../status_cluster.ts";
 import { doctor, doctorFinds, namesOf } from "./doctor_cluster.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
-const PUBLISHED = (line: string) => line.includes("leader address published");
 
 Deno.test("doctor reports a missing server, and then a lost quorum", async () => {
   await using ensemble = await ZooKeeperEnsemble.start();
   const [port] = freePorts(1) as [number];
   await using home = await MasterdHome.create({
-    "conf/flink-conf.yaml": `high-availability: zookeeper
-high-availability.zookeeper.quorum: ${ensemble.address}
-high-availability.zookeeper.client.session-timeout: 4 s
-high-availability.cluster-id: /cluster_one
-high-availability.storageDir: state
-jobmanager.bind-host: localhost
-rest.bind-address: localhost
-${TICK}`,
+    "conf/flink-conf.yaml": clusterConf(ensemble.address, "4 s", TICK),
     "conf/masters": `localhost:${port}\n`,
     "conf/workers": "",
   });

@@ -143,7 +143,7 @@ Deno.test("masterd run passes input, output, arguments, signals and the exit cod
 Deno.test("masterd run leaves no process behind", async () => {
   await using host = await Host.create();
   const run = host.run("sh", "-c", "setsid sleep 1000 & echo $!; exit 3");
-  const pid = Number((await run.waitForLine((line) => /^\d+$/.test(line))).text);
+  const pid = Number((await run.waitForLine(/^\d+$/)).text);
   assert.equal((await run.ends()).code, 3);
   assert.equal(await isAlive(pid), false);
 });

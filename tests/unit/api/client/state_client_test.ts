@@ -4,6 +4,7 @@ import { TokenError } from "../../../../src/api/access/token_header.ts";
 import { StateError, type StateErrorKind } from "../../../../src/state/errors.ts";
 import { isStorageError } from "../../../../src/state/storage/errors.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../../support/fake_leader.ts";
+import { pieces } from "../../state/storage/contents.ts";
 
 const signal = new AbortController().signal;
 const TOKEN = "a-token-of-16-signs";
@@ -13,10 +14,6 @@ function clientOf(
   { timeoutMs = 10_000 }: { timeoutMs?: number } = {},
 ): StateClient {
   return new StateClient(address, { leaderSessionId, token: TOKEN, timeoutMs });
-}
-
-async function* pieces(...texts: string[]): AsyncGenerator<Uint8Array> {
-  for (const text of texts) yield await Promise.resolve(new TextEncoder().encode(text));
 }
 
 function rejectsWith(act: Promise<unknown>, kind: StateErrorKind, message: RegExp): Promise<void> {

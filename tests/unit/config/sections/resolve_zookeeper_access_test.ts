@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readConfiguration } from "../../../../src/config/read_configuration.ts";
 import { checkZooKeeperAccess } from "../../../../src/diagnosis/preflight/zookeeper_access.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
 
 const KERBEROS = [
   "security.kerberos.login.contexts=Client",
@@ -8,20 +9,17 @@ const KERBEROS = [
 ];
 
 async function resolve(...dynamicProperties: string[]) {
-  const confDir = await Deno.makeTempDir();
-  try {
-    await Deno.writeTextFile(`${confDir}/flink-conf.yaml`, "");
-    const loaded = await readConfiguration({
-      confDir,
-      homeDir: "/",
-      environment: {},
-      dynamicProperties,
-    });
-    const problems = [...loaded.problems, ...checkZooKeeperAccess(loaded).problems];
-    return { ...loaded.configuration.zookeeper, problems: problems.map((it) => it.message).join() };
-  } finally {
-    await Deno.remove(confDir, { recursive: true });
-  }
+  await using temporary = await TestDirectory.create();
+  const confDir = temporary.path();
+  await Deno.writeTextFile(`${confDir}/flink-conf.yaml`, "");
+  const loaded = await readConfiguration({
+    confDir,
+    homeDir: "/",
+    environment: {},
+    dynamicProperties,
+  });
+  const problems = [...loaded.problems, ...checkZooKeeperAccess(loaded).problems];
+  return { ...loaded.configuration.zookeeper, problems: problems.map((it) => it.message).join() };
 }
 
 Deno.test("Flink's keys enable an optional login, whose files may be missing", async () => {

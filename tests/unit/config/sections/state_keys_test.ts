@@ -10,7 +10,7 @@ import type { Environment } from "../../../../src/config/environment.ts";
 import { lookUpKey } from "../../../../src/config/key_lookup.ts";
 import { isEntryName } from "../../../../src/state/entry.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
-import { withConfDir } from "../conf_dir.ts";
+import { load as loadText, withConfDir } from "../conf_dir.ts";
 
 const CLUSTER = `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181
@@ -19,17 +19,12 @@ high-availability.cluster-id: /one
 const ON_DISK = `${CLUSTER}high-availability.storageDir: /state\n`;
 const ON_S3 = `${CLUSTER}high-availability.storageDir: s3://bucket/state\n`;
 
-async function load(
+function load(
   text: string,
   environment: Environment = {},
   dynamicProperties: string[] = [],
 ): Promise<LoadedConfiguration> {
-  const loaded: LoadedConfiguration[] = [];
-  await withConfDir({ "flink-conf.yaml": text }, async (confDir) => {
-    const source = { confDir, homeDir: dirname(confDir), environment, dynamicProperties };
-    loaded.push(await loadConfiguration(source));
-  });
-  return loaded[0]!;
+  return loadText(text, { environment, dynamicProperties });
 }
 
 const warningsOf = ({ warnings }: LoadedConfiguration) => warnings.map(formatProblem);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { resolvePath } from "../../../../src/config/values/path_value.ts";
 import { adviceOf, problemsOf } from "../problems.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
 
 const CONTEXT = { homeDir: "/opt/masterd", userHome: "/home/ann" };
 
@@ -53,17 +54,14 @@ Deno.test("resolvePath() suggests a directory of the installation if the user ha
 });
 
 Deno.test("resolvePath() accepts an existing directory named by an unexpanded path, with a warning", async () => {
-  const homeDir = await Deno.makeTempDir({ prefix: "masterd-config-" });
-  try {
-    await Deno.mkdir(join(homeDir, "~/state"), { recursive: true });
-    const warnings: string[] = [];
-    const warn = (message: string) => void warnings.push(message);
-    const context = { ...CONTEXT, homeDir, warn };
-    assert.equal(resolvePath("~/state", context), join(homeDir, "~/state"));
-    assert.equal(warnings.length, 1);
-    assert.ok(warnings[0]!.endsWith(`; move ${homeDir}/~/state, and write /home/ann/state`));
-    assert.deepEqual(adviceOf(() => resolvePath("~/other", context)), ["/home/ann/other"]);
-  } finally {
-    await Deno.remove(homeDir, { recursive: true });
-  }
+  await using temporary = await TestDirectory.create();
+  const homeDir = temporary.path();
+  await Deno.mkdir(join(homeDir, "~/state"), { recursive: true });
+  const warnings: string[] = [];
+  const warn = (message: string) => void warnings.push(message);
+  const context = { ...CONTEXT, homeDir, warn };
+  assert.equal(resolvePath("~/state", context), join(homeDir, "~/state"));
+  assert.equal(warnings.length, 1);
+  assert.ok(warnings[0]!.endsWith(`; move ${homeDir}/~/state, and write /home/ann/state`));
+  assert.deepEqual(adviceOf(() => resolvePath("~/other", context)), ["/home/ann/other"]);
 });

@@ -7,27 +7,11 @@ import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import type { NodeStatus } from "../../../../src/api/status.ts";
 import { samples } from "../../../support/prometheus_text.ts";
 import { until } from "../../../support/until.ts";
+import { STATUS as EXAMPLE } from "../../api/node_status.ts";
 
 const LEADING: NodeStatus = {
-  node: {
-    host: "localhost",
-    webuiPort: 8081,
-    rpcPort: 50010,
-    pid: 42,
-    version: "1.2.3",
-    startedAt: "2026-01-02T03:04:05.678Z",
-    now: "2026-01-02T04:00:00.000Z",
-    clockStepMs: 0,
-  },
-  clusterId: "/cluster_one",
-  role: "leader",
-  leader: {
-    address: "http://localhost:8081",
-    leaderSessionId: "6c7bb16e-6f70-4d5a-b3a8-4b3ad2ef0b3f",
-    epoch: "4294967299",
-    own: true,
-    leaseLeftMs: 6250,
-  },
+  ...EXAMPLE,
+  leader: { ...EXAMPLE.leader!, epoch: "4294967299", leaseLeftMs: 6250 },
   connection: { kind: "connected", sessionId: "0x1", server: "a:1", sessionTimeoutMs: 10_000 },
   workers: [{ workerId: "w", host: "h", pid: 1, millisecondsSinceHeartbeat: 5 }],
   command: { kind: "running", memoryBytes: 5_000_000 },

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { scrub, type ScrubbedReader } from "../../../../src/state/service/scrub.ts";
 import { StateError } from "../../../../src/state/errors.ts";
+import { pieces } from "../storage/contents.ts";
 import { entry } from "./fake_store.ts";
 
 const signal = new AbortController().signal;
@@ -16,17 +17,9 @@ function reader(
     get: (name) => {
       const attempt = (attempts.get(name) ?? 0) + 1;
       attempts.set(name, attempt);
-      return Promise.resolve({ entry: entry(name), content: pieces(contents[name]!(attempt)) });
+      return Promise.resolve({ entry: entry(name), content: pieces(...contents[name]!(attempt)) });
     },
   };
-}
-
-async function* pieces(all: (Uint8Array | Error)[]): AsyncGenerator<Uint8Array, void, void> {
-  for (const piece of all) {
-    await Promise.resolve();
-    if (piece instanceof Error) throw piece;
-    yield piece;
-  }
 }
 
 const PIECE = new Uint8Array(10);

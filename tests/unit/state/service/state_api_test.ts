@@ -4,19 +4,12 @@ import { StateApi, type StateApiOptions } from "../../../../src/state/service/st
 import { RequestError } from "../../../../src/net/http/server/responses.ts";
 import type { NotLeadingError } from "../../../../src/api/state_calls.ts";
 import { StateError } from "../../../../src/state/errors.ts";
+import { pieces } from "../storage/contents.ts";
 import { diskFull, entry, fakeLeaderState } from "./fake_store.ts";
 
 const signal = new AbortController().signal;
 const CURRENT = { leaderSessionId: "current", signal };
 const LEADER = { address: "http://a:1", rpcUrl: "http://a:2", leaderSessionId: "s-9" };
-
-async function* pieces(...all: (Uint8Array | Error)[]): AsyncGenerator<Uint8Array, void, void> {
-  for (const piece of all) {
-    await Promise.resolve();
-    if (piece instanceof Error) throw piece;
-    yield piece;
-  }
-}
 
 /** A StateApi with or without a leadership. */
 function api(changes: Partial<StateApiOptions> & { isStandby?: boolean } = {}) {

@@ -1,11 +1,19 @@
-import type { Bytes } from "../../../../src/state/storage/storage.ts";
+import { Buffer } from "node:buffer";
+import { createHash } from "node:crypto";
+import type { Bytes, Storage } from "../../../../src/state/storage/storage.ts";
+import { testTimeout } from "../../../support/test_timeout.ts";
 
 const encoder = new TextEncoder();
-const decoder = new TextDecoder();
 
-/** Returns content with these chunks. */
-export async function* pieces(...texts: string[]): AsyncGenerator<Uint8Array, void, void> {
-  for (const text of texts) yield encoder.encode(text);
+/** Returns content with these chunks; an error is thrown in its place. */
+export async function* pieces(
+  ...all: (string | Uint8Array | Error)[]
+): AsyncGenerator<Uint8Array, void, void> {
+  for (const piece of all) {
+    await Promise.resolve();
+    if (piece instanceof Error) throw piece;
+    yield typeof piece === "string" ? encoder.encode(piece) : piece;
+  }
 }
 
 /** Returns this many chunks of equal length; neighboring chunks differ. */
@@ -29,7 +37,17 @@ export function endless(): { content: Bytes; isWaiting: Promise<void> } {
 
 /** Reads the whole content as text. */
 export async function textOf(content: Bytes): Promise<string> {
-  let text = "";
-  for await (const piece of content) text += decoder.decode(piece);
-  return text;
+  return Buffer.concat(await Array.fromAsync(content)).toString();
+}
+
+export async function digestOf(content: Bytes): Promise<string> {
+  const hash = createHash("sha256");
+  for await (const piece of content) hash.update(piece);
+  return hash.digest("hex");
+}
+
+/** Returns `NAME LENGTH` for each blob, sorted. */
+export async function listed(storage: Storage, directory: string): Promise<string[]> {
+  const blobs = await Array.fromAsync(storage.list(directory, { signal: testTimeout() }));
+  return blobs.map(({ name, length }) => `${name} ${length}`).sort();
 }

@@ -4,6 +4,7 @@ import { connectionTimeouts } from "../../../../src/zookeeper/client/timing.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import { FakeServer } from "./fake_server.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
+import { REQUEST } from "./frames.ts";
 
 /**
  * Long, because a busy machine may stall for hundreds of milliseconds, after which a shorter
@@ -11,14 +12,6 @@ import { testTimeout } from "../../../support/test_timeout.ts";
  */
 const SHORT_MS = 1500;
 const sanitized = { sanitizeOps: true, sanitizeResources: true };
-const REQUEST = {
-  protocolVersion: 0,
-  lastZxidSeen: 0n,
-  timeoutMs: 10_000,
-  sessionId: 0n,
-  password: new Uint8Array(16),
-  isReadOnlyAllowed: false,
-};
 
 async function openConnection(server: FakeServer, timeoutMs: number) {
   const connection = new Connection(await Deno.connect({ port: server.port }), {

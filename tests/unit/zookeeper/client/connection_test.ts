@@ -4,23 +4,15 @@ import {
   nextXid,
   type Notification,
 } from "../../../../src/zookeeper/client/connection.ts";
-import { isZkError, type ZkErrorCode } from "../../../../src/zookeeper/client/errors.ts";
+import { isZkError } from "../../../../src/zookeeper/client/errors.ts";
 import type { Call } from "../../../../src/zookeeper/client/pending_calls.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import { FakeServer } from "./fake_server.ts";
-import { eventFrame, replyFrame, STAT } from "./frames.ts";
+import { eventFrame, failsWith, replyFrame, REQUEST, STAT } from "./frames.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 const sanitized = { sanitizeOps: true, sanitizeResources: true };
-const REQUEST = {
-  protocolVersion: 0,
-  lastZxidSeen: 0n,
-  timeoutMs: 10_000,
-  sessionId: 0n,
-  password: new Uint8Array(16),
-  isReadOnlyAllowed: false,
-};
 const LIMITS = { maxRequestBytes: 1000, maxResponseBytes: 1000 };
 
 /** A connection before its handshake, and its recorded events. */
@@ -52,10 +44,6 @@ async function openConnection(server: FakeServer, options: { timeoutMs?: number 
 
 function getData(path: string): Call<{ path: string; watch: boolean }, unknown> {
   return { operation: operations.getData, body: { path, watch: false }, path };
-}
-
-function failsWith(code: ZkErrorCode): (error: unknown) => boolean {
-  return (error) => isZkError(error, code);
 }
 
 Deno.test("nextXid() increases and never becomes negative", () => {

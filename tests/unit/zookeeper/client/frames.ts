@@ -3,6 +3,7 @@ import { JuteReader } from "../../../../src/zookeeper/wire/jute_reader.ts";
 import { JuteWriter } from "../../../../src/zookeeper/wire/jute_writer.ts";
 import { type Operation, operations } from "../../../../src/zookeeper/wire/operations.ts";
 import * as records from "../../../../src/zookeeper/wire/records.ts";
+import { isZkError, type ZkErrorCode } from "zookeeper";
 
 /** A request as decoded by a server. */
 export interface FakeRequest {
@@ -87,3 +88,16 @@ export function connectResponseFrame(
   });
   return writer.finishFrame();
 }
+
+export function failsWith(code: ZkErrorCode): (error: unknown) => boolean {
+  return (error) => isZkError(error, code);
+}
+
+export const REQUEST = {
+  protocolVersion: 0,
+  lastZxidSeen: 0n,
+  timeoutMs: 10_000,
+  sessionId: 0n,
+  password: new Uint8Array(16),
+  isReadOnlyAllowed: false,
+};

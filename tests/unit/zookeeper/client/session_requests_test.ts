@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
-import { isZkError, type ZkErrorCode } from "../../../../src/zookeeper/mod.ts";
+import { isZkError } from "../../../../src/zookeeper/mod.ts";
 import { FakeServer } from "./fake_server.ts";
-import { replyFrame, STAT } from "./frames.ts";
+import { failsWith, replyFrame, STAT } from "./frames.ts";
 import { openSession, startSession } from "./opened_session.ts";
 import { reached } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 const sanitized = { sanitizeOps: true, sanitizeResources: true };
-
-function failsWith(code: ZkErrorCode): (error: unknown) => boolean {
-  return (error) => isZkError(error, code);
-}
 
 Deno.test("requests that wait for a connection are sent in order", sanitized, async () => {
   await using server = FakeServer.start();

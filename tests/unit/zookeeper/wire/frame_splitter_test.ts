@@ -4,6 +4,7 @@ import {
   FrameTooLargeError,
 } from "../../../../src/zookeeper/wire/frame_splitter.ts";
 import { ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
+import { seeded } from "../../election/random_source.ts";
 import { bytesOf, hex } from "./bytes.ts";
 
 const LIMIT = 1_000_000;
@@ -34,17 +35,6 @@ function feed(splitter: FrameSplitter, bytes: Uint8Array): string[] {
     }
   }
   return frames;
-}
-
-/** Returns a generator of numbers from 0 to 1 that depends only on the seed (mulberry32). */
-function seeded(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
 }
 
 Deno.test("FrameSplitter returns the frames wherever the stream is split", () => {

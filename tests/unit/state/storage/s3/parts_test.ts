@@ -1,15 +1,9 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { PART_BYTES, Parts, payloadOfText } from "../../../../../src/state/storage/s3/parts.ts";
-import { endless, manyPieces } from "../contents.ts";
+import { digestOf, endless, manyPieces } from "../contents.ts";
 
 const { signal } = new AbortController();
-
-async function digestOf(content: AsyncIterable<Uint8Array>): Promise<string> {
-  const hash = createHash("sha256");
-  for await (const piece of content) hash.update(piece);
-  return hash.digest("hex");
-}
 
 Deno.test("Parts returns short content as one part, with its checksums", async () => {
   for (const [count, length] of [[0, 0], [3, 0], [1, 1], [7, 100_001]] as const) {
