@@ -29,10 +29,11 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; 
 	@tools/test/interop_extra_programs.sh
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes several hours
+	@MASTERD_TEST_FULL=1 tools/test/suite.sh
+	@MASTERD_TEST_FULL=1 tools/test/interop.sh
 	@tools/faults.sh simulation --hours 1000
 	@tools/faults.sh
-	@tools/apt.sh redis-server=redis-server
-	@ROUNDS=20 tools/deno.sh test --no-check --allow-all tests/integration/examples/redis_test.ts tests/faults/zookeeper_recovery.ts
+	@tools/deno.sh test --no-check --allow-all tests/faults/zookeeper_recovery.ts
 	@tools/faults.sh hosts
 
 bench: build ## Compares with other ZooKeeper clients and Apache's server

@@ -1,6 +1,6 @@
 import { VERSION } from "../base/version.ts";
 
-/** tools/bundle.sh appends the build information to this marker. Without a build there is only the marker. */
+/** tools/build/bundle.sh appends the build information to this marker. Without a build there is only the marker. */
 const FACTS = "@masterd-build-facts@";
 
 /** Information about the build of a binary. */

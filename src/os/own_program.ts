@@ -10,7 +10,7 @@ export interface InstalledPackage {
   readonly directory: string;
 }
 
-/** The binary, or the launcher of tools/launcher.sh. Undefined if masterd runs from its sources. */
+/** The binary, or the launcher of tools/build/launcher.sh. Undefined if masterd runs from its sources. */
 export function builtProgram(): string | undefined {
   if (Deno.build.standalone) return Deno.execPath();
   const root = /^(.*)\/bin\/lib\/runtime\/modules\/[^/]+$/.exec(import.meta.url)?.[1];

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { ClusterDocument } from "../../src/api/cluster_document.ts";
+import { firstOrAll } from "../support/full_run.ts";
 import { violationsOf } from "./accessibility.ts";
 import type { BrowserPage } from "./browser_page.ts";
 import { Chromium } from "./chromium.ts";
@@ -27,7 +28,8 @@ for (const [name, cluster] of Object.entries(SITUATIONS)) {
     JOURNAL.forEach((event) => server.sendEvent(event));
     await page.untilText("#journal", /connected to ZooKeeper/);
     for (const width of [380, 1280]) {
-      for (const scheme of ["light", "dark"] as const) {
+      const schemes = ["light", "dark"] as const;
+      for (const scheme of firstOrAll(1, width === 380 ? schemes : schemes.toReversed())) {
         await page.setView({ width, scheme });
         await page.picture(`${directory}/${name}-${width}-${scheme}.png`);
         assert.deepEqual(await violationsOf(page), [], `${width} ${scheme}`);

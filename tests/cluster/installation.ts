@@ -45,6 +45,8 @@ export function sourceScript(version?: string): string {
   const lines = [
     "#!/bin/sh",
     `export DENO_NO_UPDATE_CHECK=1 DENO_NO_PROMPT=1${cache ? ` DENO_DIR=${quoted(cache)}` : ""}`,
+    // masterd starts its guards with tools/masterd.sh.
+    `export MASTERD_DENO=${quoted(Deno.execPath())} MASTERD_MAIN=${quoted(SOURCE_PROGRAM.at(-1)!)}`,
   ];
   if (version) {
     lines.push(

@@ -1,3 +1,4 @@
+import { firstOrAll } from "../support/full_run.ts";
 import { run } from "./differential_run.ts";
 import { servers } from "./servers.ts";
 
@@ -5,7 +6,7 @@ const OPERATIONS = 1000;
 const REDUCTION_LIMIT_MS = 30_000;
 
 // tools/test/differential.sh tries random seeds.
-for (const seed of [1, 2]) {
+for (const seed of firstOrAll(1, [1, 2])) {
   Deno.test(`the embedded server answers like Apache ZooKeeper: seed ${seed}`, async () => {
     await run({
       seed,

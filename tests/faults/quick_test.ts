@@ -2,6 +2,7 @@
  * A small version of the fault tests that runs from the sources and checks only safety, not times.
  */
 import assert from "node:assert/strict";
+import { firstOrAll, shortOrFull } from "../support/full_run.ts";
 import { crash, crashWithGuards, terminate } from "./faults.ts";
 import type { Outcome } from "./outcome.ts";
 import { startCluster } from "./small_cluster.ts";
@@ -45,7 +46,10 @@ Deno.test("T17: a command that is slow to stop exits before the next leader star
 
 Deno.test("T2, T29, T32: a partitioned leader stops its command before another master leads", async () => {
   await using cluster = await startCluster();
-  for (const link of LINK_FAULTS) assertFailover(await partitionOnce(cluster, link));
+  const basic = LINK_FAULTS.filter(({ title }) => /dropped|refused/.test(title));
+  for (const link of shortOrFull(basic, LINK_FAULTS)) {
+    assertFailover(await partitionOnce(cluster, link));
+  }
 });
 
 Deno.test("T4, T5, T25: a frozen leader does not act as leader after it resumes", async () => {
@@ -58,7 +62,7 @@ apacheTest(
   "T1: a leader connected to a partitioned follower stops before another master leads",
   async () => {
     await using cluster = await startCluster({ servers: 3, hasQuorumLinks: true });
-    for (const mode of ["drop", "hold-requests", "hold-replies"] as const) {
+    for (const mode of firstOrAll(1, ["drop", "hold-requests", "hold-replies"] as const)) {
       assertFailover(await partitionFollowerOnce(cluster, mode));
     }
   },
@@ -83,11 +87,11 @@ Deno.test("masterd switchover changes the leader, and there are never two", asyn
 });
 
 apacheTest(
-  "two random interleavings of faults end with one leader, and there are never two",
+  "random interleavings of faults end with one leader, and there are never two",
   async () => {
     await using cluster = await startCluster({ servers: 3, masters: 3, hasQuorumLinks: true });
     const seed = Number(Deno.env.get("SEED") ?? crypto.getRandomValues(new Uint32Array(1))[0]);
-    for (let index = 0; index < 2; index++) {
+    for (let index = 0; index < shortOrFull(1, 2); index++) {
       assertNoFailures(
         await interleaveOnce(cluster, seed + index),
       );

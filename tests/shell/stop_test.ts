@@ -224,6 +224,7 @@ Deno.test("stopDaemons() stops a standby before the leader that was started afte
     ssh: sshSettings([], {}),
     output: { print, printError: print, progress() {} },
     signal: testTimeout(),
+    findOtherUsers: () => Promise.resolve(undefined),
     readRoles: () => Promise.resolve(["standby", "leader"]),
   });
   assert.equal(code, 0);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { delay } from "../../src/base/async/delay.ts";
 import { REMOVAL_DELAY_MS } from "../../src/election/failsafe/record_keeper.ts";
+import { shortOrFull } from "../support/full_run.ts";
 import { Cluster, HOSTS, layout, type Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import type { Master } from "./master.ts";
@@ -183,7 +184,7 @@ for (const isFailsafe of [false, true]) {
 
 Deno.test("random faults violate no guarantee, and a seed repeats its trace", async () => {
   assert.deepEqual((await simulate(1)).trace, (await simulate(1)).trace);
-  for (let seed = 2; seed <= 12; seed++) {
+  for (let seed = 2; seed <= shortOrFull(4, 12); seed++) {
     const { violation } = await simulate(seed);
     assert.equal(violation, undefined, `${violation}: tools/faults.sh simulation --seed ${seed}`);
   }

@@ -28,9 +28,10 @@ main() {
   stage "tools" "${tools}/test/interop.sh" --needed-tools
   # Without the tools, every test would fail for the same reason.
   ((failed == 0)) || summary
-  stage "interop tests" "${tools}/deno.sh" test --no-check --allow-all tests/interop
+  export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 1))}"
+  stage "interop tests" "${tools}/deno.sh" test --no-check --allow-all --parallel tests/interop
   stage "Curator and Kazoo on the embedded server" env MASTERD_TEST_ZOOKEEPER=embedded \
-    "${tools}/deno.sh" test --no-check --allow-all tests/interop/curator_latch_test.ts \
+    "${tools}/deno.sh" test --no-check --allow-all --parallel tests/interop/curator_latch_test.ts \
     tests/interop/kazoo_test.ts
   summary
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Runs all checks and tests. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper
-# server. --newest runs those for the newest Deno.
+# server. --newest runs those for the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -44,7 +44,7 @@ deno_tests() { # NAME ARGUMENT...
 }
 
 types_and_unit_tests() {
-  stage "types" "${deno}" check --frozen
+  stage "types" "${deno}" check --quiet --frozen
   deno_tests "unit tests" tests/unit
 }
 
@@ -84,7 +84,9 @@ slow_stages() {
   fi
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   stage "quick starts" "${tools}/test/suite.sh" --quick-starts
-  export MASTERD_MAIN="${quick}/main.js"
+  # Saves each guard the search for Deno.
+  MASTERD_DENO="$("${deno}" --path)"
+  export MASTERD_DENO MASTERD_MAIN="${quick}/main.js"
   # Old versions of Java do not create an archive.
   [[ ! -e "${quick}/zookeeper.jsa" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${quick}/zookeeper.jsa"
   # Most containers do not allow network namespaces, which only the cluster tests need.
@@ -95,7 +97,11 @@ slow_stages() {
   fi
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
   deno_tests "integration, browser, fault, wrapper and cluster tests" "${directories[@]}"
-  embedded_stage
+  if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
+    embedded_stage
+  else
+    MASTERD_TEST_ZOOKEEPER=embedded deno_tests "client on the embedded server" tests/integration/zookeeper
+  fi
   old_runtime_stage
 }
 

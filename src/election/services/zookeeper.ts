@@ -71,6 +71,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#options = options;
     this.member = options.master &&
       new FailsafeMember({ ...options.master, cluster: this.#configuration.namespace });
+    // deno-lint-ignore masterd/wall-clock -- only shown to operators
     const { startedAt = new Date() } = options;
     this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString() };
     this.#session = new LatestValue(this.#open());

@@ -8,7 +8,7 @@ Deno.test("the memory use of the leader's command is shown in the status, the cl
   await cluster.start();
   const [leader, standby] = cluster.ports;
   const memory = async () => (await cluster.document(standby)).command?.memoryBytes ?? 0;
-  const bytes = await until(memory, (bytes) => bytes > 0, { limitMs: 20_000 });
+  const bytes = await until(memory, (bytes) => bytes > 0);
   assert.ok(bytes < 100 * 2 ** 20, `${bytes}`);
   const { out } = await cluster.status();
   assert.match(out[1]!, / \d+ MiB$/);

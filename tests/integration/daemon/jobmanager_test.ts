@@ -3,6 +3,7 @@ import { call } from "../../../src/api/client/call.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { FACTORY_CONF, factoryModule } from "./factory_module.ts";
 import { MasterdHome } from "./masterd_home.ts";
 
@@ -30,12 +31,12 @@ async function publishedBy(home: MasterdHome, process: TestProcess) {
   return JSON.parse(await Deno.readTextFile(`${home.homeDir}/published-${process.pid}`));
 }
 
-Deno.test("two masters that start at the same time share a port range without conflict, 50 times", async () => {
+Deno.test("two masters that start at the same time share a port range without conflict", async () => {
   // Like the example's range, 50010,50011,50020-50025, with ports that are free here.
   const [first, second, ...others] = freePorts(4);
   const range = `${first},${second},${others.join(",")}`;
   await using home = await factoryHome(`high-availability.jobmanager.port: ${range}\n`);
-  for (let round = 1; round <= 50; round++) {
+  for (let round = 1; round <= shortOrFull(5, 50); round++) {
     const masters = [home.start("jobmanager"), home.start("jobmanager")];
     const published = await Promise.all(masters.map((master) => publishedBy(home, master)));
     assert.deepEqual(

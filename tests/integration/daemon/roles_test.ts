@@ -5,6 +5,7 @@ import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/servers.ts";
 import { tokenPath } from "../../../src/state/service/open_state.ts";
 import { testConfiguration } from "../../unit/election/services/fakes.ts";
+import { firstOrAll } from "../../support/full_run.ts";
 import { secretOf, TokenCluster } from "./token_cluster.ts";
 
 const CLIENTS = ["none", "wrong", "read", "operate", "worker", "cluster", "command"];
@@ -77,7 +78,11 @@ const CALLS = {
 } as unknown as WebCalls & RpcCalls;
 
 const CASES = ["HTTP", "HTTPS"].flatMap((protocol) =>
-  Object.entries(SETUPS).map(([name, setup]) => ({ protocol, name, setup }))
+  firstOrAll(protocol === "HTTP" ? Infinity : 1, Object.entries(SETUPS)).map(([name, setup]) => ({
+    protocol,
+    name,
+    setup,
+  }))
 );
 
 for (const { protocol, name, setup } of CASES) {

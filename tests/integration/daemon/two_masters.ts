@@ -66,7 +66,7 @@ export async function twoMasters({ sessionTimeout = "8 s" } = {}) {
   await using stack = new AsyncDisposableStack();
   const shared = stack.use(await MasterdHome.create({})).homeDir;
   const server = stack.use(
-    await EmbeddedServer.start({ tickTimeMs: 250, maxSessionTimeoutMs: 600_000 }),
+    await EmbeddedServer.start({ settings: { maxSessionTimeoutMs: 600_000 } }),
   );
   const ports = freePorts(2);
   const masters: TestMaster[] = [];

@@ -4,6 +4,7 @@ import { call } from "../../../src/api/client/call.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
 import { LocalCluster } from "./local_cluster.ts";
 
@@ -59,7 +60,7 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
   assert.equal(text, `http://localhost:${second}`);
 });
 
-Deno.test("a stopped leader is replaced before its session could expire, 10 times", async () => {
+Deno.test("a stopped leader is replaced before its session could expire", async () => {
   await using cluster = await Cluster.create(
     // Long enough that no failover of this test can be caused by an expired session.
     "high-availability.zookeeper.client.session-timeout: 10 s\n",
@@ -67,7 +68,7 @@ Deno.test("a stopped leader is replaced before its session could expire, 10 time
   const masters = cluster.ports.map((port) => ({ port, process: cluster.master(port) }));
   await Promise.any(masters.map(({ process }) => process.waitForLine(PUBLISHED)));
   await Promise.all(masters.map(({ port }) => untilStatus(port, "/ready", 200)));
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < shortOrFull(2, 10); round++) {
     const statuses = await Promise.all(masters.map(({ port }) => statusOf(port, "/leader")));
     assert.deepEqual(statuses.toSorted(), [200, 503], `round ${round}`);
     const leader = masters[statuses.indexOf(200)]!;

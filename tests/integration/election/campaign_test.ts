@@ -3,9 +3,10 @@ import { joinPath } from "zookeeper";
 import type { Leadership } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { type Candidate, layout, TestElection } from "./test_election.ts";
 
-const RESIGNATIONS = 300;
+const RESIGNATIONS = shortOrFull(60, 300);
 const ABORTS = 60;
 
 Deno.test("campaign() elects one leader while the others wait in order", async () => {

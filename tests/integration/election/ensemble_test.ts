@@ -6,10 +6,11 @@ import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { Candidate, errorOf, layout, openSession } from "./test_election.ts";
 import { campaignRepeatedly, LeadershipLog } from "./leadership_log.ts";
 
-const ROUNDS = 30;
+const ROUNDS = shortOrFull(10, 30);
 const ROUNDS_PER_CRASH = 6;
 
 /** Kills the server, waits until the others have elected a leader, and restarts it. */

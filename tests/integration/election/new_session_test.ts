@@ -8,9 +8,10 @@ import { freePort } from "../../support/ports.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { testConfiguration } from "../../unit/election/services/fakes.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { ADDRESS, errorOf, layout, LIMIT_MS, loss, TestElection } from "./test_election.ts";
 
-const EXPIRIES = 5;
+const EXPIRIES = shortOrFull(2, 5);
 const signal = AbortSignal.timeout(LIMIT_MS * 5);
 
 /** The services of a daemon, opened from its configuration. */

@@ -4,11 +4,12 @@ import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { layout, openSession, TestElection } from "./test_election.ts";
 import { Master, type MasterFaults, requestSwitchover } from "./switchover_master.ts";
 import { LeadershipLog } from "./leadership_log.ts";
 
-const ROUNDS = 50;
+const ROUNDS = shortOrFull(10, 50);
 const PORTS = [8081, 8082, 8083] as const;
 const [FIRST, SECOND, THIRD] = PORTS.map((port) => `localhost:${port}`) as [string, string, string];
 
@@ -62,7 +63,7 @@ function median(values: readonly number[], quantile = 0.5): number {
     10;
 }
 
-Deno.test("switchOver() makes the named candidate the leader, 50 times, and there are never two", async () => {
+Deno.test("switchOver() makes the named candidate the leader, and there are never two", async () => {
   await using cluster = await threeMasters();
   const { election, leaderships } = cluster;
   const random = randomSource();

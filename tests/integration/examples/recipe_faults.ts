@@ -4,10 +4,11 @@ import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { type TestMaster, twoMasters } from "../daemon/two_masters.ts";
 import { asNobody } from "../process/test_guard.ts";
+import { firstOrAll } from "../../support/full_run.ts";
 
 const EXAMPLES = resolve(import.meta.dirname!, "../../../examples");
 export const IS_ROOT = Deno.uid() === 0;
-export const USERS = IS_ROOT ? ["an ordinary user", "root"] : ["an ordinary user"];
+export const USERS = IS_ROOT ? firstOrAll(1, ["an ordinary user", "root"]) : ["an ordinary user"];
 
 /** Keeps one copy of the program busy. */
 export interface Load extends AsyncDisposable {

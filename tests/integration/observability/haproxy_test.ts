@@ -3,13 +3,14 @@ import { fileURLToPath } from "node:url";
 import { withLimit } from "../../../src/base/async/abortable.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { until } from "../../support/until.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { BalancedCluster } from "./balanced_cluster.ts";
 import { type PersistentAnswer, PersistentConnection } from "./persistent_connection.ts";
 import { checkFile, SHIPPED_FILE, withCommand } from "./load_balancer.ts";
 import { epochOf, LeaderHistory, outdatedAnswers } from "./leader_history.ts";
 import { PollingClient } from "./polling_client.ts";
 
-const FAILOVERS = 20;
+const FAILOVERS = shortOrFull(4, 20);
 const STATUS = "/api/v1/status";
 
 /**
@@ -45,7 +46,7 @@ class Clients implements AsyncDisposable {
 /** Causes a failover in one of three ways, and waits until all clients reach the next leader. */
 async function failOver(balanced: BalancedCluster, clients: Clients, round: number) {
   const { leader, node: { webuiPort } } = await balanced.leader();
-  const way = round % 10 === 0 ? "frozen" : round % 2 === 1 ? "killed" : "switchover";
+  const way = round % 10 === 4 ? "frozen" : round % 2 === 1 ? "killed" : "switchover";
   if (way === "killed") await balanced.killMaster(webuiPort);
   if (way === "frozen") balanced.freezeMaster(webuiPort);
   if (way === "switchover") await balanced.switchOver();
@@ -119,7 +120,7 @@ Deno.test("HAProxy accepts the shipped configuration, with and without its comma
   await Deno.remove(directory, { recursive: true });
 });
 
-Deno.test("HAProxy with the shipped configuration routes only to the leader during 20 failovers", async () => {
+Deno.test("HAProxy with the shipped configuration routes only to the leader during failovers", async () => {
   await using balanced = await BalancedCluster.start();
   const { cluster: { server }, balancer: { mastersPort } } = balanced;
   await using leaderHistory = await LeaderHistory.follow(server.address, "/flink/cluster_one");

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { DurabilityRun } from "../../durability/durability_run.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 
-const KILLS = 10;
+const KILLS = shortOrFull(3, 10);
 
 Deno.test("a server killed under load keeps every acknowledged write and session", async () => {
   const seed = Number(Deno.env.get("SEED") ?? crypto.getRandomValues(new Uint32Array(1))[0]);

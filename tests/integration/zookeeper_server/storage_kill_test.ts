@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
 import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { assertComplete, RunningStore } from "./running_store.ts";
 
 /** Set KILLS=500 for a long run. */
-const ROUNDS = Number(Deno.env.get("KILLS") ?? 20);
+const ROUNDS = Number(Deno.env.get("KILLS") ?? shortOrFull(5, 20));
 const { signal } = new AbortController();
 
 Deno.test(`durable data survives ${ROUNDS} times kill -9 while log and snapshots are written`, async () => {

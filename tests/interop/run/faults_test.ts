@@ -9,12 +9,13 @@ import { formatTable } from "../../../bench/table.ts";
 import { delay } from "../../../src/base/async/delay.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { ContestedLock } from "./contested_lock.ts";
 import { curatorLock, kazooLock, type Victim } from "./lock_program.ts";
 import { ProxiedServers } from "./proxied_servers.ts";
 
 /** For each number of servers. */
-const ROUNDS = Number(Deno.env.get("ROUNDS") ?? 15);
+const ROUNDS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(6, 15));
 // Long enough for the restart of a server on a busy machine.
 const SESSION_TIMEOUT_MS = 20_000;
 /** A client that is silent for a third of the timeout and then frozen for this time still has its session. */

@@ -40,6 +40,7 @@ function take({ gaveUp = () => undefined, ...changes }: Changes = {}) {
     command: {
       start: (_leadership, options) =>
         fakeCommand(options, gaveUp(starts++), () => events.push("command stopped")),
+      untilClean: () => Promise.resolve(),
       standBy: () => undefined,
       prepare: () => {},
       endCoolDown: () => void events.push("cool-down over"),
@@ -244,6 +245,7 @@ Deno.test("takePartInElections() releases leadership when the state cannot be re
     },
     command: {
       start: () => assert.fail("it must not start"),
+      untilClean: () => Promise.resolve(),
       standBy: () => undefined,
       prepare: () => {},
       endCoolDown: () => {},
@@ -271,6 +273,7 @@ Deno.test("takePartInElections() passes access to the state to the command, and 
         assert.deepEqual(options.environment, { STATE: "here" });
         return fakeCommand(options, undefined, () => events.push("command stopped"));
       },
+      untilClean: () => Promise.resolve(),
       standBy: () => undefined,
       prepare: () => {},
       endCoolDown: () => {},

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { randomSource } from "../election/random_source.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { pointersIn } from "./state_history.ts";
 import { type ModelOptions, StateModel } from "./state_model.ts";
 import { StateWorkload } from "./state_workload.ts";
 
-const RUNS = Number(Deno.env.get("RUNS") ?? 300);
+const RUNS = Number(Deno.env.get("RUNS") ?? shortOrFull(50, 300));
 const FOREVER = new AbortController().signal;
 
 const WORLDS: Record<string, ModelOptions> = {

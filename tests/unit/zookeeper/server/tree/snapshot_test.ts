@@ -7,11 +7,12 @@ import {
 import { JuteReader, ProtocolError } from "../../../../../src/zookeeper/wire/jute_reader.ts";
 import { JuteWriter } from "../../../../../src/zookeeper/wire/jute_writer.ts";
 import { type RandomSource, randomSource } from "../../../election/random_source.ts";
+import { shortOrFull } from "../../../../support/full_run.ts";
 import { contentsOf, inChunks } from "./contents.ts";
 import { RandomProgram } from "./program.ts";
 import { OPEN, TestTree } from "./test_tree.ts";
 
-const RUNS = 200;
+const RUNS = shortOrFull(50, 200);
 const STEPS = 150;
 
 /** Returns the transaction after it was written to the log and read back. */
