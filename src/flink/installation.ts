@@ -118,7 +118,7 @@ async function loadJobManagers(
 
 /** Flink is shipped with `localhost` in these keys. */
 function loopbackWarnings(values: ReadonlyMap<string, string>, file: string): Problem[] {
-  const message = "is a loopback address, which the other hosts cannot reach; remove the key";
+  const message = "is a loopback address, which the other hosts cannot reach; write ";
   return [
     "jobmanager.bind-host",
     "taskmanager.bind-host",
@@ -127,5 +127,9 @@ function loopbackWarnings(values: ReadonlyMap<string, string>, file: string): Pr
     "rest.bind-address",
   ]
     .filter((key) => values.has(key) && isLoopback(values.get(key)!))
-    .map((key) => ({ file, key, message }));
+    .map((key) => ({
+      file,
+      key,
+      message: message + (key.includes("bind") ? "0.0.0.0" : "the name of each host"),
+    }));
 }

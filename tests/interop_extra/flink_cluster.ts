@@ -112,7 +112,12 @@ export class FlinkCluster implements AsyncDisposable {
     const shipped = await Deno.readTextFile(`${home}/conf/config.yaml`);
     const files = {
       "config.yaml": [
-        hosts.length === 1 ? shipped : shipped.replaceAll(": localhost", `: ${host.name}`),
+        hosts.length === 1
+          ? shipped
+          : shipped.replace(/(bind-\w+): localhost/g, "$1: 0.0.0.0").replaceAll(
+            ": localhost",
+            `: ${host.name}`,
+          ),
         "high-availability.type: zookeeper",
         `high-availability.storageDir: file://${shared}/ha`,
         `high-availability.zookeeper.quorum: ${name(1)}:2181`,
