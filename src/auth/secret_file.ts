@@ -1,6 +1,5 @@
 import { dirname } from "node:path";
-
-const MAX_BYTES = 1024 * 1024;
+import { readUserFile, regularFile } from "../base/text/text_file.ts";
 
 /** A file with a secret cannot be used. The message never contains its content. */
 export class SecretFileError extends Error {
@@ -17,25 +16,17 @@ export class SecretFileError extends Error {
  * @throws {SecretFileError}
  */
 export async function readSecretFile(path: string): Promise<string> {
-  let reason: string | undefined;
   try {
-    // Checked first, because opening a named pipe would block the process.
-    reason = objection(await Deno.stat(path));
-    if (reason === undefined) {
-      return new TextDecoder().decode(await Deno.readFile(path)).replace(/(?<![\r\n])[\r\n]+$/, "");
-    }
+    const text = await readUserFile(path, { objection });
+    return text.replace(/(?<![\r\n])[\r\n]+$/, "");
   } catch (error) {
-    reason = describeFailure(error);
+    throw new SecretFileError(path, describeFailure(error));
   }
-  throw new SecretFileError(path, reason);
 }
 
 function objection(info: Deno.FileInfo): string | undefined {
-  if (!info.isFile) return "it is not a regular file";
-  if (info.size > MAX_BYTES) return "it is larger than 1 MiB";
-  if (info.mode! & 0o002) {
-    return `every user may change it (mode ${octal(info)}); run chmod o= on it`;
-  }
+  const exposure = `every user may change it (mode ${octal(info)}); run chmod o= on it`;
+  return regularFile(1)(info) ?? (info.mode! & 0o002 ? exposure : undefined);
 }
 
 function describeFailure(error: unknown): string {

@@ -1,3 +1,4 @@
+import { readUserFileSync, regularFile } from "../../base/text/text_file.ts";
 import { SaslError } from "./mechanism.ts";
 
 /** The first login module in a section of a JAAS file. */
@@ -6,7 +7,6 @@ export interface LoginModule {
   readonly options: ReadonlyMap<string, string>;
 }
 
-const MAX_FILE_BYTES = 1024 * 1024;
 const TOKEN =
   /\s+|\/\/.*|\/\*[^]*?\*\/|(?<mark>[{};=])|(?<quoted>"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|(?<word>(?!\/\*)[^\s{};="']+)|(?<invalid>[^]+)/g;
 const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
@@ -17,9 +17,7 @@ const ESCAPES: Readonly<Record<string, string>> = { n: "\n", r: "\r", t: "\t" };
  */
 export function readJaasFile(path: string): Map<string, LoginModule> {
   try {
-    const { isFile, size } = Deno.statSync(path);
-    if (!isFile || size > MAX_FILE_BYTES) throw new Error("it is not a file of at most 1 MiB");
-    return parseJaas(Deno.readTextFileSync(path));
+    return parseJaas(readUserFileSync(path, { objection: regularFile(1) }));
   } catch (error) {
     const reason = (error as Error).message.replace(/ \(os error.*/s, "");
     throw new SaslError(`cannot read the JAAS file ${path}: ${reason}`);

@@ -1,5 +1,6 @@
 import { posix } from "node:path";
-import { decodeConfText, NOT_UTF8, undecodedAsLatin1 } from "./conf_text.ts";
+import { readUserFile, undecodedAsLatin1, UnfitFileError } from "../../base/text/text_file.ts";
+import { decodeConfText, NOT_UTF8 } from "./conf_text.ts";
 import { ConfigError, type Problem, ProblemList } from "../config_error.ts";
 import { type MastersEntry, parseMasters } from "./masters.ts";
 import { parseWorkers, type WorkersEntry } from "./workers.ts";
@@ -72,12 +73,12 @@ export async function findConfFile(confDir: string, name: string): Promise<ConfF
   const file = displayName(confDir, name);
   const path = posix.join(confDir, name);
   try {
-    const message = rejectionReason(await Deno.stat(path));
-    if (message !== undefined) throw new ConfigError([{ file, message }]);
-    return rejectNul({ file, text: decodeConfText(await Deno.readFile(path)) });
+    const text = await readUserFile(path, { objection: rejectionReason, decode: decodeConfText });
+    return rejectNul({ file, text });
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     if (error instanceof ConfigError) throw error;
+    if (error instanceof UnfitFileError) throw new ConfigError([{ file, message: error.message }]);
     const fact = error instanceof Error ? error.message : String(error);
     const message = `cannot be read in ${confDir} (${fact}); make it readable for this user`;
     throw new ConfigError([{ file, message }], { cause: error });

@@ -1,5 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import process from "node:process";
+import { readUserFileSync, regularFile } from "../../base/text/text_file.ts";
 import { TlsError } from "./errors.ts";
 
 /** Paths of PEM files. */
@@ -25,7 +26,6 @@ const BUNDLES = [
   "/etc/ssl/ca-bundle.pem",
   "/etc/ssl/cert.pem",
 ];
-const MAX_FILE_BYTES = 4 * 1024 * 1024;
 
 const loaded = new Map<string, { version: string; credentials: Credentials; reported?: string }>();
 
@@ -146,11 +146,9 @@ function pemBlocks(text: string, label: string): string[] {
 
 function readText(path: string): string {
   try {
-    const { isFile, size } = Deno.statSync(path);
-    if (!isFile) throw new Error("it is not a file");
-    if (size > MAX_FILE_BYTES) throw new Error("it is larger than 4 MiB");
-    // PEM is ASCII, so this also decodes UTF-16.
-    return new TextDecoder().decode(Deno.readFileSync(path)).replaceAll("\0", "");
+    // PEM is ASCII, so this also decodes a concatenation of files in UTF-16 and UTF-8.
+    const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes).replaceAll("\0", "");
+    return readUserFileSync(path, { objection: regularFile(4), decode });
   } catch (error) {
     const reason = (error as Error).message.replace(/ \(os error.*/s, "");
     throw new TlsError("files", `cannot read ${path}: ${reason}`);

@@ -1,6 +1,7 @@
 import { dirname, isAbsolute, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { XMLParser, XMLValidator } from "fast-xml-parser";
+import { readUserFile, regularFile } from "../../../base/text/text_file.ts";
 import { StorageError } from "../errors.ts";
 
 const MAX_INCLUDES = 10;
@@ -41,7 +42,7 @@ export async function readConfigurationFile(
 
 async function readText(file: string): Promise<string | undefined> {
   try {
-    return await Deno.readTextFile(file);
+    return await readUserFile(file, { objection: regularFile(16) });
   } catch (error) {
     if (error instanceof Deno.errors.NotFound) return undefined;
     throw unusable(file, "it cannot be read", error);

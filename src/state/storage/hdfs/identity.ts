@@ -1,4 +1,5 @@
 import { readSecretFile } from "../../../auth/secret_file.ts";
+import { readUserFile, regularFile } from "../../../base/text/text_file.ts";
 import { StorageError } from "../errors.ts";
 import type { HdfsOptions } from "../options.ts";
 
@@ -107,7 +108,7 @@ function readPassword(file: string): Promise<string> {
 }
 
 async function readToken(file: string): Promise<string> {
-  const text = await Deno.readTextFile(file).catch((cause) => {
+  const text = await readUserFile(file, { objection: regularFile(1) }).catch((cause) => {
     throw new StorageError("denied", `Cannot read the delegation token in ${file}`, { cause });
   });
   const token = text.trim();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { decodeConfText, undecodedAsLatin1 } from "../../../../src/config/syntax/conf_text.ts";
+import { undecodedAsLatin1 } from "../../../../src/base/text/text_file.ts";
+import { decodeConfText } from "../../../../src/config/syntax/conf_text.ts";
 
 const utf8 = (text: string) => new TextEncoder().encode(text);
 const latin1 = (text: string) => Uint8Array.from(text, (unit) => unit.charCodeAt(0));
