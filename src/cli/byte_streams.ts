@@ -1,4 +1,5 @@
 import { abortable } from "../base/async/abortable.ts";
+import { writeAll } from "../base/bytes.ts";
 import type { Bytes } from "../state/storage/storage.ts";
 import { asLocalFileError, LocalFileError } from "./errors.ts";
 
@@ -42,16 +43,23 @@ const CHUNK_BYTES = 256 * 1024;
 export function standardInput(): ByteInput {
   return {
     isTerminal: Deno.stdin.isTerminal(),
-    async *chunks({ signal }) {
-      while (true) {
-        const chunk = new Uint8Array(CHUNK_BYTES);
-        const reading = asLocalFileError("read standard input", () => Deno.stdin.read(chunk));
-        const count = await abortable(reading, signal);
-        if (count === null) return;
-        yield chunk.subarray(0, count);
-      }
-    },
+    chunks: ({ signal }) => readChunks(Deno.stdin, { shown: "standard input", signal }),
   };
+}
+
+/** @throws {LocalFileError} with the name `shown` */
+export async function* readChunks(
+  file: Pick<Deno.FsFile, "read">,
+  { shown, signal }: { shown: string; signal: AbortSignal },
+): AsyncGenerator<Uint8Array, void, void> {
+  while (true) {
+    signal.throwIfAborted();
+    const chunk = new Uint8Array(CHUNK_BYTES);
+    const reading = asLocalFileError(`read ${shown}`, () => file.read(chunk));
+    const count = await abortable(reading, signal);
+    if (count === null) return;
+    yield chunk.subarray(0, count);
+  }
 }
 
 export function standardOutput(): ByteOutput {
@@ -59,7 +67,7 @@ export function standardOutput(): ByteOutput {
     isTerminal: Deno.stdout.isTerminal(),
     async write(chunk) {
       try {
-        for (let at = 0; at < chunk.length;) at += await Deno.stdout.write(chunk.subarray(at));
+        await writeAll(Deno.stdout, chunk);
         return true;
       } catch (error) {
         if (error instanceof Deno.errors.BrokenPipe) return false;

@@ -1,9 +1,9 @@
 import type { CommandContext } from "./command_context.ts";
-import type { OperandSpec, Options, OptionSpecs } from "./options.ts";
+import type { OperandSpec, OptionSpecs } from "./options.ts";
 import type { Needs } from "./permissions.ts";
 
 /** Runs a command; returns the exit code. */
-export type CommandAction = (options: Options, context: CommandContext) => Promise<number>;
+export type CommandAction = (context: CommandContext) => Promise<number>;
 
 /** The arguments of `masterd` in an example, and what the example does. */
 export type Example = readonly [args: string, purpose: string];

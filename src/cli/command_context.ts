@@ -13,10 +13,12 @@ import {
   standardOutput,
   type Terminal,
 } from "./byte_streams.ts";
+import type { Options } from "./options.ts";
 import type { Features, Permission } from "./permissions.ts";
 
 /** The interface between a command and its process. */
 export interface CommandContext {
+  readonly options: Options;
   readonly environment: Environment;
   readonly workingDirectory: string;
   /** The binary, the launcher or main.ts. The directory of the configuration can be next to it. */
@@ -41,7 +43,10 @@ export interface CommandContext {
   readonly limitTo?: (features: Features) => void;
 }
 
-export function processContext(options: { exit: (code: number) => void }): CommandContext {
+/** The context before the command line is parsed. */
+export type ProcessContext = Omit<CommandContext, "options">;
+
+export function processContext(options: { exit: (code: number) => void }): ProcessContext {
   return {
     environment: Object.fromEntries(
       ENVIRONMENT_VARIABLES.map((name) => [name, Deno.env.get(name)]),

@@ -10,14 +10,14 @@ import { errorMessage, UsageError } from "./errors.ts";
 import { commandHelp, generalHelp, groupHelp } from "./help.ts";
 import { parseOptions } from "./options.ts";
 import { limitPermissions } from "./permissions.ts";
-import type { CommandContext } from "./command_context.ts";
+import type { ProcessContext } from "./command_context.ts";
 import { styleFor } from "../base/text/style.ts";
 import { suggestion } from "./suggestion.ts";
 
 /** Runs a command and returns the exit code. Reports all errors instead of throwing them. */
 export async function runCommandLine(
   args: readonly string[],
-  context: CommandContext,
+  context: ProcessContext,
 ): Promise<number> {
   try {
     return await run(args, context);
@@ -29,7 +29,7 @@ export async function runCommandLine(
 
 const HELP_WORDS: readonly string[] = ["--help", "-h", "help"];
 
-async function run(args: readonly string[], context: CommandContext): Promise<number> {
+async function run(args: readonly string[], context: ProcessContext): Promise<number> {
   const [name, ...rest] = args;
   switch (name) {
     case "--help":
@@ -54,14 +54,14 @@ async function run(args: readonly string[], context: CommandContext): Promise<nu
       `${name} is not a command: write options after the command; ${hint}`,
     );
   }
-  const command = findCommand(name, { table: COMMANDS, listed: LISTED_COMMANDS });
+  const command = findCommand(name, COMMANDS);
   if (!isGroup(command)) return await runCommand(name, command, rest, context);
   if (!HELP_WORDS.includes(rest[0] ?? "")) return await runGroup(name, command, rest, context);
   context.print(groupHelp(name, command, styleFor(context)));
   return EXIT_OK;
 }
 
-async function printVersion(args: readonly string[], context: CommandContext): Promise<number> {
+async function printVersion(args: readonly string[], context: ProcessContext): Promise<number> {
   const { formatBuild } = await import("./build_facts.ts");
   const options = parseOptions(args, JSON_OUTPUT);
   context.print(formatBuild({ isJson: options.flag("json") }));
@@ -72,14 +72,14 @@ async function runGroup(
   group: string,
   { commands }: CommandGroup,
   [name, ...args]: readonly string[],
-  context: CommandContext,
+  context: ProcessContext,
 ): Promise<number> {
   const hint = `\`masterd ${group} --help\` lists them`;
   if (name === undefined) throw new UsageError(`${group} requires a subcommand; ${hint}`);
   if (name.startsWith("-")) {
     throw new UsageError(`write options after the subcommand of ${group}, not before it; ${hint}`);
   }
-  const command = findCommand(name, { table: commands, listed: commands, group });
+  const command = findCommand(name, commands, { group });
   return await runCommand(`${group} ${name}`, command, args, context);
 }
 
@@ -87,7 +87,7 @@ async function runCommand(
   name: string,
   command: Command,
   args: readonly string[],
-  context: CommandContext,
+  context: ProcessContext,
 ): Promise<number> {
   try {
     const options = parseOptions(args, command.options, command.operands);
@@ -101,7 +101,7 @@ async function runCommand(
     }
     const limitTo = context.revoke && limitPermissions(command.permissions, context.revoke);
     const action = await command.load();
-    return await action(options, { ...context, limitTo });
+    return await action({ ...context, options, limitTo });
   } catch (error) {
     if (!(error instanceof UsageError) || command.scriptUsage === undefined) throw error;
     context.printError(`Usage: ${command.scriptUsage}`);
@@ -112,15 +112,12 @@ async function runCommand(
 
 function findCommand<T extends Command | CommandGroup>(
   name: string,
-  { table, listed, group }: {
-    table: Readonly<Record<string, T>>;
-    listed: Readonly<Record<string, T>>;
-    group?: string;
-  },
+  table: Readonly<Record<string, T>>,
+  { group }: { group?: string } = {},
 ): T {
   if (Object.hasOwn(table, name)) return table[name]!;
   const program = group === undefined ? "masterd" : `masterd ${group}`;
-  const meant = suggestion(name, Object.keys(listed));
+  const meant = suggestion(name, Object.keys(table).filter((name) => !table[name]!.isInternal));
   const hint = meant === undefined ? `\`${program} --help\` lists them` : `did you mean ${meant}?`;
   const fullName = group === undefined ? name : `${group} ${name}`;
   throw new UsageError(`unknown command ${fullName}: ${hint}`);

@@ -1,4 +1,4 @@
-import type { OptionSpec, OptionSpecs } from "./options.ts";
+import type { OptionSpec, OptionSpecs, ValueKind } from "./options.ts";
 
 /** An option without a value. */
 export function flag(summary: string): OptionSpec {
@@ -6,8 +6,8 @@ export function flag(summary: string): OptionSpec {
 }
 
 /** An option with one value. */
-export function text(placeholder: string, summary: string): OptionSpec {
-  return { kind: "text", placeholder, summary };
+export function text(placeholder: string, summary: string, values?: ValueKind): OptionSpec {
+  return { kind: "text", placeholder, summary, values };
 }
 
 export const HELP: OptionSpecs = { "help": flag("Shows this help") };
@@ -40,6 +40,9 @@ export const COMMON: OptionSpecs = {
 };
 
 export const JSON_OUTPUT: OptionSpecs = { "json": flag("Prints JSON") };
+
+/** Options of the commands that read the configuration and can print JSON. */
+export const REPORTING: OptionSpecs = { ...JSON_OUTPUT, ...COMMON };
 
 /** Help for the commands that call other hosts. */
 export const HOST_NOTES = [

@@ -5,7 +5,6 @@ import { loadConfiguration, type LoadedConfiguration } from "../config/read_conf
 import type { ConfigurationSource } from "../config/sources.ts";
 import { resolvePath } from "../config/values/path_value.ts";
 import type { InstalledPackage } from "../os/own_program.ts";
-import type { Options } from "./options.ts";
 import { featuresOf } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
 
@@ -29,14 +28,14 @@ const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo
  * that exists of `conf` in the working directory, `conf` next to the program, and /etc/masterd. In a fresh tarball,
  * it is the `conf` that is to be created from `conf.example`.
  */
-export function findDirectories(options: Options, context: CommandContext): Directories {
+export function findDirectories(context: CommandContext): Directories {
   if (context.flink) return { confDir: context.flink.confDir, homeDir: context.flink.homeDir };
-  const directories = searchDirectories(options, context);
+  const directories = searchDirectories(context);
   return context.package ? { ...directories, package: context.package } : directories;
 }
 
-function searchDirectories(options: Options, context: CommandContext): Directories {
-  const { environment: { MASTERD_CONF_DIR, FLINK_CONF_DIR } } = context;
+function searchDirectories(context: CommandContext): Directories {
+  const { options, environment: { MASTERD_CONF_DIR, FLINK_CONF_DIR } } = context;
   const { workingDirectory } = context;
   const isPackaged = context.package !== undefined;
   // An upgrade replaces the directory of a package, so it must not get configuration or state.
@@ -97,11 +96,8 @@ function isConfDir(path: string): boolean {
 }
 
 /** Loads the configuration, and revokes the permissions that it does not need. */
-export async function loadFor(
-  options: Options,
-  context: CommandContext,
-): Promise<LoadedConfiguration> {
-  const loaded = context.flink ?? await loadConfiguration(sourceFor(options, context));
+export async function loadFor(context: CommandContext): Promise<LoadedConfiguration> {
+  const loaded = context.flink ?? await loadConfiguration(sourceFor(context));
   context.limitTo?.(featuresOf(loaded.configuration));
   return loaded;
 }
@@ -117,11 +113,11 @@ export function requireZooKeeper(
   throw new ConfigError([{ ...places.get(key), key, message }]);
 }
 
-export function sourceFor(options: Options, context: CommandContext): ConfigurationSource {
+export function sourceFor(context: CommandContext): ConfigurationSource {
   return {
-    ...findDirectories(options, context),
+    ...findDirectories(context),
     environment: context.environment,
-    dynamicProperties: options.list("property"),
-    zookeeperNamespace: options.text("zookeeperNamespace"),
+    dynamicProperties: context.options.list("property"),
+    zookeeperNamespace: context.options.text("zookeeperNamespace"),
   };
 }

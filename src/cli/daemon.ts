@@ -3,6 +3,7 @@ import { formatProblem, type Problem } from "../config/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { DaemonLog } from "../base/log/daemon_log.ts";
 import { requireLease } from "../diagnosis/preflight/lease_check.ts";
+import { replaceFile } from "../os/files.ts";
 import { runUntilStopped } from "../os/lifetime.ts";
 import { missingCommand } from "../diagnosis/preflight/missing_command.ts";
 import { checkProtection } from "../diagnosis/preflight/security_warnings.ts";
@@ -12,7 +13,6 @@ import { ServiceManager } from "../os/systemd/service_manager.ts";
 import { VERSION } from "../base/version.ts";
 import { createLogger, type Fields, type Logger } from "../base/log/logger.ts";
 import { findDirectories, loadFor } from "./configuration_files.ts";
-import type { Options } from "./options.ts";
 import type { CommandContext } from "./command_context.ts";
 
 export interface DaemonContext {
@@ -26,11 +26,10 @@ export interface DaemonContext {
 /** Loads the configuration and runs a master or a worker until it stops; returns the exit code. */
 export async function runDaemon(
   name: "jobmanager" | "taskmanager",
-  options: Options,
   context: CommandContext,
   daemon: (context: DaemonContext) => Service | Promise<Service>,
 ): Promise<number> {
-  const loaded = await loadFor(options, context);
+  const loaded = await loadFor(context);
   requireLease(loaded);
   const isMaster = name === "jobmanager";
   const { mode, clusterId } = loaded.configuration.highAvailability;
@@ -45,7 +44,7 @@ export async function runDaemon(
   };
   return await runDaemonProcess(name, start, context, async (daemonContext) => {
     const review = reviewConfiguration(loaded, {
-      ...findDirectories(options, context),
+      ...findDirectories(context),
       zookeeperHome: context.environment.ZOOKEEPER_HOME,
       isMaster,
       logger: daemonContext.logger,
@@ -79,7 +78,7 @@ export async function runDaemonProcess(
     configuration,
     logger,
     ready: async (line) => {
-      if (readyFile) await writeReadyFile(readyFile, line);
+      if (readyFile) await Promise.try(() => replaceFile(readyFile, `${line}\n`));
     },
     serviceManager,
   });
@@ -101,11 +100,4 @@ function logStart({ warnings, facts }: DaemonStart, logger: Logger): void {
   for (const warning of warnings) {
     logger.warn("doubtful configuration", { problem: formatProblem(warning) });
   }
-}
-
-/** Tells the start script that the daemon is ready. The file is renamed, so the script never reads a part. */
-export async function writeReadyFile(path: string, line: string): Promise<void> {
-  const temporary = `${path}.${crypto.randomUUID()}`;
-  await Deno.writeTextFile(temporary, `${line}\n`, { createNew: true });
-  await Deno.rename(temporary, path);
 }

@@ -1,5 +1,6 @@
 import { TokenError } from "../api/access/token_header.ts";
 import { describeError } from "../base/log/logger.ts";
+import { formatProblem, type Problem } from "../config/config_error.ts";
 import { StateError } from "../state/errors.ts";
 import { StorageError } from "../state/storage/errors.ts";
 import { StorageFailedError } from "../zookeeper/server/storage/errors.ts";
@@ -17,6 +18,10 @@ export class LocalFileError extends Error {
 /** The timeout of a command expired. */
 export class CommandTimeoutError extends Error {
   override readonly name = "CommandTimeoutError";
+
+  constructor(timeoutMs: number) {
+    super(`Timeout after ${timeoutMs / 1000} s`);
+  }
 }
 
 /** Accesses a local file. If that fails, throws a LocalFileError with `act`, such as `read /data/copy`. */
@@ -35,4 +40,11 @@ const COMPLETE = [StateError, StorageError, StorageFailedError, TokenError, Loca
 export function errorMessage(error: unknown): string {
   const isComplete = COMPLETE.some((kind) => error instanceof kind);
   return isComplete ? (error as Error).message : describeError(error);
+}
+
+export function printWarnings(
+  warnings: readonly Problem[],
+  { printError }: { printError(line: string): void },
+): void {
+  for (const warning of warnings) printError(`warning: ${formatProblem(warning)}`);
 }

@@ -29,14 +29,27 @@ export class Interruption implements Disposable {
     return this.#exitCode;
   }
 
-  /** Reports an error that the signal caused, and returns the exit code. Throws all other errors. */
-  exitCodeFor(error: unknown, context: Pick<CommandContext, "printError">): number {
-    if (this.#exitCode === undefined) throw error;
-    context.printError(`masterd: ${errorMessage(error)}`);
-    return this.#exitCode;
-  }
-
   [Symbol.dispose](): void {
     for (const remove of this.#removeListeners) remove();
+  }
+}
+
+/**
+ * Runs a command until it returns its exit code. If it fails because it is interrupted, this prints what `explain`
+ * returns, and the exit code is that of the signal.
+ */
+export async function interruptible(
+  context: Pick<CommandContext, "printError">,
+  act: (signal: AbortSignal, interruption: Interruption) => Promise<number>,
+  explain: (error: unknown) => string | undefined = errorMessage,
+): Promise<number> {
+  using interruption = new Interruption();
+  try {
+    return await act(interruption.signal, interruption);
+  } catch (error) {
+    if (interruption.exitCode === undefined) throw error;
+    const message = explain(error);
+    if (message !== undefined) context.printError(`masterd: ${message}`);
+    return interruption.exitCode;
   }
 }

@@ -43,6 +43,9 @@ export interface OperandSpec {
   values?: readonly ValueKind[];
 }
 
+/** The default limit of a duration in an option. */
+export const MAX_SECONDS = 86_400;
+
 /** The options and operands of a command line. */
 export class Options {
   readonly operands: readonly string[];
@@ -82,7 +85,7 @@ export class Options {
   }
 
   /** A number of seconds above 0 and up to `maxSeconds`, in milliseconds. */
-  durationMs(name: string, { maxSeconds }: { maxSeconds: number }): number | undefined {
+  durationMs(name: string, { maxSeconds = MAX_SECONDS } = {}): number | undefined {
     const text = this.text(name);
     if (text === undefined) return undefined;
     const seconds = Number(text);

@@ -1,6 +1,6 @@
 import { hasNoEffect, NAMES_WITHOUT_EFFECT } from "./keys_without_effect.ts";
 import type { Key } from "./key.ts";
-import { KEYS } from "./keys.ts";
+import { ALL_KEYS } from "./keys.ts";
 import { nearest, Vocabulary } from "../base/text/edit_distance.ts";
 
 /** The meaning of a name in a configuration file. */
@@ -17,7 +17,6 @@ export type KeyMeaning =
   | { readonly kind: "without effect" }
   | { readonly kind: "unknown"; readonly nearest?: string };
 
-const ALL_KEYS: readonly Key<unknown>[] = Object.values(KEYS);
 const MAPS = ALL_KEYS.filter(({ isMap }) => isMap);
 const MEANINGS: ReadonlyMap<string, KeyMeaning> = new Map([
   ...NAMES_WITHOUT_EFFECT.map((name): [string, KeyMeaning] => [name, { kind: "without effect" }]),

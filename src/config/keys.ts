@@ -1,3 +1,4 @@
+import type { Key } from "./key.ts";
 import { KEYS as ACCESS_KEYS } from "./sections/access.ts";
 import { KEYS as COMMANDS_KEYS } from "./sections/commands.ts";
 import { KEYS as ENV_KEYS } from "./sections/env.ts";
@@ -36,3 +37,5 @@ export const KEYS = {
   ...S3_KEYS,
   ...STATE_KEYS,
 } as const;
+
+export const ALL_KEYS: readonly Key<unknown>[] = Object.values(KEYS);

@@ -2,14 +2,12 @@ import { join } from "node:path";
 import { readSecretFile, type SecretFileError } from "../auth/secret_file.ts";
 import type { Problem, ProblemList } from "./config_error.ts";
 import type { Key } from "./key.ts";
-import { KEYS } from "./keys.ts";
+import { ALL_KEYS, KEYS } from "./keys.ts";
 import type { GivenSetting } from "./setting_resolver.ts";
 
 /** The keys whose value is a secret, or the path of one. */
 export const SECRET_KEYS: ReadonlyMap<string, Key<unknown>> = new Map(
-  Object.values<Key<unknown>>(KEYS).filter((key) => key.isSensitive || key.isSecretFile).map((
-    key,
-  ) => [key.name, key]),
+  ALL_KEYS.filter((key) => key.isSensitive || key.isSecretFile).map((key) => [key.name, key]),
 );
 
 interface Report {

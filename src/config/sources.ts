@@ -12,7 +12,7 @@ import type { Problem, ProblemList } from "./config_error.ts";
 import type { Environment } from "./environment.ts";
 import { type ConfContent, parseConfigYaml, parseFlinkConf } from "./syntax/flink_conf.ts";
 import type { Key } from "./key.ts";
-import { KEYS } from "./keys.ts";
+import { ALL_KEYS, KEYS } from "./keys.ts";
 import { exists } from "./values/path_value.ts";
 
 const FLINK_CONF = "flink-conf.yaml";
@@ -29,13 +29,10 @@ export interface ConfigurationSource {
 }
 
 /** The settings and problems of the main configuration file. */
-export interface MainFile {
+export interface MainFile extends Omit<ConfContent, "entries"> {
   /** The name in messages. */
   readonly file: string;
   readonly settings: readonly GivenSetting[];
-  readonly warnings: readonly Problem[];
-  readonly problems: readonly Problem[];
-  readonly isComplete: boolean;
 }
 
 /** Reads the same file as Flink: flink-conf.yaml or, if that does not exist, config.yaml. */
@@ -85,8 +82,7 @@ function* characterWarnings(
 /** The settings in environment variables. Empty variables are ignored. */
 export function fromEnvironment(environment: Environment): GivenSetting[] {
   const settings: GivenSetting[] = [];
-  const keys: readonly Key<unknown>[] = Object.values(KEYS);
-  for (const { name, environment: variable } of keys) {
+  for (const { name, environment: variable } of ALL_KEYS) {
     const value = variable && environment[variable];
     if (value) settings.push({ key: name, value, place: { origin: `environment ${variable}` } });
   }
@@ -124,8 +120,7 @@ export function fromFallbacks(
   const hasProfile = PROFILE.some(({ name }) => given.has(name));
   const usesProfile = !hasKeys && (hasProfile || !environment.AWS_ACCESS_KEY_ID);
   const settings: GivenSetting[] = [];
-  const keys: readonly Key<unknown>[] = Object.values(KEYS);
-  for (const key of keys) {
+  for (const key of ALL_KEYS) {
     if ((hasKeys || hasProfile) && CREDENTIALS.includes(key)) continue;
     if (!usesProfile && PROFILE.includes(key)) continue;
     if (!(key.name.includes("s3.") ? S3_URL : HDFS_URL).test(storageDir)) continue;

@@ -4,12 +4,15 @@ import { printable } from "./printable.ts";
 /** Highlights a cell. Row -1 contains the titles. */
 export type Paint = (cell: string, place: { column: number; row: number }) => string;
 
+/** A missing value is shown as `-`. */
+export type Cell = string | number | bigint | null | undefined;
+
 export function table(
   titles: readonly string[],
-  rows: readonly (readonly string[])[],
+  rows: readonly (readonly Cell[])[],
   paint: Paint = (cell) => cell,
 ): string {
-  const lines = [titles, ...rows.map((row) => row.map(printable))];
+  const lines = [titles, ...rows.map((row) => row.map((cell) => printable(String(cell ?? "-"))))];
   const widths = titles.map((_, column) =>
     lines.reduce((width, line) => Math.max(width, line[column]!.length), 0)
   );

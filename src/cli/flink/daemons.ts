@@ -9,40 +9,36 @@ import { localHost } from "../../hosts/host.ts";
 import type { CommandContext } from "../command_context.ts";
 import { runDaemonProcess } from "../daemon.ts";
 import { UsageError } from "../errors.ts";
-import type { Options } from "../options.ts";
 
 /** Runs Flink's JobManager in the foreground. */
-export function jobmanager(options: Options, context: CommandContext): Promise<number> {
-  return supervise("jobmanager", { options, context });
+export function jobmanager(context: CommandContext): Promise<number> {
+  return supervise("jobmanager", context);
 }
 
 /** Runs Flink's TaskManager in the foreground. */
-export function taskmanager(options: Options, context: CommandContext): Promise<number> {
-  return supervise("taskmanager", { options, context });
+export function taskmanager(context: CommandContext): Promise<number> {
+  return supervise("taskmanager", context);
 }
 
 /** What operations on the cluster call on each host. */
-export async function flinkDaemon(options: Options, context: CommandContext): Promise<number> {
-  const { flink, environment } = context;
+export async function flinkDaemon(context: CommandContext): Promise<number> {
+  const { options, flink, environment } = context;
   const [word, kind] = options.operands;
   const verb = FLINK_VERBS.find((verb) => verb === word);
   if (!flink || !verb || kind !== "jobmanager" && kind !== "taskmanager") {
     throw new UsageError(`write (${FLINK_VERBS.join("|")}) (jobmanager|taskmanager) --flink DIR`);
   }
-  return await controlLocally(verb, await ownDaemon(kind, { options, context }), {
+  return await controlLocally(verb, await ownDaemon(kind, context), {
     flink,
     environment,
     output: context,
   });
 }
 
-async function supervise(
-  kind: FlinkKind,
-  { options, context }: { options: Options; context: CommandContext },
-): Promise<number> {
+async function supervise(kind: FlinkKind, context: CommandContext): Promise<number> {
   const flink = context.flink!;
   const { pidDir, logDir } = flink.configuration.env;
-  const daemon = await ownDaemon(kind, { options, context });
+  const daemon = await ownDaemon(kind, context);
   await requireJava(flink, context.environment);
   for (const path of [logDir, pidDir]) await createDirectory(path);
   const sessionFile = context.environment.MASTERD_SESSION_FILE ||
@@ -63,10 +59,8 @@ async function supervise(
 }
 
 /** What the options leave open comes from this host's line in conf/masters or conf/workers. */
-async function ownDaemon(
-  kind: FlinkKind,
-  { options, context }: { options: Options; context: CommandContext },
-): Promise<FlinkDaemon> {
+async function ownDaemon(kind: FlinkKind, context: CommandContext): Promise<FlinkDaemon> {
+  const { options } = context;
   const name = options.host("host");
   const instance = options.integer("webui-port", 65535) ?? options.integer("instance", 65535);
   if (name !== undefined && instance !== undefined) {

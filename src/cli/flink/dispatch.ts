@@ -12,16 +12,11 @@ import type { CommandContext } from "../command_context.ts";
 import { COMMON, text } from "../common_options.ts";
 import { type Directories, sourceFor } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
-import type { Options, OptionSpecs } from "../options.ts";
+import type { OptionSpecs } from "../options.ts";
 import { featuresOf, HOST_ACCESS } from "../permissions.ts";
 
 const FLINK_OPTION: OptionSpecs = {
-  "flink": {
-    kind: "text",
-    placeholder: "DIR",
-    values: "directory",
-    summary: "Acts on the Apache Flink in this directory",
-  },
+  "flink": text("DIR", "Acts on the Apache Flink in this directory", "directory"),
 };
 
 const INSTANCE_OPTIONS: OptionSpecs = {
@@ -108,33 +103,33 @@ function dispatch(
   name: string,
   { command, variant }: { command: Command; variant: Variant },
 ): CommandAction {
-  return async (options, context) => {
-    const directories = findFlink(name, { options, context });
+  return async (context) => {
+    const directories = findFlink(name, context);
     if (directories === undefined) {
       const unused = Object.keys(INSTANCE_OPTIONS).find((key) =>
-        options.flag(key) && !command.options[key]
+        context.options.flag(key) && !command.options[key]
       );
       if (unused) throw new UsageError(`--${unused} requires --flink`);
-      return await (await command.load())(options, context);
+      return await (await command.load())(context);
     }
     if (typeof variant === "object") {
       throw new OperationError(`masterd ${name} does not work with Flink: ${variant.refusal}.`);
     }
     const { loadFlink } = await import("../../flink/installation.ts");
-    const flink = await loadFlink({ ...sourceFor(options, context), ...directories });
+    const flink = await loadFlink({ ...sourceFor(context), ...directories });
     context.limitTo?.(featuresOf(flink.configuration));
     const action = await (variant === "same" ? command.load() : variant());
-    return await action(options, { ...context, flink });
+    return await action({ ...context, flink });
   };
 }
 
 /** masterd's own daemons and scripts can use Flink's configuration directory, so that alone does not count. */
-function findFlink(
-  name: string,
-  { options, context }: { options: Options; context: CommandContext },
-): Directories | undefined {
-  const { workingDirectory, environment: { MASTERD_HOME, MASTERD_CONF_DIR, FLINK_CONF_DIR } } =
-    context;
+function findFlink(name: string, context: CommandContext): Directories | undefined {
+  const {
+    options,
+    workingDirectory,
+    environment: { MASTERD_HOME, MASTERD_CONF_DIR, FLINK_CONF_DIR },
+  } = context;
   const given = options.text("flink");
   const homeDir = resolve(workingDirectory, given ?? ".");
   const named = options.text("config-dir");

@@ -7,13 +7,11 @@ import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import type { CommandContext } from "../command_context.ts";
 import { rejectScriptSettings } from "../commands/cluster_control/cluster_control.ts";
 import { requestOf, requireDrillAllowed } from "../commands/drill/drill.ts";
-import { MAX_WAIT_SECONDS } from "../commands/status/status.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
 import { DrillReport } from "../commands/drill/report.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
 import { runOperation } from "../host_operation.ts";
-import type { Options } from "../options.ts";
 import { openZooKeeper } from "../zookeeper_session.ts";
 import { showStatus } from "./views.ts";
 import { counted, duration } from "../../base/text/phrases.ts";
@@ -21,12 +19,12 @@ import { counted, duration } from "../../base/text/phrases.ts";
 const DEFAULT_TIMEOUT_SECONDS = 180;
 
 /** Starts the JobManagers and TaskManagers. It always waits, because only then is it known that Flink has started. */
-export async function startCluster(options: Options, context: CommandContext): Promise<number> {
+export async function startCluster(context: CommandContext): Promise<number> {
   const { configuration, warnings, jobManagers, workerHosts } = context.flink!;
-  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS }) ??
+  const waitMs = context.options.durationMs("wait") ??
     1000 * DEFAULT_TIMEOUT_SECONDS;
   for (const warning of warnings) context.printError(`masterd: warning: ${formatProblem(warning)}`);
-  return await operate({ options, context }, async (operations, { cluster, signal }) => {
+  return await operate(context, async (operations, { cluster, signal }) => {
     // Fails early and with the reason, while Flink would only log its attempts.
     await (await openZooKeeper(configuration.zookeeper, { signal })).close();
     context.print(
@@ -34,37 +32,37 @@ export async function startCluster(options: Options, context: CommandContext): P
         counted(workerHosts.length, "TaskManager")
       }.`,
     );
-    return await operations.start() || await showStatus(cluster, { options, context, waitMs });
+    return await operations.start() || await showStatus(cluster, { context, waitMs });
   });
 }
 
 /** Stops all daemons. Jobs resume at the next start. */
-export function stopCluster(options: Options, context: CommandContext): Promise<number> {
-  return operate({ options, context }, (operations) => operations.stop());
+export function stopCluster(context: CommandContext): Promise<number> {
+  return operate(context, (operations) => operations.stop());
 }
 
 /** Restarts all daemons, one at a time. */
-export function rollingRestart(options: Options, context: CommandContext): Promise<number> {
-  if (options.flag("zookeeper")) {
+export function rollingRestart(context: CommandContext): Promise<number> {
+  if (context.options.flag("zookeeper")) {
     throw new UsageError(
       "--zookeeper does not work with Flink: masterd does not run its ZooKeeper",
     );
   }
   return operate(
-    { options, context },
+    context,
     (operations) => operations.rollingRestart().then(() => EXIT_OK),
   );
 }
 
 /** Lets another JobManager lead. */
-export function switchover(options: Options, context: CommandContext): Promise<number> {
-  const to = targetOf(options, context.flink!.configuration.rest.port);
-  const isJson = options.flag("json");
+export function switchover(context: CommandContext): Promise<number> {
+  const to = targetOf(context.options, context.flink!.configuration.rest.port);
+  const isJson = context.options.flag("json");
   const report = (outcome: string, message: string, facts = {}) => {
     context.print(isJson ? JSON.stringify({ outcome, message, ...facts }) : message);
     return EXIT_OK;
   };
-  return operate({ options, context }, async (operations, { cluster }) => {
+  return operate(context, async (operations, { cluster }) => {
     if (to && await leads(to, cluster)) return report("leads-already", `${to} already leads`);
     try {
       const { from, to: leader, gapMs } = await operations.failOver("terminate", { to });
@@ -82,12 +80,12 @@ export function switchover(options: Options, context: CommandContext): Promise<n
 }
 
 /** Causes failovers, and measures the time until the jobs run again. */
-export function drill(options: Options, context: CommandContext): Promise<number> {
+export function drill(context: CommandContext): Promise<number> {
   const { configuration } = context.flink!;
-  const { rounds, to, shouldKill } = requestOf(options, configuration);
+  const { rounds, to, shouldKill } = requestOf(context.options, configuration);
   requireDrillAllowed(configuration);
-  const report = new DrillReport(rounds, { isJson: options.flag("json"), context });
-  return operate({ options, context }, async (operations, { cluster }) => {
+  const report = new DrillReport(rounds, { isJson: context.options.flag("json"), context });
+  return operate(context, async (operations, { cluster }) => {
     for (let round = 1; round <= rounds; round++) {
       try {
         const target = to && await leads(to, cluster) ? undefined : to;
@@ -116,20 +114,22 @@ async function leads(name: string, cluster: FlinkCollector): Promise<boolean> {
 }
 
 async function operate(
-  { options, context }: { options: Options; context: CommandContext },
+  context: CommandContext,
   act: (
     operations: FlinkOperations,
     access: { cluster: FlinkCollector; signal: AbortSignal },
   ) => Promise<number>,
 ): Promise<number> {
+  const { options } = context;
   const flink = context.flink!;
   rejectScriptSettings(options);
-  const timeoutMs = options.durationMs("timeout", { maxSeconds: MAX_WAIT_SECONDS }) ??
+  const timeoutMs = options.durationMs("timeout") ??
     1000 *
       (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? DEFAULT_TIMEOUT_SECONDS);
   const daemons = await configuredDaemons(flink);
   return await runOperation(
-    { options, context, configuration: flink.configuration },
+    context,
+    flink.configuration,
     async (operation) => {
       await using cluster = new FlinkCollector(flink, operation);
       const output = options.flag("json")

@@ -1,6 +1,6 @@
 import { delay } from "../../base/async/delay.ts";
 import { type Style, styleFor } from "../../base/text/style.ts";
-import { styledTitles, table } from "../../base/text/table.ts";
+import { type Cell, styledTitles, table } from "../../base/text/table.ts";
 import { formatProblem } from "../../config/config_error.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import { isSameName } from "../../diagnosis/text.ts";
@@ -9,38 +9,34 @@ import { FlinkCollector, type FlinkSnapshot } from "../../flink/snapshot.ts";
 import type { SupervisorReport } from "../../flink/supervisor_report.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
-import { MAX_WAIT_SECONDS } from "../commands/status/status.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
 import { findingLines } from "../commands/doctor/report.ts";
-import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
-import { Interruption } from "../interruption.ts";
-import type { Options } from "../options.ts";
+import { interruptible } from "../interruption.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
-import { showWaiting } from "../commands/status/waiting.ts";
+import { showWaiting, waitOf } from "../commands/status/waiting.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 
 /** Prints JobManagers, TaskManagers and jobs. */
-export function status(options: Options, context: CommandContext): Promise<number> {
-  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS });
-  if (options.flag("watch") && (waitMs !== undefined || options.flag("roles"))) {
-    throw new UsageError("--watch cannot be combined with --wait or --roles");
-  }
+export function status(context: CommandContext): Promise<number> {
+  const { options } = context;
+  const waitMs = waitOf(options);
   return inspect(
     context,
     (cluster, signal) =>
       options.flag("watch")
         ? watch(cluster, { isJson: options.flag("json"), context, signal })
-        : showStatus(cluster, { options, context, waitMs }),
+        : showStatus(cluster, { context, waitMs }),
   );
 }
 
 /** Prints the status, with `waitMs` as soon as the cluster is healthy; returns the exit code. */
 export async function showStatus(
   cluster: FlinkCollector,
-  { options, context, waitMs }: { options: Options; context: CommandContext; waitMs?: number },
+  { context, waitMs }: { context: CommandContext; waitMs?: number },
 ): Promise<number> {
+  const { options } = context;
   using line = new ProgressLine(context.terminal);
   const snapshot = await cluster.until((snapshot) => {
     const diagnosis = diagnoseFlink(snapshot);
@@ -62,9 +58,9 @@ export async function showStatus(
 }
 
 /** Prints the problems of the cluster and what to do about them. */
-export function doctor(options: Options, context: CommandContext): Promise<number> {
+export function doctor(context: CommandContext): Promise<number> {
   const { configuration, warnings } = context.flink!;
-  const name = targetOf(options, configuration.rest.port);
+  const name = targetOf(context.options, configuration.rest.port);
   return inspect(context, async (cluster) => {
     const snapshot = await cluster.collect();
     const findings = [
@@ -72,7 +68,7 @@ export function doctor(options: Options, context: CommandContext): Promise<numbe
       ...name ? [prospect(name, snapshot)] : [],
     ];
     context.print(
-      options.flag("json")
+      context.options.flag("json")
         ? toJson(snapshot, findings)
         : findingLines(findings, styleFor(context)).join("\n"),
     );
@@ -97,14 +93,10 @@ async function inspect(
   context: CommandContext,
   show: (cluster: FlinkCollector, signal: AbortSignal) => Promise<number>,
 ): Promise<number> {
-  using interruption = new Interruption();
-  try {
-    await using cluster = new FlinkCollector(context.flink!, interruption);
-    return await show(cluster, interruption.signal);
-  } catch (error) {
-    if (interruption.exitCode === undefined) throw error;
-    return interruption.exitCode;
-  }
+  return await interruptible(context, async (signal) => {
+    await using cluster = new FlinkCollector(context.flink!, { signal });
+    return await show(cluster, signal);
+  }, () => undefined);
 }
 
 async function watch(
@@ -127,10 +119,8 @@ async function watch(
 }
 
 function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: Style): string {
-  const section = (titles: string[], rows: (string | number | null | undefined)[][]) =>
-    rows.length === 0 ? [] : [
-      table(titles, rows.map((row) => row.map((cell) => `${cell ?? "-"}`)), styledTitles(style)),
-    ];
+  const section = (titles: string[], rows: Cell[][]) =>
+    rows.length === 0 ? [] : [table(titles, rows, styledTitles(style))];
   const runs = (report?: SupervisorReport) => [report?.pid, report?.restarts, report?.lastExit];
   const runTitles = ["PID", "RESTARTS", "LAST EXIT"];
   return [

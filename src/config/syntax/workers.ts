@@ -1,12 +1,8 @@
 import type { Problem } from "../config_error.ts";
-import { parseHostLines } from "./host_lines.ts";
-import type { Login } from "../values/login.ts";
+import { type HostLine, parseHostLines } from "./host_lines.ts";
 
 /** A line of conf/workers: one worker on that host. */
-export interface WorkersEntry extends Login {
-  readonly host: string;
-  readonly line: number;
-}
+export type WorkersEntry = Omit<HostLine, "port">;
 
 /** Parses conf/workers. A host that is listed N times runs N workers. */
 export function parseWorkers(

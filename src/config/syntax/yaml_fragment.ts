@@ -12,6 +12,7 @@ import {
 } from "yaml";
 import type { Problem } from "../config_error.ts";
 import { SECRET_NAME } from "../secrets.ts";
+import type { InlineValue } from "./yaml_inline.ts";
 
 /** The settings and problems of a part of a file. */
 export interface YamlFragment {
@@ -19,10 +20,8 @@ export interface YamlFragment {
   readonly problems: readonly Problem[];
 }
 
-interface YamlEntry {
+interface YamlEntry extends InlineValue {
   readonly key: string;
-  readonly value: string;
-  readonly items?: readonly string[];
   readonly line: number;
 }
 

@@ -1,8 +1,6 @@
-import { parseChoice } from "./plain_values.ts";
+import { oneOf } from "./plain_values.ts";
+
+export const parseServerChoice = oneOf("auto", "embedded", "apache");
 
 /** The ZooKeeper server that runs conf/zoo.cfg. `auto` is resolved on each host. */
-export type ServerChoice = "auto" | "embedded" | "apache";
-
-export function parseServerChoice(text: string): ServerChoice {
-  return parseChoice<ServerChoice>(text, { auto: "auto", embedded: "embedded", apache: "apache" });
-}
+export type ServerChoice = ReturnType<typeof parseServerChoice>;

@@ -1,36 +1,25 @@
 import { type Problem, ProblemList } from "../config_error.ts";
+import type { Resolved } from "../setting_resolver.ts";
 import {
   parseJavaProperties,
   type Property,
   propertyReader,
   type ReadProperty,
 } from "./java_properties.ts";
-import { parseBoolean, parseInteger, splitList } from "../values/plain_values.ts";
+import { integerIn, parseBoolean, parseInteger, splitList } from "../values/plain_values.ts";
 import { clientListener, findZooServer, type ZooCfg } from "./zoo_cfg.ts";
 import { meaningOfZooSetting } from "./known_settings.ts";
 import { suggestedZooKey } from "./warnings.ts";
 import type { ClientListener } from "./server_address.ts";
 import { type EmbeddedSecurity, readSecurity } from "./embedded_security.ts";
 
+type Limits = Resolved<ReturnType<typeof readTimeouts> & ReturnType<typeof readLimits>>;
+
 /** The settings of the embedded server. For undefined ones the server has defaults. */
-export interface EmbeddedZooCfg extends EmbeddedSecurity {
+export interface EmbeddedZooCfg extends EmbeddedSecurity, Limits {
   /** Undefined if there is only a TLS port. */
   readonly listen?: ClientListener;
   readonly tickTimeMs: number;
-  readonly minSessionTimeoutMs: number;
-  readonly maxSessionTimeoutMs: number;
-  readonly maxConnectionsPerAddress?: number;
-  readonly maxConnections?: number;
-  readonly maxOutstanding?: number;
-  readonly maxFrameBytes?: number;
-  readonly snapshotTransactions?: number;
-  readonly snapshotsKept?: number;
-  readonly containerCheckIntervalMs?: number;
-  readonly maxContainerDeletionsPerMinute?: number;
-  readonly areTtlNodesAllowed?: boolean;
-  readonly superDigest?: string;
-  /** Four-letter words, or `*` for all. */
-  readonly allowedWords?: readonly string[];
   /** Warnings about lines of the file. */
   readonly warnings: readonly Problem[];
   /** Settings of Apache ZooKeeper that this server ignores. */
@@ -50,7 +39,7 @@ export function resolveEmbeddedZooCfg(zooCfg: ZooCfg, peerId: number | undefined
   const server = problems.attempt({}, () => {
     return peerId === undefined ? servers[0] : findZooServer(zooCfg, peerId);
   });
-  const limits = { ...readTimeouts(read, tickTimeMs), ...readLimits(read), ...readRights(read) };
+  const limits = { ...readTimeouts(read, tickTimeMs), ...readLimits(read) };
   if (limits.minSessionTimeoutMs > limits.maxSessionTimeoutMs) {
     const message = `${limits.minSessionTimeoutMs} is longer than maxSessionTimeout, ` +
       `${limits.maxSessionTimeoutMs}; write at most that`;
@@ -81,34 +70,21 @@ function readTimeouts(read: ReadProperty, tickTimeMs: number) {
 }
 
 function readLimits(read: ReadProperty) {
-  const count = (value: string) => parseInteger(value, { min: 0, max: MAX_INT });
-  const positive = (value: string) => parseInteger(value, { min: 1, max: MAX_INT });
+  const count = integerIn(0, MAX_INT);
+  const positive = integerIn(1, MAX_INT);
   return {
     maxConnectionsPerAddress: read("maxClientCnxns", count),
     maxConnections: read("maxCnxns", count),
     maxOutstanding: read("globalOutstandingLimit", positive),
     // A handshake with a path needs at least 1 KiB. Larger frames than the maximum could exhaust the memory.
-    maxFrameBytes: read(
-      "jute.maxbuffer",
-      (value) => parseInteger(value, { min: 1024, max: 64 * 1024 * 1024 }),
-    ),
-    snapshotTransactions: read(
-      "snapCount",
-      (value) => parseInteger(value, { min: 2, max: MAX_INT }),
-    ),
-    snapshotsKept: read(
-      "autopurge.snapRetainCount",
-      (value) => parseInteger(value, { min: 3, max: 1000 }),
-    ),
+    maxFrameBytes: read("jute.maxbuffer", integerIn(1024, 64 * 1024 * 1024)),
+    snapshotTransactions: read("snapCount", integerIn(2, MAX_INT)),
+    snapshotsKept: read("autopurge.snapRetainCount", integerIn(3, 1000)),
     containerCheckIntervalMs: read("znode.container.checkIntervalMs", positive),
     maxContainerDeletionsPerMinute: read("znode.container.maxPerMinute", positive),
-  };
-}
-
-function readRights(read: ReadProperty) {
-  return {
     areTtlNodesAllowed: read("extendedTypesEnabled", parseBoolean),
     superDigest: read("DigestAuthenticationProvider.superDigest", (value) => value),
+    /** Four-letter words, or `*` for all. */
     allowedWords: read("4lw.commands.whitelist", splitList),
   };
 }

@@ -21,10 +21,13 @@ async function withDirectory(
   }
 }
 
-function find(workingDirectory: string, programFile?: string, words: readonly string[] = []) {
-  const context = { environment: {}, workingDirectory, programFile } as unknown as CommandContext;
-  return findDirectories(parseOptions(words, COMMON), context);
+function findIn(context: object, words: readonly string[] = []) {
+  const options = parseOptions(words, COMMON);
+  return findDirectories({ environment: {}, options, ...context } as CommandContext);
 }
+
+const find = (workingDirectory: string, programFile: string, words?: readonly string[]) =>
+  findIn({ workingDirectory, programFile }, words);
 
 Deno.test("findDirectories() looks for conf in the working directory, next to the program, then in /etc/masterd", async () => {
   const files = ["here/conf/config.yaml", "opt/conf/flink-conf.yaml", "other/conf/nginx.conf"];
@@ -42,8 +45,8 @@ Deno.test("findDirectories() looks for conf in the working directory, next to th
 Deno.test("findDirectories() refuses a MASTERD_HOME with an unexpanded shell variable", async () => {
   await withDirectory(["conf/masters"], (root) => {
     const environment = { MASTERD_HOME: "~/masterd", HOME: "/home/ann" };
-    const context = { environment, workingDirectory: root } as unknown as CommandContext;
-    assert.throws(() => findDirectories(parseOptions(["-c", "conf"], COMMON), context), {
+    const context = { environment, workingDirectory: root };
+    assert.throws(() => findIn(context, ["-c", "conf"]), {
       message: 'environment MASTERD_HOME: "~/masterd" is taken literally, because no shell ' +
         "replaces ~; write /home/ann/masterd",
     });
@@ -74,7 +77,7 @@ Deno.test("findDirectories() pairs /etc/masterd with /var/lib/masterd in a packa
   ) {
     const context = { environment, workingDirectory: "/missing", package: installed };
     assert.deepEqual(
-      findDirectories(parseOptions([], COMMON), context as unknown as CommandContext),
+      findIn(context),
       { confDir: "/etc/masterd", homeDir: "/var/lib/masterd", package: installed },
     );
   }

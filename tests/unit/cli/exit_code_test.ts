@@ -13,7 +13,7 @@ Deno.test("exitCodeOf() distinguishes kinds of failures", () => {
     [new ConfigError([]), 78],
     [new StartError(""), 1],
     [new LocalFileError(""), 1],
-    [new CommandTimeoutError(""), 75],
+    [new CommandTimeoutError(1), 75],
     [new TokenError(""), 77],
     [new TypeError(""), 2],
     ["text", 2],

@@ -9,16 +9,16 @@ import { checkServerSecrets } from "../../../diagnosis/preflight/zookeeper_secre
 import { describeError } from "../../../base/log/logger.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
+import { printWarnings } from "../../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
 import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
 import { featuresOf } from "../../permissions.ts";
 
 /** Prints the effective configuration with the origin of each value, or all problems. */
-export async function checkConfig(options: Options, context: CommandContext): Promise<number> {
+export async function checkConfig(context: CommandContext): Promise<number> {
   using interruption = new Interruption();
   const { signal } = interruption;
-  const source = sourceFor(options, context);
+  const source = sourceFor(context);
   const { problems: ownProblems, ...loaded } = await readConfiguration(source);
   context.limitTo?.(featuresOf(loaded.configuration));
   const preflight = await runPreflight(loaded, {
@@ -27,7 +27,7 @@ export async function checkConfig(options: Options, context: CommandContext): Pr
     isIncomplete: ownProblems.length > 0,
     signal,
   });
-  const online = options.flag("online") ? await checkOnline(loaded, signal) : {};
+  const online = context.options.flag("online") ? await checkOnline(loaded, signal) : {};
   const ofServer = preflight.zooCfg
     ? await checkServerSecrets(preflight.zooCfg, source.confDir)
     : [];
@@ -40,7 +40,7 @@ export async function checkConfig(options: Options, context: CommandContext): Pr
   const problems = findings.problems.toSorted(byPlace);
   const warnings = findings.warnings.toSorted(byPlace);
   const lease = summarizeLease(loaded, preflight.zooCfg);
-  if (options.flag("json")) {
+  if (context.options.flag("json")) {
     const placed = (list: readonly Problem[]) =>
       list.map((problem) => ({ ...problem, place: formatPlace(problem) }));
     context.print(JSON.stringify({
@@ -55,7 +55,7 @@ export async function checkConfig(options: Options, context: CommandContext): Pr
     }
     if (lease !== undefined) context.print(`# ${leaseText(lease)}`);
   }
-  for (const warning of warnings) context.printError(`warning: ${formatProblem(warning)}`);
+  printWarnings(warnings, context);
   for (const problem of problems) context.printError(formatProblem(problem));
   if (online.failure !== undefined) context.printError(`masterd: ${online.failure}`);
   if (interruption.exitCode !== undefined) return interruption.exitCode;

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT } from "../../common_options.ts";
+import { flag, REPORTING } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const CHECK_CONFIG: Declaration = {
@@ -17,8 +17,7 @@ export const CHECK_CONFIG: Declaration = {
   ],
   options: {
     "online": flag("Also checks the chroot and the tick time of the ZooKeeper servers"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["check-config", "Print the effective settings and where each one is set"],

@@ -22,23 +22,23 @@ import { runOperation } from "../../host_operation.ts";
 import { Options } from "../../options.ts";
 import { reportConfiguration } from "../hosts/hosts.ts";
 import { quorumStatus } from "../quorum_status/quorum_status.ts";
-import { MAX_WAIT_SECONDS, status } from "../status/status.ts";
+import { status } from "../status/status.ts";
 
 const QUORUM_WAIT_SECONDS = 30;
 
 /** Starts the masters and workers that are not running. */
-export async function startCluster(options: Options, context: CommandContext): Promise<number> {
-  const isWaiting = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS }) !== undefined;
-  rejectScriptSettings(options);
-  await ensureConf(options, context);
-  const loaded = await loadFor(options, context);
+export async function startCluster(context: CommandContext): Promise<number> {
+  const isWaiting = context.options.durationMs("wait") !== undefined;
+  rejectScriptSettings(context.options);
+  await ensureConf(context);
+  const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
-  const code = await runOperation({ options, context, configuration }, async (operation) => {
+  const code = await runOperation(context, configuration, async (operation) => {
     const masters = await configuredMasters(configuration);
     const workers = await configuredWorkers(configuration);
     const servers = await managedServers(configuration, operation);
-    await reportConfiguration(options, context);
+    await reportConfiguration(context);
     if (configuration.isManaged) {
       await installOnNewHosts(await clusterHosts(configuration, operation.installation), operation);
     }
@@ -49,14 +49,14 @@ export async function startCluster(options: Options, context: CommandContext): P
     return serverCode || daemonCode;
   });
   // If a start failed, the cluster cannot become healthy.
-  return isWaiting && code === EXIT_OK ? await status(options, context) : code;
+  return isWaiting && code === EXIT_OK ? await status(context) : code;
 }
 
 /** Stops all masters and workers. */
-export async function stopCluster(options: Options, context: CommandContext): Promise<number> {
-  rejectScriptSettings(options);
-  const { configuration } = await loadFor(options, context);
-  return await runOperation({ options, context, configuration }, async (operation) => {
+export async function stopCluster(context: CommandContext): Promise<number> {
+  rejectScriptSettings(context.options);
+  const { configuration } = await loadFor(context);
+  return await runOperation(context, configuration, async (operation) => {
     const daemons = {
       masters: await configuredMasters(configuration),
       workers: await configuredWorkers(configuration),
@@ -73,13 +73,10 @@ export async function stopCluster(options: Options, context: CommandContext): Pr
 }
 
 /** Starts the servers of conf/zoo.cfg. */
-export async function startZooKeeperQuorum(
-  options: Options,
-  context: CommandContext,
-): Promise<number> {
-  await ensureConf(options, context);
-  const { configuration } = await loadFor(options, context);
-  return await runOperation({ options, context, configuration }, async (operation) => {
+export async function startZooKeeperQuorum(context: CommandContext): Promise<number> {
+  await ensureConf(context);
+  const { configuration } = await loadFor(context);
+  return await runOperation(context, configuration, async (operation) => {
     const servers = await configuredServers(operation.installation);
     if (servers.length > 0) return await startServers(servers, { operation, context });
     context.printError(
@@ -93,19 +90,16 @@ export async function startZooKeeperQuorum(
 }
 
 /** Stops the servers of conf/zoo.cfg. */
-export async function stopZooKeeperQuorum(
-  options: Options,
-  context: CommandContext,
-): Promise<number> {
-  const { configuration } = await loadFor(options, context);
-  return await runOperation({ options, context, configuration }, async (operation) => {
+export async function stopZooKeeperQuorum(context: CommandContext): Promise<number> {
+  const { configuration } = await loadFor(context);
+  return await runOperation(context, configuration, async (operation) => {
     const servers = await configuredServers(operation.installation);
     return await controlDaemons("stop", servers, operation);
   });
 }
 
-async function ensureConf(options: Options, context: CommandContext): Promise<void> {
-  const { confDir } = findDirectories(options, context);
+async function ensureConf(context: CommandContext): Promise<void> {
+  const { confDir } = findDirectories(context);
   if (await createConfFromExample(confDir)) {
     context.printError(`Created ${confDir} from ${confDir}.example.`);
   }
@@ -121,7 +115,7 @@ async function startServers(
   const wait = new Map([["config-dir", [operation.installation.confDir]], ["wait", [
     `${QUORUM_WAIT_SECONDS}`,
   ]]]);
-  const quorumCode = await quorumStatus(new Options(wait), context);
+  const quorumCode = await quorumStatus({ ...context, options: new Options(wait) });
   operation.signal.throwIfAborted();
   return code || quorumCode;
 }

@@ -1,57 +1,48 @@
 import { retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { AnySignal } from "../../../base/async/any_signal.ts";
+import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { ZooKeeperConfiguration } from "../../../config/configuration.ts";
 import { type ClusterListing, findClusters } from "../../../diagnosis/listing/find_clusters.ts";
 import { asStateError } from "../../../state/failure.ts";
+import { CommandTimeoutError } from "../../errors.ts";
 import { clusterId, listingJson, listingTable } from "./listing_text.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { CommandTimeout } from "../../command_timeout.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { styleFor } from "../../../base/text/style.ts";
 import { openZooKeeper } from "../../zookeeper_session.ts";
 
-const MAX_TIMEOUT_SECONDS = 86_400;
 const DEFAULT_TIMEOUT_MS = 30_000;
 
 /** Lists the clusters under the root in ZooKeeper. */
-export async function clusters(options: Options, context: CommandContext): Promise<number> {
-  const maxSeconds = MAX_TIMEOUT_SECONDS;
-  const timeoutMs = options.durationMs("timeout", { maxSeconds }) ?? DEFAULT_TIMEOUT_MS;
-  const loaded = await loadFor(options, context);
+export async function clusters(context: CommandContext): Promise<number> {
+  const timeoutMs = context.options.durationMs("timeout") ?? DEFAULT_TIMEOUT_MS;
+  const loaded = await loadFor(context);
   const { zookeeper } = requireZooKeeper(loaded, "there are no clusters in ZooKeeper");
-  using interruption = new Interruption();
-  try {
-    const listing = await list(zookeeper, { timeoutMs, signal: interruption.signal });
-    if (options.flag("json")) context.print(listingJson(listing, zookeeper));
+  return await interruptible(context, async (signal) => {
+    const listing = await list(zookeeper, { timeoutMs, signal });
+    if (context.options.flag("json")) context.print(listingJson(listing, zookeeper));
     else printListing(listing, zookeeper, context);
     return listing.isComplete ? EXIT_OK : EXIT_FAILED;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }
 
 async function list(
   zookeeper: ZooKeeperConfiguration,
   { timeoutMs, signal }: { timeoutMs: number; signal: AbortSignal },
 ): Promise<ClusterListing> {
-  using timeout = new CommandTimeout(timeoutMs);
-  using either = new AnySignal([signal, timeout.signal]);
+  using limit = new TimeLimit({
+    ms: timeoutMs,
+    reason: new CommandTimeoutError(timeoutMs),
+    signal,
+  });
   await using zk = await openZooKeeper(zookeeper, { timeoutMs, signal });
-  return await readListing(zk, { root: zookeeper.root, signal: either.signal });
-}
-
-async function readListing(
-  zk: ZooKeeper,
-  { root, signal }: { root: string; signal: AbortSignal },
-): Promise<ClusterListing> {
+  const search = { root: zookeeper.root, signal: limit.signal };
   return await asStateError("list the clusters", async () => {
     // Without sync, the server of this session could return old data.
-    await retryOnConnectionLoss(() => zk.sync(root, { signal }), { signal });
-    return await findClusters(zk, { root, signal });
+    await retryOnConnectionLoss(() => zk.sync(search.root, search), search);
+    return await findClusters(zk, search);
   });
 }
 

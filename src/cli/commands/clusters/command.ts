@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, JSON_OUTPUT, text } from "../../common_options.ts";
+import { REPORTING, text } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const CLUSTERS: Declaration = {
@@ -24,8 +24,7 @@ export const CLUSTERS: Declaration = {
   ],
   options: {
     "timeout": text("SECONDS", "Timeout (default: 30)"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["clusters", "List the clusters below high-availability.zookeeper.path.root"],

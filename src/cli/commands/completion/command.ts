@@ -7,7 +7,7 @@ export const COMPLETION: Declaration = {
   summary: "Prints a shell completion script",
   notes: ["Also completes the names of masters and configuration keys."],
   operands: { usage: "bash|zsh|fish", min: 1, max: 1, values: [["bash", "zsh", "fish"]] },
-  options: { ...HELP },
+  options: HELP,
   examples: [
     ["completion bash >/etc/bash_completion.d/masterd", "Install it for all bash users"],
     [

@@ -6,14 +6,13 @@ import { fishCompletion } from "./fish.ts";
 import { completionWords } from "./words.ts";
 import { zshCompletion } from "./zsh.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 import { suggestion } from "../../suggestion.ts";
 import { UsageError } from "../../errors.ts";
 
 const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
 
-export function completion(options: Options, context: CommandContext): Promise<number> {
-  const shell = options.operands[0]!;
+export function completion(context: CommandContext): Promise<number> {
+  const shell = context.options.operands[0]!;
   const names = Object.keys(SHELLS);
   if (!Object.hasOwn(SHELLS, shell)) {
     const meant = suggestion(shell, names);

@@ -28,14 +28,14 @@ import { Options } from "../../options.ts";
 const MAX_PID = 2 ** 22;
 
 /** Does the work of the scripts that start and stop daemons on this host. */
-export async function daemonScript(options: Options, context: CommandContext): Promise<number> {
-  const call = parseScriptCall(options.list(""), context.environment);
+export async function daemonScript(context: CommandContext): Promise<number> {
+  const call = parseScriptCall(context.options.list(""), context.environment);
   if (typeof call === "string") {
     context.printError(call);
     return EXIT_FAILED;
   }
   try {
-    return await run(call, { options, context });
+    return await run(call, context);
   } catch (cause) {
     // Errors of the operating system, such as a full disk, name the operation and the file.
     if (!(cause instanceof Error && "code" in cause)) throw cause;
@@ -44,12 +44,9 @@ export async function daemonScript(options: Options, context: CommandContext): P
   }
 }
 
-async function run(
-  call: ScriptCall,
-  { options, context }: { options: Options; context: CommandContext },
-): Promise<number> {
+async function run(call: ScriptCall, context: CommandContext): Promise<number> {
   const { verb, name, args } = call;
-  const source = sourceFor(options, context);
+  const source = sourceFor(context);
   // The file may be valid only together with the -D options of start-cluster.sh.
   const dynamicProperties = args.filter((_, index) => args[index - 1] === "-D");
   const { configuration } = await loadConfiguration(source)
@@ -69,7 +66,7 @@ async function run(
   // Deno cannot replace its process, so the output is shell code, which the script evaluates.
   const printCode = (words: readonly string[]) => context.print(words.map(quoted).join(" "));
   const output = { ...context, print: (line: string) => printCode(["printf", "%s\\n", line]) };
-  const pid = options.integer("pid", MAX_PID) ?? Deno.ppid;
+  const pid = context.options.integer("pid", MAX_PID) ?? Deno.ppid;
   const command = await startInForeground({ ...request, pid }, { ...settings, output });
   if (command === undefined) return EXIT_FAILED;
   printCode(["exec", ...command]);
@@ -135,7 +132,7 @@ async function requestFor(
     const { prepareServer } = await import("../zoo_cfg/zoo_cfg.ts");
     const { apacheStart } = await import("../../../hosts/daemons/apache_zookeeper.ts");
     const options = new Options(new Map([["peer-id", [name!]], ["server", [zookeeper.server]]]));
-    const server = await prepareServer(options, context);
+    const server = await prepareServer({ ...context, options });
     if (server !== "embedded") return await apacheStart(server, settings);
   }
   return { command: [settings.program, DAEMON_COMMANDS[kind], "--configDir", confDir, ...args] };

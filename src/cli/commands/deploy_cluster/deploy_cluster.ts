@@ -5,16 +5,17 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { runOperation } from "../../host_operation.ts";
-import type { Options } from "../../options.ts";
 
 /** Copies the installation to all other hosts, or switches them back to their previous version. */
-export async function deployCluster(options: Options, context: CommandContext): Promise<number> {
-  const [mode, otherMode] = (["dry-run", "rollback"] as const).filter((name) => options.flag(name));
+export async function deployCluster(context: CommandContext): Promise<number> {
+  const [mode, otherMode] = (["dry-run", "rollback"] as const).filter((name) =>
+    context.options.flag(name)
+  );
   if (otherMode !== undefined) throw new UsageError("--dry-run cannot be combined with --rollback");
-  const loaded = await loadFor(options, context);
+  const loaded = await loadFor(context);
   requireLease(loaded);
   const { configuration } = loaded;
-  return await runOperation({ options, context, configuration }, async (operation) => {
+  return await runOperation(context, configuration, async (operation) => {
     const { installation, output } = operation;
     const hosts = (await clusterHosts(configuration, installation)).filter(({ isLocal }) =>
       !isLocal
@@ -26,7 +27,7 @@ export async function deployCluster(options: Options, context: CommandContext): 
     }
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
-      isPartial: options.flag("partial"),
+      isPartial: context.options.flag("partial"),
     });
     if (hasSwitched) {
       output.print(

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, JSON_OUTPUT } from "../../common_options.ts";
+import { REPORTING } from "../../common_options.ts";
 import { HOST_ACCESS, STATE_ACCESS } from "../../permissions.ts";
 
 export const DOCTOR: Declaration = {
@@ -19,7 +19,7 @@ export const DOCTOR: Declaration = {
     "  69  neither ZooKeeper nor any master can be reached",
     "  78  invalid configuration",
   ],
-  options: { ...JSON_OUTPUT, ...COMMON },
+  options: REPORTING,
   examples: [
     ["doctor", "Diagnose the cluster"],
     ["doctor master2:8081", "Also report why master2 cannot become leader"],

@@ -9,37 +9,33 @@ import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { diagnosisJson, formatDiagnosis, isWell } from "./report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { styleFor } from "../../../base/text/style.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
-export async function doctor(options: Options, context: CommandContext): Promise<number> {
-  const loaded = await loadFor(options, context);
+export async function doctor(context: CommandContext): Promise<number> {
+  const loaded = await loadFor(context);
   const defaultPort = loaded.configuration.rest.port;
-  const name = options.parsedOperand((text) =>
+  const name = context.options.parsedOperand((text) =>
     formatHostPort(parseHostPort(text, { defaultPort }))
   );
-  using interruption = new Interruption();
-  try {
-    const directories = findDirectories(options, context);
+  return await interruptible(context, async (signal) => {
+    const directories = findDirectories(context);
     const logger = createLogger("doctor", { write: () => {} });
     const snapshot = await collectEverything(loaded, {
       directories,
       zookeeperHome: context.environment.ZOOKEEPER_HOME,
       openStorage: (session) => openClusterStorage(loaded.configuration, { session, logger }),
-      signal: interruption.signal,
+      signal,
     });
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
     const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
     context.print(
-      options.flag("json")
+      context.options.flag("json")
         ? diagnosisJson(diagnosis)
         : formatDiagnosis(diagnosis, styleFor(context)),
     );
     if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
     return isWell(diagnosis) ? EXIT_OK : EXIT_FAILED;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const DRILL: Declaration = {
@@ -27,16 +27,14 @@ export const DRILL: Declaration = {
   ],
   options: {
     "rounds": text("N", "Number of failovers (default: 1)"),
-    "to": {
-      kind: "text",
-      placeholder: "HOST:PORT",
-      values: "master",
-      summary: "New leader in every second round; in the others, the first standby",
-    },
+    "to": text(
+      "HOST:PORT",
+      "New leader in every second round; in the others, the first standby",
+      "master",
+    ),
     "kill": flag("Kills leaders on this host instead of a switchover"),
     "timeout": text("SECONDS", "Timeout for each failover (default: as for switchover)"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["drill --rounds 20", "Measure 20 switchovers: each gap, median and maximum"],

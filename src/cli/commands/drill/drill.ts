@@ -37,17 +37,17 @@ interface Request {
 }
 
 /** Causes failovers and measures them, if the configuration allows it. */
-export async function drill(options: Options, context: CommandContext): Promise<number> {
-  const { configuration } = await loadFor(options, context);
-  const request = requestOf(options, configuration);
+export async function drill(context: CommandContext): Promise<number> {
+  const { configuration } = await loadFor(context);
+  const request = requestOf(context.options, configuration);
   requireDrillAllowed(configuration);
-  const report = new DrillReport(request.rounds, { isJson: options.flag("json"), context });
+  const report = new DrillReport(request.rounds, { isJson: context.options.flag("json"), context });
   using interruption = new Interruption();
   const { signal } = interruption;
   // A second signal kills the process immediately, instead of waiting for the next leader.
   signal.addEventListener("abort", () => interruption[Symbol.dispose](), { once: true });
   try {
-    return report.ended(await run(configuration, { request, report, options, context, signal }));
+    return report.ended(await run(configuration, { request, report, context, signal }));
   } catch (error) {
     if (interruption.exitCode === undefined) throw error;
     report.interrupted(await waitForLeader(configuration));
@@ -57,10 +57,9 @@ export async function drill(options: Options, context: CommandContext): Promise<
 
 async function run(
   configuration: Configuration,
-  { request, report, options, context, signal }: {
+  { request, report, context, signal }: {
     request: Request;
     report: DrillReport;
-    options: Options;
     context: CommandContext;
     signal: AbortSignal;
   },
@@ -71,7 +70,7 @@ async function run(
   const logger = createLogger("drill", { write: () => {} });
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
   await using cluster = await ClusterCollector.open(configuration, { signal });
-  const restart = restarter(configuration, options, context);
+  const restart = restarter(configuration, context);
   const kill = async (leader: DrilledLeader) => {
     const { zookeeper } = configuration;
     await using zk = await openZooKeeper(zookeeper, { signal });
@@ -113,13 +112,12 @@ export function requireDrillAllowed({ highAvailability, isDrillAllowed }: Config
 
 function restarter(
   { env: { pidDir } }: Configuration,
-  options: Options,
   context: CommandContext,
 ): (leader: DrilledLeader) => Promise<void> {
-  const namespace = options.text("zookeeperNamespace");
-  const programDir = programDirOf(findDirectories(options, context));
+  const namespace = context.options.text("zookeeperNamespace");
+  const programDir = programDirOf(findDirectories(context));
   const args = [
-    ...options.list("property").flatMap((setting) => ["-D", setting]),
+    ...context.options.list("property").flatMap((setting) => ["-D", setting]),
     ...(namespace === undefined ? [] : ["-z", namespace]),
   ];
   const onFailure = (message: string) => context.printError(`masterd: ${message}`);

@@ -10,6 +10,7 @@ import { openHighAvailabilityServices } from "../../../election/services/open.ts
 import { localHostTest } from "../../../config/local_host.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { createLogger } from "../../../base/log/logger.ts";
+import { firstKnown } from "../leader/leader_changes.ts";
 
 /** The result of a round. */
 export type RoundResult =
@@ -117,8 +118,5 @@ export async function waitForLeader(
   const logger = createLogger("drill", { write: () => {} });
   const signal = AbortSignal.timeout(recoveryTimeoutMs(configuration));
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
-  for await (const leader of services.followLeader({ signal })) {
-    if (leader !== undefined) return leader;
-  }
-  return undefined;
+  return await firstKnown(services.followLeader({ signal }), signal);
 }

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, JSON_OUTPUT } from "../../common_options.ts";
+import { REPORTING } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const EVENTS: Declaration = {
@@ -23,8 +23,7 @@ export const EVENTS: Declaration = {
   ],
   options: {
     "follow": { kind: "flag", short: "f", summary: "Prints new events until Ctrl-C" },
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["events", "Print the events of the leader"],

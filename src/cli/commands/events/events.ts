@@ -8,10 +8,9 @@ import { loadFor } from "../../configuration_files.ts";
 import { writeLine } from "../../byte_streams.ts";
 import { follow } from "./follow.ts";
 import { eventJson, eventLine, parseJournal, type ReadEvent } from "./journal_text.ts";
-import { JournalSource } from "./source.ts";
+import { leaderSource, namedSource } from "./source.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { failureText } from "../../../diagnosis/text.ts";
 
@@ -19,29 +18,26 @@ const REQUEST_TIMEOUT_MS = 5000;
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 
 /** Prints the journal of the leader, or of a named master; with `--follow`, also each new event. */
-export async function events(options: Options, context: CommandContext): Promise<number> {
-  const { configuration } = await loadFor(options, context);
+export async function events(context: CommandContext): Promise<number> {
+  const { options } = context;
+  const { configuration } = await loadFor(context);
   const defaultPort = configuration.rest.port;
   const named = options.parsedOperand((text) => parseHostPort(text, { defaultPort }));
   const format = options.flag("json") ? eventJson : eventLine;
   const show = (event: ReadEvent) => writeLine(context.output, format(event));
   const web = await WebClient.withToken(configuration);
-  using interruption = new Interruption();
-  const { signal } = interruption;
-  try {
-    await using source = await JournalSource.open(named, configuration, signal);
+  return await interruptible(context, async (signal, interruption) => {
+    await using source = named ? namedSource(named) : await leaderSource(configuration, signal);
     if (options.flag("follow")) {
       const report = (text: string) => context.printError(`masterd: ${printable(text)}`);
       await follow({ masters: (signal) => source.masters(signal), web, show, report }, signal);
     } else {
-      for (const event of await readJournal(web, await source.first(signal), signal)) {
+      for (const event of await readJournal(web, await source.first(), signal)) {
         if (!await show(event)) break;
       }
     }
     return interruption.exitCode ?? EXIT_OK;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }
 
 async function readJournal(

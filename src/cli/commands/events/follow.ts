@@ -3,6 +3,7 @@ import { backoff } from "../../../base/async/backoff.ts";
 import { delay } from "../../../base/async/delay.ts";
 import { LatestValue } from "../../../base/async/latest_value.ts";
 import { runTogether } from "../../../base/async/run_together.ts";
+import { parseJson } from "../../../base/json_document.ts";
 import { formatHostPort, type HostPort } from "../../../config/values/host_port.ts";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { parseEvent, type ReadEvent } from "./journal_text.ts";
@@ -117,12 +118,4 @@ function journalIdOf({ id }: ReadEvent): string {
 
 function isSame(one: HostPort | undefined, other: HostPort | undefined): boolean {
   return one?.host === other?.host && one?.port === other?.port;
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

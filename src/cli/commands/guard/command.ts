@@ -8,12 +8,7 @@ export const GUARD: Declaration = {
   summary: "Runs a command for a daemon and kills it when the daemon dies",
   isInternal: true,
   options: {
-    "session-file": {
-      kind: "text",
-      placeholder: "FILE",
-      values: "file",
-      summary: "Session to close after the daemon died",
-    },
+    "session-file": text("FILE", "Session to close after the daemon died", "file"),
     "sasl": flag("Keeps the permission to use Kerberos for that session"),
     "drop-net-admin": flag("Runs the command without the capability to change addresses"),
     "user": text("JSON", "Runs the command as this user"),

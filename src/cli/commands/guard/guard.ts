@@ -6,7 +6,6 @@ import { type ByteSink, LineWriter } from "../../../base/text/lines.ts";
 import { RotatingLog } from "../../../supervisor/rotating_log.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 
 // The service manager sends these signals to all processes of a unit. The guard must ignore them and wait for the
 // daemon, because it has to exit after its command to be able to kill it.
@@ -20,7 +19,8 @@ function logSink(path: string | undefined): ByteSink {
 }
 
 /** Runs a command for the daemon that started this process, and kills it when the daemon requests it or dies. */
-export async function guard(options: Options, context: CommandContext): Promise<number> {
+export async function guard(context: CommandContext): Promise<number> {
+  const { options } = context;
   context.limitTo?.({ sasl: options.flag("sasl") });
   for (const name of IGNORED_SIGNALS) Deno.addSignalListener(name, () => {});
   const errors = new LineWriter(logSink(context.environment.MASTERD_LOG_FILE));

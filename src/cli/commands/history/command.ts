@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, JSON_OUTPUT } from "../../common_options.ts";
+import { REPORTING } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const HISTORY: Declaration = {
@@ -24,7 +24,7 @@ export const HISTORY: Declaration = {
     "  69  ZooKeeper cannot be reached",
     "  78  invalid configuration",
   ],
-  options: { ...JSON_OUTPUT, ...COMMON },
+  options: REPORTING,
   examples: [
     ["history", "List past leaderships"],
     ["history --json | jq -r '.[0].gapMs'", "Print the duration of the last failover in ms"],

@@ -9,8 +9,7 @@ import { asStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
 import { openZooKeeper } from "../../zookeeper_session.ts";
@@ -18,20 +17,16 @@ import { openZooKeeper } from "../../zookeeper_session.ts";
 const READ_TIMEOUT_MS = 10_000;
 
 /** Prints the last leaderships from ZooKeeper, newest first. */
-export async function history(options: Options, context: CommandContext): Promise<number> {
-  const loaded = await loadFor(options, context);
+export async function history(context: CommandContext): Promise<number> {
+  const loaded = await loadFor(context);
   const configuration = requireZooKeeper(loaded, "there is no history of leaderships");
-  using interruption = new Interruption();
-  const { signal } = interruption;
-  try {
+  return await interruptible(context, async (signal) => {
     const leaderships = await read(configuration, signal);
-    if (options.flag("json")) context.print(JSON.stringify(leaderships.map(publicPart)));
+    if (context.options.flag("json")) context.print(JSON.stringify(leaderships.map(publicPart)));
     else if (leaderships.length === 0) context.printError("masterd: there has been no leader yet");
     else context.print(historyTable(leaderships, styleFor(context)));
     return EXIT_OK;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }
 
 async function read(

@@ -1,11 +1,11 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT } from "../../common_options.ts";
+import { flag, REPORTING } from "../../common_options.ts";
 
 export const MASTERS: Declaration = {
   name: "masters",
   task: "scripts",
   summary: "Prints conf/masters: host, web UI port, local or remote",
-  options: { ...JSON_OUTPUT, ...COMMON },
+  options: REPORTING,
   examples: [
     ["masters", "Print conf/masters, tab-separated"],
   ],
@@ -19,8 +19,7 @@ export const WORKERS: Declaration = {
   summary: "Prints conf/workers: host, local or remote",
   options: {
     "report": flag("Reports problems of the configuration on standard error"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["workers", "Print conf/workers, tab-separated"],
@@ -33,7 +32,7 @@ export const QUORUM_SERVERS: Declaration = {
   name: "quorum-servers",
   task: "scripts",
   summary: "Prints the servers of conf/zoo.cfg: id, host, local or remote",
-  options: { ...JSON_OUTPUT, ...COMMON },
+  options: REPORTING,
   examples: [
     ["quorum-servers", "Print the servers of conf/zoo.cfg, tab-separated"],
   ],

@@ -1,4 +1,3 @@
-import { formatProblem } from "../../../config/config_error.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { missingCommand } from "../../../diagnosis/preflight/missing_command.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
@@ -10,46 +9,43 @@ import {
   listedMasters,
 } from "../../../hosts/host.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { printWarnings } from "../../errors.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Prints each master: host, web UI port, `local` or `remote`, ssh user and ssh port. */
-export async function masters(options: Options, context: CommandContext): Promise<number> {
-  const loaded = await loadFor(options, context);
+export async function masters(context: CommandContext): Promise<number> {
+  const loaded = await loadFor(context);
   requireLease(loaded);
   const rows = (await listedMasters(loaded.configuration))
     .map(({ host, port }) => ({ host: host.name, webuiPort: port, ...reach(host) }));
-  return print(rows, options, context);
+  return print(rows, context);
 }
 
 /** Prints each worker: host, `local` or `remote`, ssh user and ssh port. */
-export async function workers(options: Options, context: CommandContext): Promise<number> {
-  if (options.flag("report")) await reportConfiguration(options, context);
-  const rows = (await configuredWorkers(findDirectories(options, context)))
+export async function workers(context: CommandContext): Promise<number> {
+  if (context.options.flag("report")) await reportConfiguration(context);
+  const rows = (await configuredWorkers(findDirectories(context)))
     .map(({ host }) => ({ host: host.name, ...reach(host) }));
-  return print(rows, options, context);
+  return print(rows, context);
 }
 
 /**
  * Prints each ZooKeeper server: ID, host, `local` or `remote`, ssh user and ssh port. The ssh settings of a host
  * come from conf/masters and conf/workers.
  */
-export async function quorumServers(options: Options, context: CommandContext): Promise<number> {
-  const rows = (await configuredServers(findDirectories(options, context)))
+export async function quorumServers(context: CommandContext): Promise<number> {
+  const rows = (await configuredServers(findDirectories(context)))
     .map(({ id, host }) => ({ id, host: host.name, ...reach(host) }));
-  return print(rows, options, context);
+  return print(rows, context);
 }
 
 /** Reports problems on the terminal from which the cluster is started. The daemons write only to their logs. */
-export async function reportConfiguration(
-  options: Options,
-  context: CommandContext,
-): Promise<void> {
-  const loaded = await loadFor(options, context);
+export async function reportConfiguration(context: CommandContext): Promise<void> {
+  const loaded = await loadFor(context);
   const zookeeperHome = context.environment.ZOOKEEPER_HOME;
   const { problems, warnings } = await runPreflight(loaded, {
-    ...findDirectories(options, context),
+    ...findDirectories(context),
     zookeeperHome,
   });
   const findings = [
@@ -59,14 +55,14 @@ export async function reportConfiguration(
     ...checkProtection(loaded),
     ...missingCommand(loaded),
   ];
-  for (const finding of findings) context.printError(`warning: ${formatProblem(finding)}`);
+  printWarnings(findings, context);
 }
 
 type Fields = Readonly<Record<string, string | number | null>>;
 
 /** Prints JSON, or tab-separated lines for scripts, with `-` for missing values. */
-function print(rows: readonly Fields[], options: Options, context: CommandContext): number {
-  if (options.flag("json")) context.print(JSON.stringify(rows));
+function print(rows: readonly Fields[], context: CommandContext): number {
+  if (context.options.flag("json")) context.print(JSON.stringify(rows));
   else {for (const row of rows) {
       context.print(Object.values(row).map((value) => value ?? "-").join("\t"));
     }}

@@ -27,12 +27,11 @@ export const INIT: Declaration = {
       placeholder: "HOST",
       summary: "Host of a worker, instead of those of the masters; can be repeated",
     },
-    "storage-dir": {
-      kind: "text",
-      placeholder: "URL",
-      values: "directory",
-      summary: "Storage of the state (default for several hosts: zookeeper:)",
-    },
+    "storage-dir": text(
+      "URL",
+      "Storage of the state (default for several hosts: zookeeper:)",
+      "directory",
+    ),
     "zookeeper": text("HOST:PORT,...", "Uses existing ZooKeeper servers; needs -z"),
     "zookeeper-port": text("PORT", "Client port of the cluster's own servers (default: 2181)"),
     "skip-checks": flag("Does not contact the hosts"),

@@ -1,10 +1,5 @@
 import { basename, join } from "node:path";
-import {
-  ConfigError,
-  formatProblem,
-  type Problem,
-  ProblemList,
-} from "../../../config/config_error.ts";
+import { ConfigError, type Problem, ProblemList } from "../../../config/config_error.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseDuration } from "../../../config/values/duration.ts";
 import {
@@ -43,7 +38,7 @@ import type { Operation } from "../../../hosts/installation.ts";
 import { quoted } from "../../../hosts/ssh.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { type Directories, findDirectories, SYSTEM } from "../../configuration_files.ts";
-import { asLocalFileError, UsageError } from "../../errors.ts";
+import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { runOperation } from "../../host_operation.ts";
 import type { Options } from "../../options.ts";
@@ -67,8 +62,9 @@ const UNIT_WATCHDOG_MS = 3000;
 const CHECK_TIMEOUT_MS = 90_000;
 
 /** Checks the hosts, writes the configuration for them, and prints the next command. */
-export async function init(options: Options, context: CommandContext): Promise<number> {
-  const directories = findDirectories(options, context);
+export async function init(context: CommandContext): Promise<number> {
+  const { options } = context;
+  const directories = findDirectories(context);
   const { confDir } = directories;
   const request = requestFrom(options);
   const tokens = await tokenSettings(request, directories);
@@ -89,7 +85,7 @@ export async function init(options: Options, context: CommandContext): Promise<n
     tokenFiles,
     context,
   });
-  return await runOperation({ options, context, configuration }, async (operation) => {
+  return await runOperation(context, configuration, async (operation) => {
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
     // The checks can take long enough for somebody to edit a file.
     const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
@@ -188,9 +184,7 @@ async function validate(
       isIncomplete: loaded.problems.length > 0,
     });
     const withoutPlace = ({ key, message }: Problem) => ({ key, message });
-    for (const warning of [...loaded.warnings, ...preflight.warnings]) {
-      printError(`warning: ${formatProblem(withoutPlace(warning))}`);
-    }
+    printWarnings([...loaded.warnings, ...preflight.warnings].map(withoutPlace), { printError });
     const problems = [...loaded.problems, ...preflight.problems];
     if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
     const usesUnits = options.package?.kind === "system" && options.confDir === SYSTEM.confDir;

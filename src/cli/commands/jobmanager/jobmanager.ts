@@ -10,15 +10,17 @@ import {
   possibleAddresses,
 } from "../../../master/possible_addresses.ts";
 import { findDirectories } from "../../configuration_files.ts";
-import type { Options } from "../../options.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { runDaemon } from "../../daemon.ts";
 
 /** Runs a master until it stops. */
-export function jobmanager(options: Options, context: CommandContext): Promise<number> {
-  const request = { host: options.host("host"), webuiPort: options.integer("webui-port", 65535) };
-  const { confDir } = findDirectories(options, context);
-  return runDaemon("jobmanager", options, context, async (daemon) => {
+export function jobmanager(context: CommandContext): Promise<number> {
+  const request = {
+    host: context.options.host("host"),
+    webuiPort: context.options.integer("webui-port", 65535),
+  };
+  const { confDir } = findDirectories(context);
+  return runDaemon("jobmanager", context, async (daemon) => {
     const { configuration } = daemon;
     const masters = await readMasters(request, configuration, confDir);
     const addresses = findAddresses(request, { configuration, masters, confDir });

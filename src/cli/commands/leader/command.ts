@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const LEADER: Declaration = {
@@ -26,8 +26,7 @@ export const LEADER: Declaration = {
     "service": flag("Prints the address of the leader's program (masterd.jobmanager.address)"),
     "watch": flag("Prints each change of the leader until Ctrl-C"),
     "exec-timeout": text("SECONDS", "Timeout for each run of the --exec command (default: 60)"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
     "exec": {
       kind: "rest",
       placeholder: "PROGRAM...",

@@ -1,6 +1,7 @@
 import { withLimit } from "../../../base/async/abortable.ts";
 import { LatestValue } from "../../../base/async/latest_value.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
+import { signalChild } from "../../../os/processes.ts";
 import { LocalFileError } from "../../errors.ts";
 import { leaderEnvironment } from "./leader_text.ts";
 
@@ -66,26 +67,13 @@ function start([program, ...args]: readonly string[], env: Record<string, string
 }
 
 async function stop(child: Deno.ChildProcess): Promise<void> {
-  kill(child, "SIGTERM");
+  signalChild(child, "SIGTERM");
   if (await exitsWithin(child, STOP_GRACE_MS)) return;
-  kill(child, "SIGKILL");
+  signalChild(child, "SIGKILL");
   // A process that hangs in a system call does not exit even after SIGKILL.
   await exitsWithin(child, STOP_GRACE_MS);
 }
 
-async function exitsWithin(child: Deno.ChildProcess, timeoutMs: number): Promise<boolean> {
-  const timeout = Promise.withResolvers<false>();
-  const timer = setTimeout(() => timeout.resolve(false), timeoutMs);
-  const hasExited = await Promise.race([child.status.then(() => true), timeout.promise]);
-  clearTimeout(timer);
-  return hasExited;
-}
-
-function kill(child: Deno.ChildProcess, signal: Deno.Signal): void {
-  try {
-    child.kill(signal);
-  } catch (error) {
-    // The process has already exited.
-    if (!(error instanceof TypeError || error instanceof Deno.errors.NotFound)) throw error;
-  }
+function exitsWithin(child: Deno.ChildProcess, timeoutMs: number): Promise<boolean> {
+  return withLimit(() => child.status, { act: "Exiting", timeoutMs }).then(() => true, () => false);
 }

@@ -1,3 +1,4 @@
+import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../../election/services/open.ts";
 import { StartError } from "../../../base/start_error.ts";
@@ -7,42 +8,41 @@ import { writeLine } from "../../byte_streams.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { Interruption } from "../../interruption.ts";
+import { MAX_SECONDS, type Options } from "../../options.ts";
 import { leaderJson, noLeaderText } from "./leader_text.ts";
 import { ExecCommand } from "./exec_command.ts";
-import { leaderChanges } from "./leader_changes.ts";
+import { firstKnown, leaderChanges } from "./leader_changes.ts";
 import { watch } from "./watch.ts";
-import type { Options } from "../../options.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { UsageError } from "../../errors.ts";
 
 // Connecting to ZooKeeper and reading a znode needs some time even without --wait.
 const MIN_WAIT_MS = 3000;
-const MAX_SECONDS = 86_400;
 const DEFAULT_EXEC_TIMEOUT_MS = 60_000;
 
 /** Prints the leader; with `--watch` and `--exec`, also each change. */
-export async function leader(options: Options, context: CommandContext): Promise<number> {
+export async function leader(context: CommandContext): Promise<number> {
+  const { options } = context;
   const waitMs = waitOf(options);
-  const execCommand = execCommandOf(options, context);
+  const execCommand = execCommandOf(context);
   context.limitTo?.({ program: execCommand !== undefined });
-  const { configuration } = await loadFor(options, context);
+  const { configuration } = await loadFor(context);
   if (execCommand !== undefined || options.flag("watch")) {
-    return await watchLeader(configuration, { options, context, waitMs, execCommand });
+    return await watchLeader(configuration, { context, waitMs, execCommand });
   }
-  const limit = new AbortController();
-  const timer = setTimeout(() => limit.abort(), Math.max(waitMs ?? 0, MIN_WAIT_MS));
-  try {
-    const information = await findLeader(configuration, limit.signal);
-    if (options.flag("service") && information.details?.serviceAddress === undefined) {
-      throw new StartError(
-        "The leader publishes no service address: set masterd.jobmanager.address and restart the masters",
-      );
-    }
-    context.print(formatLeader(information, options));
-    return EXIT_OK;
-  } finally {
-    clearTimeout(timer);
+  const logger = createLogger("leader", { level: "error" });
+  using timeout = new TimeLimit({ ms: Math.max(waitMs ?? 0, MIN_WAIT_MS) });
+  const { signal } = timeout;
+  await using services = await openHighAvailabilityServices(configuration, { logger, signal });
+  const information = await firstKnown(leaderChanges(services, { configuration, signal }), signal);
+  if (information === undefined) throw new StartError(noLeaderText(services));
+  if (options.flag("service") && information.details?.serviceAddress === undefined) {
+    throw new StartError(
+      "The leader publishes no service address: set masterd.jobmanager.address and restart the masters",
+    );
   }
+  context.print(formatLeader(information, options));
+  return EXIT_OK;
 }
 
 function formatLeader(leader: LeaderInformation | undefined, options: Options): string {
@@ -58,9 +58,9 @@ function waitOf(options: Options): number | undefined {
   throw new UsageError(`--wait ${text} is not a number of seconds from 0 to ${MAX_SECONDS}`);
 }
 
-function execCommandOf(options: Options, context: CommandContext): ExecCommand | undefined {
-  const timeoutMs = options.durationMs("exec-timeout", { maxSeconds: MAX_SECONDS });
-  const argv = options.list("exec");
+function execCommandOf(context: CommandContext): ExecCommand | undefined {
+  const timeoutMs = context.options.durationMs("exec-timeout");
+  const argv = context.options.list("exec");
   if (argv.length === 0) {
     if (timeoutMs !== undefined) throw new UsageError("--exec-timeout requires --exec");
     return undefined;
@@ -69,26 +69,9 @@ function execCommandOf(options: Options, context: CommandContext): ExecCommand |
   return new ExecCommand({ argv, timeoutMs: timeoutMs ?? DEFAULT_EXEC_TIMEOUT_MS, onFailure });
 }
 
-async function findLeader(
-  configuration: Configuration,
-  signal: AbortSignal,
-): Promise<LeaderInformation> {
-  const logger = createLogger("leader", { level: "error" });
-  await using services = await openHighAvailabilityServices(configuration, { logger, signal });
-  try {
-    for await (const information of leaderChanges(services, { configuration, signal })) {
-      if (information !== undefined) return information;
-    }
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  }
-  throw new StartError(noLeaderText(services));
-}
-
 async function watchLeader(
   configuration: Configuration,
-  { options, context, waitMs, execCommand }: {
-    options: Options;
+  { context, waitMs, execCommand }: {
     context: CommandContext;
     waitMs: number | undefined;
     execCommand: ExecCommand | undefined;
@@ -103,7 +86,8 @@ async function watchLeader(
     leaderChanges: (signal) => leaderChanges(services, { configuration, signal }),
     waitMs: waitMs === undefined ? undefined : Math.max(waitMs, MIN_WAIT_MS),
     show: async (leader) =>
-      !options.flag("watch") || await writeLine(context.output, formatLeader(leader, options)),
+      !context.options.flag("watch") ||
+      await writeLine(context.output, formatLeader(leader, context.options)),
     execCommand,
     onNoLeader: (reason) => context.printError(`masterd: ${reason}`),
   }, signal);

@@ -24,6 +24,18 @@ export async function* leaderChanges(
   }
 }
 
+/** The first leader that `changes` yields; undefined if their signal aborts first. */
+export async function firstKnown<T>(
+  changes: AsyncIterable<T | undefined>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
+  try {
+    for await (const leader of changes) if (leader !== undefined) return leader;
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
 // Without high availability, the address comes from the configuration, so check whether a master responds there.
 async function* probed(
   leader: LeaderInformation,

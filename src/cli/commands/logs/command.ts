@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, JSON_OUTPUT } from "../../common_options.ts";
+import { REPORTING } from "../../common_options.ts";
 
 export const LOGS: Declaration = {
   name: "logs",
@@ -29,8 +29,7 @@ export const LOGS: Declaration = {
       placeholder: "N",
       summary: "Number of last lines of each file (default: 100)",
     },
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["logs", "Print the end of all logs"],

@@ -10,7 +10,7 @@ import { writeLine } from "../../byte_streams.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
+import { interruptible } from "../../interruption.ts";
 import { readLocalLogs, type Selection } from "./local_logs.ts";
 import { formatLogLine, inOrder, type LogLine, logLineJson } from "./log_line.ts";
 import { readRemoteLogs } from "./remote_logs.ts";
@@ -26,9 +26,9 @@ type Reader = (
 ) => Promise<void>;
 
 /** Prints the logs of all hosts in one stream. */
-export async function logs(options: Options, context: CommandContext): Promise<number> {
-  const readers = await readersFor(options, context);
-  const format = options.flag("json") ? logLineJson : formatLogLine;
+export async function logs(context: CommandContext): Promise<number> {
+  const readers = await readersFor(context);
+  const format = context.options.flag("json") ? logLineJson : formatLogLine;
   let exitCode = EXIT_OK;
   let waiting: LogLine[] = [];
   const readAll = async (signal: AbortSignal) => {
@@ -49,24 +49,19 @@ export async function logs(options: Options, context: CommandContext): Promise<n
   const flushRegularly = async (signal: AbortSignal) => {
     do await delay(SORTED_MS, { signal }); while (await flush());
   };
-  using interruption = new Interruption();
-  const services = options.flag("follow") ? [readAll, flushRegularly] : [readAll];
-  try {
-    await runTogether(services, interruption.signal);
+  return await interruptible(context, async (signal, interruption) => {
+    const services = context.options.flag("follow") ? [readAll, flushRegularly] : [readAll];
+    await runTogether(services, signal);
     await flush();
     return interruption.exitCode ?? exitCode;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }
 
 /** The named hosts, or all hosts in conf/masters and conf/workers. The local host is read once, whatever its names. */
-async function readersFor(
-  options: Options,
-  context: CommandContext,
-): Promise<{ host: string; read: Reader }[]> {
-  const directories = findDirectories(options, context);
-  const { env: { logDir, sshOptions } } = (await loadFor(options, context)).configuration;
+async function readersFor(context: CommandContext): Promise<{ host: string; read: Reader }[]> {
+  const { options } = context;
+  const directories = findDirectories(context);
+  const { env: { logDir, sshOptions } } = (await loadFor(context)).configuration;
   const selection: Selection = {
     lines: options.integer("lines", 1_000_000) ?? DEFAULT_LINES,
     isFollowing: options.flag("follow"),

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { COMMON, flag, REPORTING, text } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const PAUSE: Declaration = {
@@ -21,8 +21,7 @@ export const PAUSE: Declaration = {
     "reason": text("TEXT", "Reason, shown by `masterd status`"),
     "timeout": text("SECONDS", "Time to wait for a leader (default: 30)"),
     "force": flag("Pauses without a leader; there is none until `masterd resume`"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ['pause --reason "replacing a switch"', "Disable failovers"],
@@ -43,7 +42,7 @@ export const RESUME: Declaration = {
     "  69  ZooKeeper cannot be reached",
     "  78  invalid configuration",
   ],
-  options: { ...JSON_OUTPUT, ...COMMON },
+  options: REPORTING,
   examples: [["resume", "Enable failovers again"]],
   // Runs `id` for the audit log.
   permissions: { ...ZOOKEEPER_ACCESS, run: true },

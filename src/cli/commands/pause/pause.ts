@@ -17,21 +17,19 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { errorMessage } from "../../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { describePause } from "../../../diagnosis/text.ts";
 import { openZooKeeper } from "../../zookeeper_session.ts";
 
-const MAX_TIMEOUT_SECONDS = 86_400;
 const DEFAULT_TIMEOUT_MS = 30_000;
 const NO_FAILOVERS = "there are no failovers to pause";
 
 /** Pauses failovers and prints the current leader. */
-export async function pause(options: Options, context: CommandContext): Promise<number> {
-  const maxSeconds = MAX_TIMEOUT_SECONDS;
-  const timeoutMs = options.durationMs("timeout", { maxSeconds }) ?? DEFAULT_TIMEOUT_MS;
-  const configuration = requireZooKeeper(await loadFor(options, context), NO_FAILOVERS);
+export async function pause(context: CommandContext): Promise<number> {
+  const { options } = context;
+  const timeoutMs = options.durationMs("timeout") ?? DEFAULT_TIMEOUT_MS;
+  const configuration = requireZooKeeper(await loadFor(context), NO_FAILOVERS);
   const wanted: Pause = {
     since: new Date().toISOString(),
     by: `${await currentUser() ?? "unknown"}@${Deno.hostname()}`,
@@ -55,8 +53,8 @@ export async function pause(options: Options, context: CommandContext): Promise<
 }
 
 /** Ends a pause of failovers. */
-export async function resume(options: Options, context: CommandContext): Promise<number> {
-  const configuration = requireZooKeeper(await loadFor(options, context), NO_FAILOVERS);
+export async function resume(context: CommandContext): Promise<number> {
+  const configuration = requireZooKeeper(await loadFor(context), NO_FAILOVERS);
   return await inSession(configuration, context, async (zk, { layout, signal }) => {
     await recordAction(zk, "resume", { zookeeper: configuration.zookeeper, signal });
     const ended = await asStateError(
@@ -67,22 +65,19 @@ export async function resume(options: Options, context: CommandContext): Promise
       ? "failovers are not paused"
       : `failovers are enabled again; they were paused ${describePause(ended)}`;
     const outcome = ended === undefined ? "not-paused" : "resumed";
-    context.print(options.flag("json") ? JSON.stringify({ outcome, message }) : message);
+    context.print(context.options.flag("json") ? JSON.stringify({ outcome, message }) : message);
     return EXIT_OK;
   });
 }
 
 /** Ends the restrictions that failsafe mode puts on failovers. */
-export async function resetFailsafe(options: Options, context: CommandContext): Promise<number> {
-  const configuration = requireZooKeeper(
-    await loadFor(options, context),
-    "there is no failsafe mode",
-  );
+export async function resetFailsafe(context: CommandContext): Promise<number> {
+  const configuration = requireZooKeeper(await loadFor(context), "there is no failsafe mode");
   return await inSession(configuration, context, async (zk, { layout, signal }) => {
     await recordAction(zk, "reset-failsafe", { zookeeper: configuration.zookeeper, signal });
     const outcome = await asStateError(
       "reset failsafe mode",
-      () => resetRecord(zk, { layout, isForced: options.flag("force"), signal }),
+      () => resetRecord(zk, { layout, isForced: context.options.flag("force"), signal }),
     );
     if (outcome.kind === "refused") {
       context.printError(
@@ -106,16 +101,10 @@ async function inSession(
     options: { layout: ElectionLayout; signal: AbortSignal },
   ) => Promise<number>,
 ): Promise<number> {
-  using interruption = new Interruption();
-  const { signal } = interruption;
-  try {
+  return await interruptible(context, async (signal) => {
     await using zk = await openZooKeeper(zookeeper, { signal });
     return await act(zk, { layout: electionLayout(zookeeper.namespace), signal });
-  } catch (error) {
-    if (interruption.exitCode === undefined) throw error;
-    context.printError(`masterd: ${errorMessage(error)}; check the result with \`masterd status\``);
-    return interruption.exitCode;
-  }
+  }, (error) => `${errorMessage(error)}; check the result with \`masterd status\``);
 }
 
 function reportPause(

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, JSON_OUTPUT, text } from "../../common_options.ts";
+import { REPORTING, text } from "../../common_options.ts";
 
 export const QUORUM_STATUS: Declaration = {
   name: "quorum-status",
@@ -20,8 +20,7 @@ export const QUORUM_STATUS: Declaration = {
   ],
   options: {
     "wait": text("SECONDS", "Maximum time to wait for a quorum"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["quorum-status", "Show the state of each ZooKeeper server"],

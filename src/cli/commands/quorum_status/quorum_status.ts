@@ -15,12 +15,10 @@ import { monotonicNow } from "../../../os/clock.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, sourceFor } from "../../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { styleFor } from "../../../base/text/style.ts";
 
-const MAX_WAIT_SECONDS = 86_400;
 /** The timeout of a request to a server. */
 const REQUEST_TIMEOUT_MS = 3000;
 /** The shortest timeout of a request, even if --wait ends earlier. */
@@ -30,22 +28,19 @@ const INTERVAL_MS = 200;
 const JOIN_TIMEOUT_MS = 3000;
 
 /** Prints the state of each server in zoo.cfg, and which one is the leader. */
-export async function quorumStatus(options: Options, context: CommandContext): Promise<number> {
-  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS });
-  const directories = findDirectories(options, context);
+export async function quorumStatus(context: CommandContext): Promise<number> {
+  const waitMs = context.options.durationMs("wait");
+  const directories = findDirectories(context);
   const zooCfg = await loadZooCfg(directories.confDir, directories);
   requireServers(zooCfg);
   const tls = zooCfg.secureClient &&
-    (await readConfiguration(sourceFor(options, context))).configuration.zookeeper.tls;
-  using interruption = new Interruption();
-  try {
-    const status = await awaitQuorum(zooCfg, { waitMs, tls, signal: interruption.signal });
-    report(status, { isJson: options.flag("json"), context });
+    (await readConfiguration(sourceFor(context))).configuration.zookeeper.tls;
+  return await interruptible(context, async (signal) => {
+    const status = await awaitQuorum(zooCfg, { waitMs, tls, signal });
+    report(status, { isJson: context.options.flag("json"), context });
     if (status.verdict.hasQuorum) return EXIT_OK;
     return waitMs === undefined || !status.verdict.canChange ? EXIT_FAILED : EXIT_TRY_AGAIN;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }
 
 interface QuorumStatus {

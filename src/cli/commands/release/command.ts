@@ -18,12 +18,7 @@ export const RELEASE: Declaration = {
     "  75  the daemon is running; nothing was changed",
   ],
   options: {
-    "session-file": {
-      kind: "text",
-      placeholder: "FILE",
-      values: "file",
-      summary: "Session file of the daemon (MASTERD_SESSION_FILE)",
-    },
+    "session-file": text("FILE", "Session file of the daemon (MASTERD_SESSION_FILE)", "file"),
     "workload": text("ID", "First kill the processes of the command with this MASTERD_WORKLOAD_ID"),
     ...JSON_OUTPUT,
     ...HELP,

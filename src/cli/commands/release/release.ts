@@ -13,11 +13,11 @@ import {
   EXIT_UNREACHABLE,
   EXIT_UNUSABLE_FILE,
 } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 import { UsageError } from "../../errors.ts";
 
 /** Closes the session of a dead daemon and prints the result in one line. */
-export async function release(options: Options, context: CommandContext): Promise<number> {
+export async function release(context: CommandContext): Promise<number> {
+  const { options } = context;
   const file = options.text("session-file");
   const id = options.text("workload");
   if (id !== undefined) {

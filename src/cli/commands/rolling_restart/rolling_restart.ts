@@ -15,11 +15,10 @@ import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { runOperation } from "../../host_operation.ts";
-import type { Options } from "../../options.ts";
 
 /** Restarts all daemons without downtime. */
-export async function rollingRestart(options: Options, context: CommandContext): Promise<number> {
-  const loaded = await loadFor(options, context);
+export async function rollingRestart(context: CommandContext): Promise<number> {
+  const loaded = await loadFor(context);
   const { configuration } = loaded;
   if (configuration.highAvailability.mode.kind === "none") {
     throw new OperationError(
@@ -27,8 +26,8 @@ export async function rollingRestart(options: Options, context: CommandContext):
     );
   }
   requireLease(loaded);
-  const plan = await restartPlanFor({ options, context, configuration });
-  return await runOperation({ options, context, configuration }, async (operation) => {
+  const plan = await restartPlanFor(context, configuration);
+  return await runOperation(context, configuration, async (operation) => {
     await using cluster = await monitorCluster(configuration, operation);
     const restarter = new SystemdUnits().restarter(scriptRestarter(operation), {
       ...operation,
@@ -50,11 +49,8 @@ export async function rollingRestart(options: Options, context: CommandContext):
 
 /** Reads `--zookeeper`, `--force` and the daemons of the configuration. */
 export async function restartPlanFor(
-  { options, context, configuration }: {
-    options: Options;
-    context: CommandContext;
-    configuration: Configuration;
-  },
+  context: CommandContext,
+  configuration: Configuration,
 ): Promise<RestartPlan> {
   const { jobmanager: { command }, taskmanager } = configuration;
   const commandMs = Math.max(longestStopMs(command), longestStopMs(taskmanager.command)) +
@@ -65,9 +61,9 @@ export async function restartPlanFor(
         60 + Math.ceil(commandMs / 1000)),
     masters: await configuredMasters(configuration),
     workers: await configuredWorkers(configuration),
-    servers: options.flag("zookeeper")
-      ? await configuredServers(findDirectories(options, context))
+    servers: context.options.flag("zookeeper")
+      ? await configuredServers(findDirectories(context))
       : undefined,
-    isForced: options.flag("force"),
+    isForced: context.options.flag("force"),
   };
 }

@@ -30,13 +30,11 @@ export const RUN: Declaration = {
       "ZooKeeper servers (default: high-availability.zookeeper.quorum)",
     ),
     "zookeeper-port": text("PORT", "Port on the loopback addresses (default: a free one)"),
-    "session-file": {
-      kind: "text",
-      placeholder: "FILE",
-      values: "file",
-      summary:
-        "File for `masterd release` (default: a new one in the directory for temporary files)",
-    },
+    "session-file": text(
+      "FILE",
+      "File for `masterd release` (default: a new one in the directory for temporary files)",
+      "file",
+    ),
     "config-dir": COMMON["config-dir"]!,
     "property": COMMON["property"]!,
     ...HELP,

@@ -30,7 +30,6 @@ import {
 } from "../../../zookeeper/relay/zookeeper_relay.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
-import type { Options } from "../../options.ts";
 import { accessOf, type AccessSettings } from "../../../zookeeper/access/settings.ts";
 
 /** As `env` and shells do. */
@@ -40,11 +39,11 @@ const CLOSE_LIMIT_MS = 10_000;
 const STOP_TIMEOUT_MS = 90_000;
 
 /** Runs a program in the foreground, and closes its ZooKeeper sessions when it has died; returns its exit code. */
-export async function run(options: Options, context: CommandContext): Promise<number> {
-  const argv = options.list("") as Argv;
-  const { quorum, access } = await ensembleFrom(options, context);
+export async function run(context: CommandContext): Promise<number> {
+  const argv = context.options.list("") as Argv;
+  const { quorum, access } = await ensembleFrom(context);
   context.limitTo?.({ sasl: access?.sasl !== undefined });
-  const port = options.integer("zookeeper-port", 65535) ?? 0;
+  const port = context.options.integer("zookeeper-port", 65535) ?? 0;
   const problem = await findProgramProblem(argv[0], { cwd: context.workingDirectory });
   if (problem !== undefined) {
     context.printError(`masterd: Cannot run ${argv[0]}: ${problem}`);
@@ -55,7 +54,7 @@ export async function run(options: Options, context: CommandContext): Promise<nu
   // Only what concerns the user: the output of the program has the same destination.
   const warnings = createLogger("run", { level: "warn" });
   warnOfProcessOne(warnings);
-  const path = fileFrom(options, context) ?? await newRunFile({ logger: warnings, signal });
+  const path = fileFrom(context) ?? await newRunFile({ logger: warnings, signal });
   await using file = await takeOverSessionFile(path, { logger: warnings, signal });
   for (const warning of detachingWarnings(argv)) context.printError(`masterd: warning: ${warning}`);
   const tools = await findHostTools();
@@ -108,16 +107,16 @@ export async function run(options: Options, context: CommandContext): Promise<nu
  * not support, so only the keys for ZooKeeper must be valid.
  */
 async function ensembleFrom(
-  options: Options,
   context: CommandContext,
 ): Promise<{ quorum: string; access?: AccessSettings }> {
+  const { options } = context;
   const given = options.parsed("zookeeper", parseQuorum)?.connectString;
   const hasDirectory = options.text("config-dir") !== undefined;
   // A configuration that is found by default may have the credentials of another ensemble.
   if (given !== undefined && !hasDirectory && options.list("property").length === 0) {
     return { quorum: given };
   }
-  const { problems, ...loaded } = await readConfiguration(sourceFor(options, context));
+  const { problems, ...loaded } = await readConfiguration(sourceFor(context));
   const { zookeeper } = loaded.configuration;
   // Flink's keys are meant for the program, which logs in itself.
   const needsLogin = [KEYS.jaasFile, KEYS.saslRequired].some(({ name }) => loaded.places.has(name));
@@ -139,8 +138,7 @@ async function ensembleFrom(
 }
 
 function fileFrom(
-  options: Options,
-  { environment: { MASTERD_SESSION_FILE }, workingDirectory }: CommandContext,
+  { options, environment: { MASTERD_SESSION_FILE }, workingDirectory }: CommandContext,
 ): string | undefined {
   const path = options.text("session-file") || MASTERD_SESSION_FILE;
   return path ? resolve(workingDirectory, path) : undefined;

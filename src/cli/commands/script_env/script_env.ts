@@ -1,12 +1,11 @@
 import { VERSION } from "../../../base/version.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Prints the settings for the scripts in bin: one name and value per line, separated by a tab. */
-export async function scriptEnv(options: Options, context: CommandContext): Promise<number> {
-  const { configuration } = await loadFor(options, context);
+export async function scriptEnv(context: CommandContext): Promise<number> {
+  const { configuration } = await loadFor(context);
   const { env, highAvailability, zookeeper } = configuration;
   const values = {
     ha: highAvailability.mode.kind,
@@ -16,7 +15,7 @@ export async function scriptEnv(options: Options, context: CommandContext): Prom
     quorum_peers: zookeeper.servers.length,
     zookeeper_server: zookeeper.server,
     version: VERSION,
-    config_dir: findDirectories(options, context).confDir,
+    config_dir: findDirectories(context).confDir,
   };
   for (const [name, value] of Object.entries(values)) context.print(`${name}\t${value}`);
   for (const option of env.sshOptions) context.print(`ssh_option\t${option}`);

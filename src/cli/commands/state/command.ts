@@ -1,13 +1,12 @@
 import type { Command, Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
 import type { OptionSpecs } from "../../options.ts";
 import { HOST_ACCESS, STATE_ACCESS } from "../../permissions.ts";
 
 /** The options of all subcommands. */
 const STATE_OPTIONS: OptionSpecs = {
   "timeout": text("SECONDS", "Timeout (default: none while data is transferred)"),
-  ...JSON_OUTPUT,
-  ...COMMON,
+  ...REPORTING,
 };
 
 const IF_MATCH: OptionSpecs = {
@@ -136,12 +135,11 @@ const SUBCOMMANDS: Readonly<Record<string, Command>> = {
     ],
     operands: { usage: "GENERATION", min: 1, max: 1 },
     options: {
-      "to": {
-        kind: "text",
-        placeholder: "DIRECTORY",
-        values: "directory",
-        summary: "Only copies the files into this new directory; masters may be running",
-      },
+      "to": text(
+        "DIRECTORY",
+        "Only copies the files into this new directory; masters may be running",
+        "directory",
+      ),
       ...STATE_OPTIONS,
     },
     examples: [

@@ -1,9 +1,8 @@
 import { resolve } from "node:path";
 import type { Bytes } from "../../../state/storage/storage.ts";
+import { readChunks } from "../../byte_streams.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { asLocalFileError, LocalFileError } from "../../errors.ts";
-
-const CHUNK_BYTES = 256 * 1024;
 
 /** The content of a new version. */
 export interface Source {
@@ -31,7 +30,7 @@ export async function openSource(
   return singleUseSource((options) => input.chunks(options));
 }
 
-/** A source that can be read only singleUseSource, such as a pipe. */
+/** A source that can be read only once, such as a pipe. */
 function singleUseSource(read: Source["chunks"]): Source {
   let wasRead = false;
   return {
@@ -47,7 +46,10 @@ function singleUseSource(read: Source["chunks"]): Source {
 async function fileSource(shown: string, path: string): Promise<Source> {
   const info = await asLocalFileError(`read ${shown}`, () => Deno.stat(path));
   if (info.isDirectory) throw new LocalFileError(`Cannot read ${shown}: it is a directory`);
-  const read: Source["chunks"] = ({ signal }) => fileContent(shown, path, signal);
+  const read: Source["chunks"] = async function* ({ signal }) {
+    using file = await asLocalFileError(`read ${shown}`, () => Deno.open(path));
+    yield* readChunks(file, { shown, signal });
+  };
   if (!info.isFile) return singleUseSource(read);
   const { size: length } = info;
   return {
@@ -55,21 +57,6 @@ async function fileSource(shown: string, path: string): Promise<Source> {
     canRepeat: () => true,
     chunks: (options) => exactly(length, read(options), shown),
   };
-}
-
-async function* fileContent(
-  shown: string,
-  path: string,
-  signal: AbortSignal,
-): AsyncGenerator<Uint8Array, void, void> {
-  using file = await asLocalFileError(`read ${shown}`, () => Deno.open(path));
-  while (true) {
-    signal.throwIfAborted();
-    const chunk = new Uint8Array(CHUNK_BYTES);
-    const count = await asLocalFileError(`read ${shown}`, () => file.read(chunk));
-    if (count === null) return;
-    yield chunk.subarray(0, count);
-  }
 }
 
 // The request already contains the length. With a different one, the leader would report a damaged transfer.

@@ -1,10 +1,10 @@
 import { type CheckProblem, type CheckReport, checkState } from "../../../state/check.ts";
+import type { CommandContext } from "../../command_context.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { openProgress } from "./progress.ts";
-import { stateCommand, type StateCommandContext } from "./state_command.ts";
-import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
-import { type Style, styleFor } from "../../../base/text/style.ts";
+import { blobRows, printTables, stateCommand, type StateCommandContext } from "./state_command.ts";
+import { formatSize } from "../../../base/text/table.ts";
 import { counted } from "../../../base/text/phrases.ts";
 
 export interface CheckRequest {
@@ -25,7 +25,7 @@ export async function checkEntries(
   const { context, isJson } = run;
   const report = await check(request, run);
   if (isJson) context.print(toJson(report));
-  else for (const block of describe(report, styleFor(context))) context.print(block);
+  else print(report, context);
   return report.problems.length === 0 ? EXIT_OK : EXIT_FAILED;
 }
 
@@ -37,26 +37,16 @@ async function check(request: CheckRequest, run: StateCommandContext): Promise<C
   return await checkState(reader, { ...request, onProgress, signal });
 }
 
-function describe(report: CheckReport, style: Style): string[] {
-  const paint = styledTitles(style);
-  const { problems, orphans, unfinishedDeletions: deletions } = report;
-  const blocks: string[] = [];
-  if (problems.length > 0) {
-    blocks.push(table(["NAME", "VERSION", "PROBLEM", "DETAIL"], problems.map(row), paint));
-  }
-  if (orphans.length > 0) {
-    const rows = orphans.map(({ name, length }) => [name, formatSize(length)]);
-    blocks.push(table(["UNREFERENCED BLOB", "SIZE"], rows, paint));
-  }
-  if (deletions.length > 0) {
-    blocks.push(table(["INTERRUPTED DELETION"], deletions.map((name) => [name]), paint));
-  }
-  blocks.push(summary(report));
-  return blocks;
-}
-
-function row({ name, version, kind, detail }: CheckProblem): string[] {
-  return [name, version === null ? "-" : String(version), kind, detail];
+function print(report: CheckReport, context: CommandContext): void {
+  const problems = report.problems.map((
+    { name, version, kind, detail },
+  ) => [name, version, kind, detail]);
+  printTables([
+    [["NAME", "VERSION", "PROBLEM", "DETAIL"], problems],
+    [["UNREFERENCED BLOB", "SIZE"], blobRows(report.orphans)],
+    [["INTERRUPTED DELETION"], report.unfinishedDeletions.map((name) => [name])],
+  ], context);
+  context.print(summary(report));
 }
 
 function summary(report: CheckReport): string {

@@ -1,10 +1,10 @@
 import { abortable } from "../../../base/async/abortable.ts";
 import { isStateError } from "../../../state/errors.ts";
-import { checkName } from "../../../state/state_reader.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import {
   entryJson,
+  entryName,
   stateCommand,
   type StateCommandContext,
   versionOption,
@@ -25,8 +25,8 @@ export interface GetRequest {
 export const get = stateCommand({ read: requestOf, act: getEntry });
 
 function requestOf(options: Options): GetRequest {
-  const { operands: [name = "", given] } = options;
-  checkName(name);
+  const name = entryName(options);
+  const given = options.operands[1];
   // Do not open it as a file: Deno requires all permissions for it, and the result would be printed to it, too.
   const path = given === "/dev/stdout" ? "-" : given;
   const toOutput = path === undefined || path === "-";

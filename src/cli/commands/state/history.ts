@@ -1,18 +1,16 @@
-import type { EntryVersion } from "../../../state/entry.ts";
-import { checkName } from "../../../state/state_reader.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
-import { entryJson, stateCommand, type StateCommandContext } from "./state_command.ts";
-import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
-import { type Style, styleFor } from "../../../base/text/style.ts";
+import {
+  entryJson,
+  entryName,
+  printTables,
+  stateCommand,
+  type StateCommandContext,
+  VERSION_TITLES,
+  versionCells,
+} from "./state_command.ts";
 
 /** Prints the stored versions of an entry, newest first. */
-export const history = stateCommand({ read: nameOf, act: listVersions });
-
-function nameOf({ operands: [name = ""] }: Options): string {
-  checkName(name);
-  return name;
-}
+export const history = stateCommand({ read: entryName, act: listVersions });
 
 export async function listVersions(
   name: string,
@@ -20,21 +18,8 @@ export async function listVersions(
 ): Promise<number> {
   const reader = await access.reader({ signal });
   const versions = await reader.history(name, { signal });
+  const rows = versions.map((version) => [...versionCells(version), version.sha256]);
   if (isJson) context.print(JSON.stringify({ name, versions: versions.map(entryJson) }));
-  else context.print(toTable(versions, styleFor(context)));
+  else printTables([[[...VERSION_TITLES, "SHA-256"], rows]], context);
   return EXIT_OK;
-}
-
-function toTable(versions: readonly EntryVersion[], style: Style): string {
-  return table(
-    ["VERSION", "SIZE", "EPOCH", "WRITTEN", "SHA-256"],
-    versions.map(({ version, length, epoch, writtenAt, sha256 }) => [
-      String(version),
-      formatSize(length),
-      String(epoch),
-      writtenAt,
-      sha256,
-    ]),
-    styledTitles(style),
-  );
 }

@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { isTimeoutError, withLimit } from "../../../base/async/abortable.ts";
 import { AnySignal } from "../../../base/async/any_signal.ts";
 import { StateClient } from "../../../api/client/state_client.ts";
 import type { LeaderDetails, LeaderInformation } from "../../../election/leadership.ts";
@@ -41,12 +41,12 @@ export class LeaderCalls {
    * of a call also aborts if there is a new leader, because a frozen leader would not respond.
    * @throws {StateError} | {TokenError}
    */
-  async call<T>(act: LeaderCall<T>, options: { canRepeat: () => boolean }): Promise<T> {
+  async call<T>(act: LeaderCall<T>, { canRepeat = (): boolean => true } = {}): Promise<T> {
     try {
       return await this.#callOnce(act);
     } catch (error) {
       if (this.#leaderSessionId === undefined || !await this.#isLeaderReplaced(error)) throw error;
-      if (options.canRepeat()) return await this.#callOnce(act);
+      if (canRepeat()) return await this.#callOnce(act);
       const hint = "the input cannot be read again: run the command again";
       const message = `${(error as Error).message}; ${hint}`;
       throw new StateError("not-leading", message, { cause: error });
@@ -106,7 +106,7 @@ export class LeaderCalls {
     try {
       return await withLimit(find, { act: "Finding the leader", timeoutMs, signal });
     } catch (error) {
-      if (!(error instanceof DOMException && error.name === "TimeoutError")) throw error;
+      if (!isTimeoutError(error)) throw error;
       const which = this.#leaderSessionId === undefined ? "No leader" : "No other leader";
       throw new StateError("not-leading", `${which} is known: nothing was written`);
     }

@@ -2,8 +2,14 @@ import { isGenerationEntry, isPartEntry } from "../../../state/files/archive.ts"
 import type { Entry } from "../../../state/entry.ts";
 import type { EntryList } from "../../../state/state_reader.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
-import { entryJson, stateCommand, type StateCommandContext } from "./state_command.ts";
-import { formatSize, styledTitles, table } from "../../../base/text/table.ts";
+import {
+  entryJson,
+  stateCommand,
+  type StateCommandContext,
+  VERSION_TITLES,
+  versionCells,
+} from "./state_command.ts";
+import { styledTitles, table } from "../../../base/text/table.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
 
@@ -25,20 +31,10 @@ export async function listEntries(
 }
 
 function toTable(entries: readonly Entry[], style: Style): string {
-  return table(
-    ["NAME", "VERSION", "SIZE", "EPOCH", "WRITTEN"],
-    // Hundreds of them would hide the entries of the command.
-    entries.filter(({ name }) => !isPartEntry(name) && !isGenerationEntry(name)).map((
-      { name, version, length, epoch, writtenAt },
-    ) => [
-      name,
-      String(version),
-      formatSize(length),
-      String(epoch),
-      writtenAt,
-    ]),
-    styledTitles(style),
-  );
+  // Hundreds of them would hide the entries of the command.
+  const shown = entries.filter(({ name }) => !isPartEntry(name) && !isGenerationEntry(name));
+  const rows = shown.map((entry) => [entry.name, ...versionCells(entry)]);
+  return table(["NAME", ...VERSION_TITLES], rows, styledTitles(style));
 }
 
 function toJson({ entries, broken }: EntryList): string {

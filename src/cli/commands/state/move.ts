@@ -7,7 +7,6 @@ import { fencedStorage } from "../../../state/zookeeper_storage.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 import { exclusiveAccess } from "./exclusive_access.ts";
 import { openProgress } from "./progress.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
@@ -16,15 +15,17 @@ import { openStorageOf } from "./zookeeper_access.ts";
 import { counted } from "../../../base/text/phrases.ts";
 
 /** Moves the state to another storage while no master runs. */
-export const move = stateCommand({ read: targetSource, act: moveTo });
+export const move = stateCommand({ read: (_, context) => targetSource(context), act: moveTo });
 
 /** The configuration after the move. Credentials and limits depend on the storage. */
-function targetSource(options: Options, context: CommandContext): ConfigurationSource {
+function targetSource(context: CommandContext): ConfigurationSource {
   const paths = { homeDir: context.workingDirectory, userHome: context.environment.HOME };
-  const { scheme, url, path } = options.parsedOperand((text) => parseStorageUrl(text, paths))!;
+  const { scheme, url, path } = context.options.parsedOperand((text) =>
+    parseStorageUrl(text, paths)
+  )!;
   const property = `${KEYS.storageDir.name}=${scheme === "file" ? path : url}`;
-  const dynamicProperties = [...options.list("property"), property];
-  return { ...sourceFor(options, context), dynamicProperties };
+  const dynamicProperties = [...context.options.list("property"), property];
+  return { ...sourceFor(context), dynamicProperties };
 }
 
 async function moveTo(source: ConfigurationSource, run: StateCommandContext): Promise<number> {

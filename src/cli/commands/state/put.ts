@@ -1,18 +1,18 @@
 import type { Entry, EntryVersion, Expectation } from "../../../state/entry.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
-import { checkName } from "../../../state/state_reader.ts";
 import { type Measure, measured } from "../../../state/verified_content.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import {
   entryJson,
+  entryName,
   stateCommand,
   type StateCommandContext,
   versionOption,
 } from "./state_command.ts";
 import { LeaderCalls } from "./leader_calls.ts";
 import { openProgress, type Progress, withProgress } from "./progress.ts";
-import { findWriteOutcome } from "./write_outcome.ts";
+import { findWriteOutcome, notWritten } from "./write_outcome.ts";
 import { openSource, type Source } from "./content_source.ts";
 import { UsageError } from "../../errors.ts";
 import { counted } from "../../../base/text/phrases.ts";
@@ -28,8 +28,8 @@ export interface PutRequest {
 export const put = stateCommand({ read: requestOf, act: putEntry });
 
 function requestOf(options: Options): PutRequest {
-  const { operands: [name = "", given] } = options;
-  checkName(name);
+  const name = entryName(options);
+  const given = options.operands[1];
   // Do not open it as a file, because Deno requires all permissions for it.
   const path = given === "/dev/stdin" ? "-" : given;
   const version = versionOption(options, "if-match");
@@ -118,19 +118,10 @@ async function readBack(
   const readResult = async (options: { signal: AbortSignal }) =>
     (await access.versions(name, options)).find(isOurs);
   const outcome = await findWriteOutcome({ access, leaderSessionId, readResult, signal });
-  if (outcome.kind !== "done") throw notStored(name, outcome.kind, error);
+  const write = { name, verb: "stored", check: `history ${name}`, cause: error };
+  if (outcome.kind !== "done") throw notWritten(outcome.kind, write);
   context.printError(`${error.message}; read back: ${name} was stored`);
   return { entry: { name, ...outcome.result }, isNew: before === undefined };
-}
-
-function notStored(name: string, kind: "not-done" | "unknown", cause: StateError): StateError {
-  if (kind === "not-done") {
-    const message = `${cause.message}; there is a new leader: ${name} was not stored`;
-    return new StateError("not-leading", message, { cause });
-  }
-  const message = `${cause.message}; it is unknown whether ${name} was stored: ` +
-    `check it later with \`masterd state history ${name}\``;
-  return new StateError("unknown-outcome", message, { cause });
 }
 
 function isSame(version: Measure, measure: Measure | undefined): boolean {

@@ -5,7 +5,7 @@ import { EXIT_OK, exitCodeOf } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { LeaderCalls } from "./leader_calls.ts";
 import { stateCommand, type StateCommandContext, versionOption } from "./state_command.ts";
-import { findWriteOutcome } from "./write_outcome.ts";
+import { findWriteOutcome, notWritten } from "./write_outcome.ts";
 import { UsageError } from "../../errors.ts";
 
 export interface RemoveRequest {
@@ -71,28 +71,15 @@ async function remove(
 ): Promise<void> {
   const calls = new LeaderCalls({ access, signal });
   try {
-    const canRepeat = () => true;
-    await calls.call(
-      (client, { signal }) => client.delete(name, { expect, signal }),
-      { canRepeat },
-    );
+    await calls.call((client, { signal }) => client.delete(name, { expect, signal }));
   } catch (error) {
     if (!isStateError(error, "unknown-outcome")) throw error;
     const { leaderSessionId } = calls;
     const readResult = async (options: { signal: AbortSignal }) =>
       (await access.versions(name, options)).length === 0 ? "gone" : undefined;
     const outcome = await findWriteOutcome({ access, leaderSessionId, readResult, signal });
-    if (outcome.kind !== "done") throw notRemoved(name, outcome.kind, error);
+    const write = { name, verb: "deleted", check: "ls", cause: error };
+    if (outcome.kind !== "done") throw notWritten(outcome.kind, write);
     context.printError(`${error.message}; read back: ${name} is removed`);
   }
-}
-
-function notRemoved(name: string, kind: "not-done" | "unknown", cause: StateError): StateError {
-  if (kind === "not-done") {
-    const message = `${cause.message}; there is a new leader: ${name} was not deleted`;
-    return new StateError("not-leading", message, { cause });
-  }
-  const message = `${cause.message}; it is unknown whether ${name} was deleted: ` +
-    "check it later with `masterd state ls`";
-  return new StateError("unknown-outcome", message, { cause });
 }

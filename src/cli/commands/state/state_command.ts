@@ -1,12 +1,15 @@
 import { AnySignal } from "../../../base/async/any_signal.ts";
-import type { Configuration } from "../../../config/configuration.ts";
+import { TimeLimit } from "../../../base/async/time_limit.ts";
+import { styleFor } from "../../../base/text/style.ts";
+import { type Cell, formatSize, styledTitles, table } from "../../../base/text/table.ts";
 import type { EntryVersion } from "../../../state/entry.ts";
+import { checkName } from "../../../state/state_reader.ts";
+import type { BlobInfo } from "../../../state/storage/storage.ts";
 import type { CommandAction } from "../../command.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { CommandTimeout } from "../../command_timeout.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
-import { UsageError } from "../../errors.ts";
-import { Interruption } from "../../interruption.ts";
+import { CommandTimeoutError, UsageError } from "../../errors.ts";
+import { interruptible } from "../../interruption.ts";
 import type { Options } from "../../options.ts";
 import type { StateAccess } from "./zookeeper_access.ts";
 
@@ -25,31 +28,26 @@ interface StateCommand<R> {
   act: (request: R, run: StateCommandContext) => Promise<number>;
 }
 
-const MAX_TIMEOUT_SECONDS = 86_400;
-
 /** Runs a `masterd state` command: parses, connects, and handles interruptions and the timeout. */
 export function stateCommand<R>({ read, act }: StateCommand<R>): CommandAction {
-  return async (options, context) => {
-    const request = read(options, context);
-    const timeoutMs = options.durationMs("timeout", { maxSeconds: MAX_TIMEOUT_SECONDS });
-    const configuration = requireZooKeeper(await loadFor(options, context), "there is no state");
-    using interruption = new Interruption();
-    using timeout = new CommandTimeout(timeoutMs);
-    using stopped = new AnySignal([interruption.signal, timeout.signal]);
-    try {
-      await using access = await open(configuration, stopped.signal);
-      using either = new AnySignal([stopped.signal, access.lost]);
+  return async (context) => {
+    const request = read(context.options, context);
+    const timeoutMs = context.options.durationMs("timeout");
+    const configuration = requireZooKeeper(await loadFor(context), "there is no state");
+    return await interruptible(context, async (interrupted) => {
+      using limit = timeoutMs === undefined ? undefined : new TimeLimit({
+        ms: timeoutMs,
+        reason: new CommandTimeoutError(timeoutMs),
+        signal: interrupted,
+      });
+      const stopped = limit?.signal ?? interrupted;
+      const { openStateAccess } = await import("./zookeeper_access.ts");
+      await using access = await openStateAccess(configuration, { signal: stopped });
+      using either = new AnySignal([stopped, access.lost]);
       const { signal } = either;
-      return await act(request, { access, context, isJson: options.flag("json"), signal });
-    } catch (error) {
-      return interruption.exitCodeFor(error, context);
-    }
+      return await act(request, { access, context, isJson: context.options.flag("json"), signal });
+    });
   };
-}
-
-async function open(configuration: Configuration, signal: AbortSignal): Promise<StateAccess> {
-  const { openStateAccess } = await import("./zookeeper_access.ts");
-  return await openStateAccess(configuration, { signal });
 }
 
 /** The version of an entry given by an option. */
@@ -67,4 +65,30 @@ export function entryJson<T extends EntryVersion>(
   entry: T,
 ): Omit<T, "version" | "epoch"> & { version: string; epoch: string } {
   return { ...entry, version: String(entry.version), epoch: String(entry.epoch) };
+}
+
+export const VERSION_TITLES = ["VERSION", "SIZE", "EPOCH", "WRITTEN"];
+
+export function versionCells({ version, length, epoch, writtenAt }: EntryVersion): Cell[] {
+  return [version, formatSize(length), epoch, writtenAt];
+}
+
+/** The first operand, if it is a valid name of an entry. */
+export function entryName({ operands: [name = ""] }: Options): string {
+  checkName(name);
+  return name;
+}
+
+/** Prints the tables that have rows. */
+export function printTables(
+  tables: readonly [titles: string[], rows: Cell[][]][],
+  context: CommandContext,
+): void {
+  for (const [titles, rows] of tables) {
+    if (rows.length > 0) context.print(table(titles, rows, styledTitles(styleFor(context))));
+  }
+}
+
+export function blobRows(blobs: readonly BlobInfo[]): Cell[][] {
+  return blobs.map(({ name, length }) => [name, formatSize(length)]);
 }

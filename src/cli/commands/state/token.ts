@@ -4,6 +4,7 @@ import { readTokens } from "../../../api/access/token_file.ts";
 import { localHostTest } from "../../../config/local_host.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { TokenError } from "../../../api/access/token_header.ts";
+import { ignoreMissing } from "../../../os/files.ts";
 import { tokenPath } from "../../../state/service/open_state.ts";
 import type { LeaderAddress } from "../../../election/leadership.ts";
 
@@ -54,21 +55,15 @@ export async function findToken(
 /** Reads the first of the files that exists. */
 async function readLeadershipToken(files: readonly string[]): Promise<FoundToken> {
   for (const file of files) {
-    const token = await readFile(file);
+    const text = await Deno.readTextFile(file).catch(ignoreMissing).catch((cause) => {
+      throw unreadable(file, cause.message, cause);
+    });
+    const token = text?.trim();
     if (token === undefined) continue;
     if (TOKEN.test(token)) return { token, file };
     throw new TokenError(`The token file ${file} contains no valid token`);
   }
   throw unreadable(files.join(" or "), "No such file");
-}
-
-async function readFile(file: string): Promise<string | undefined> {
-  try {
-    return (await Deno.readTextFile(file)).trim();
-  } catch (cause) {
-    if (cause instanceof Deno.errors.NotFound) return undefined;
-    throw unreadable(file, (cause as Error).message, cause);
-  }
 }
 
 function unreadable(file: string, reason: string, cause?: unknown): TokenError {

@@ -69,3 +69,17 @@ async function currentLeader(
   for await (const leader of access.leaders({ signal })) return leader?.leaderSessionId;
   return undefined;
 }
+
+/** The error for a write that had no visible effect. `check` is the subcommand that shows it later. */
+export function notWritten(
+  kind: "not-done" | "unknown",
+  { name, verb, check, cause }: { name: string; verb: string; check: string; cause: StateError },
+): StateError {
+  if (kind === "not-done") {
+    const message = `${cause.message}; there is a new leader: ${name} was not ${verb}`;
+    return new StateError("not-leading", message, { cause });
+  }
+  const message = `${cause.message}; it is unknown whether ${name} was ${verb}: ` +
+    `check it later with \`masterd state ${check}\``;
+  return new StateError("unknown-outcome", message, { cause });
+}

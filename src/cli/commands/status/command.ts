@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const STATUS: Declaration = {
@@ -29,8 +29,7 @@ export const STATUS: Declaration = {
       "Updates every second until Ctrl-C; without a terminal, prints a line per change",
     ),
     "roles": flag("Prints host, port and role of each master in conf/masters, for scripts"),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["status", "Show the cluster and its problems"],

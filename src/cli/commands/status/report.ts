@@ -192,16 +192,13 @@ function roleOf(answer: MasterAnswer): string {
 function workerTable({ hosts, others }: WorkerCount, style: Style): string {
   const rows = hosts.map(({ host, expected, registered, assumed }) => [
     host,
-    String(registered),
-    String(expected),
+    registered,
+    expected,
     assumed.length === 0 ? "" : `as ${assumed.join(", ")}`,
   ]);
-  const more = [...others].map(([host, registered]) => [
-    host,
-    String(registered),
-    "-",
-    "not in conf/workers",
-  ]);
+  const more = [...others].map((
+    [host, registered],
+  ) => [host, registered, null, "not in conf/workers"]);
   const paint: Paint = (cell, { column, row }) => {
     if (row < 0) return style.heading(cell);
     const { registered, expected } = hosts[row] ?? { registered: 0, expected: 0 };

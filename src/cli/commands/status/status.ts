@@ -7,28 +7,20 @@ import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.t
 import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
-import { UsageError } from "../../errors.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
-import type { Options } from "../../options.ts";
+import { interruptible } from "../../interruption.ts";
 import { formatJson, formatRoles, formatTables, isWell, notesOf, problemLines } from "./report.ts";
 import { styleFor } from "../../../base/text/style.ts";
 import { ProgressLine } from "../../screen.ts";
-import { showWaiting } from "./waiting.ts";
+import { showWaiting, waitOf } from "./waiting.ts";
 import { watchCluster } from "./watching.ts";
 
-export const MAX_WAIT_SECONDS = 86_400;
-
 /** Prints the status of the whole cluster. */
-export async function status(options: Options, context: CommandContext): Promise<number> {
-  const waitMs = options.durationMs("wait", { maxSeconds: MAX_WAIT_SECONDS });
-  if (options.flag("watch") && (waitMs !== undefined || options.flag("roles"))) {
-    throw new UsageError("--watch cannot be combined with --wait or --roles");
-  }
-  const { configuration } = await loadFor(options, context);
-  using interruption = new Interruption();
-  const { signal } = interruption;
-  try {
+export async function status(context: CommandContext): Promise<number> {
+  const { options } = context;
+  const waitMs = waitOf(options);
+  const { configuration } = await loadFor(context);
+  return await interruptible(context, async (signal, interruption) => {
     await using cluster = await ClusterCollector.open(configuration, { signal });
     if (options.flag("watch")) {
       await watchCluster(cluster, { isJson: options.flag("json"), context, signal });
@@ -36,13 +28,11 @@ export async function status(options: Options, context: CommandContext): Promise
     }
     const status = await collect(cluster, { waitMs, context, signal });
     const code = exitCode(status, { waitMs, isForRoles: options.flag("roles") });
-    print(status, options, context);
+    print(status, context);
     const isQuiet = options.flag("json") || options.flag("roles") && code === EXIT_OK;
     if (!isQuiet) printProblems(status, { waitMs, context });
     return code;
-  } catch (error) {
-    return interruption.exitCodeFor(error, context);
-  }
+  });
 }
 
 async function collect(
@@ -59,9 +49,9 @@ async function collect(
   return await waitUntilHealthy(cluster, { waitMs, onStatus, signal });
 }
 
-function print(status: ClusterStatus, options: Options, context: CommandContext): void {
-  if (options.flag("json")) context.print(formatJson(status));
-  else if (options.flag("roles")) context.print(formatRoles(status));
+function print(status: ClusterStatus, context: CommandContext): void {
+  if (context.options.flag("json")) context.print(formatJson(status));
+  else if (context.options.flag("roles")) context.print(formatRoles(status));
   else {
     context.print(formatTables(status, styleFor(context)));
     for (const note of notesOf(status.snapshot)) context.printError(`masterd: note: ${note}`);

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, JSON_OUTPUT, text } from "../../common_options.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const SWITCHOVER: Declaration = {
@@ -19,19 +19,17 @@ export const SWITCHOVER: Declaration = {
   ],
   operands: { usage: "[HOST:PORT]", min: 0, max: 1, values: ["master"] },
   options: {
-    "to": {
-      kind: "text",
-      placeholder: "HOST:PORT",
-      values: "master",
-      summary: "New leader, as in conf/masters; --to is optional (default: the first standby)",
-    },
+    "to": text(
+      "HOST:PORT",
+      "New leader, as in conf/masters; --to is optional (default: the first standby)",
+      "master",
+    ),
     "force": flag("Accepts the loss of files that are not saved"),
     "timeout": text(
       "SECONDS",
       "Timeout (default: 30, plus the stop and ready timeouts of the command)",
     ),
-    ...JSON_OUTPUT,
-    ...COMMON,
+    ...REPORTING,
   },
   examples: [
     ["switchover", "Transfer leadership to the first standby"],

@@ -10,33 +10,29 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
-import { Interruption } from "../../interruption.ts";
+import { interruptible } from "../../interruption.ts";
 import type { Options } from "../../options.ts";
 import { rounded, switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
 
 /** Transfers leadership to another master and prints the result in one line. */
-export async function switchover(options: Options, context: CommandContext): Promise<number> {
+export async function switchover(context: CommandContext): Promise<number> {
+  const { options } = context;
   const maxSeconds = MAX_SWITCHOVER_MS / 1000;
   const givenMs = options.durationMs("timeout", { maxSeconds });
-  const { configuration } = await loadFor(options, context);
+  const { configuration } = await loadFor(context);
   const timeoutMs = givenMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
   const to = targetOf(options, configuration.rest.port);
-  using interruption = new Interruption();
-  try {
+  return await interruptible(context, async (signal) => {
     const result = await planAndSwitchOver(configuration, {
       to,
       timeoutMs,
       isForced: options.flag("force"),
       onPlan: ({ from, target }) =>
         context.printError(`switching over from ${from.participant} to ${target.participant}`),
-      signal: interruption.signal,
+      signal,
     });
     return report(result, timeoutMs, { isJson: options.flag("json"), context });
-  } catch (error) {
-    if (interruption.exitCode === undefined) throw error;
-    context.printError("masterd: interrupted: cancelling the switchover");
-    return interruption.exitCode;
-  }
+  }, () => "interrupted: cancelling the switchover");
 }
 
 /** The master in `--to` or in the operand, as `host:port`. */

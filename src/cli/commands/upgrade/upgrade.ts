@@ -4,16 +4,17 @@ import { clusterHosts, hasBinary } from "../../../hosts/deploy/deploy.ts";
 import { Upgrade } from "../../../hosts/deploy/upgrade.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { distinctHosts, localHost } from "../../../hosts/host.ts";
+import type { Operation } from "../../../hosts/installation.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { errorMessage, UsageError } from "../../errors.ts";
 import { EXIT_OK, exitCodeOf } from "../../exit_code.ts";
 import { runOperation } from "../../host_operation.ts";
-import type { Options } from "../../options.ts";
 import { restartPlanFor } from "../rolling_restart/rolling_restart.ts";
 
 /** Installs a tarball on all hosts, and rolls back after a failure or an interruption. */
-export async function upgrade(options: Options, context: CommandContext): Promise<number> {
+export async function upgrade(context: CommandContext): Promise<number> {
+  const { options } = context;
   const isRestarting = !options.flag("no-restart");
   if (!isRestarting && options.flag("zookeeper")) {
     throw new UsageError("--zookeeper cannot be combined with --no-restart");
@@ -23,7 +24,7 @@ export async function upgrade(options: Options, context: CommandContext): Promis
       "This masterd belongs to a package. Install the new package on each host, and then run masterd rolling-restart.",
     );
   }
-  const directories = findDirectories(options, context);
+  const directories = findDirectories(context);
   if (!await hasBinary(directories.homeDir) || await hasOnlyExample(directories.confDir)) {
     throw new OperationError(
       `${directories.homeDir} is not an installation with a binary and a configuration. ` +
@@ -36,7 +37,7 @@ export async function upgrade(options: Options, context: CommandContext): Promis
       `The daemons would run ${MASTERD_BIN} instead of the new binary: unset MASTERD_BIN.`,
     );
   }
-  const { configuration } = await loadFor(options, context);
+  const { configuration } = await loadFor(context);
   if (isRestarting && configuration.highAvailability.mode.kind === "none") {
     throw new OperationError(
       "A rolling restart needs high availability. Stop the cluster, and use --no-restart.",
@@ -46,15 +47,11 @@ export async function upgrade(options: Options, context: CommandContext): Promis
     tarball: resolve(context.workingDirectory, options.operands[0]!),
     hosts: distinctHosts([...await clusterHosts(configuration, directories), localHost()]),
     configuration,
-    restartPlan: isRestarting
-      ? await restartPlanFor({ options, context, configuration })
-      : undefined,
+    restartPlan: isRestarting ? await restartPlanFor(context, configuration) : undefined,
   });
-  const call = { options, context, configuration };
-  const exitCode = await runOperation(
-    call,
-    (operation) => upgrade.run(operation).then(() => EXIT_OK),
-  )
+  const operate = (act: (operation: Operation) => Promise<number>) =>
+    runOperation(context, configuration, act);
+  const exitCode = await operate((operation) => upgrade.run(operation).then(() => EXIT_OK))
     .catch((error) => {
       context.printError(
         `[ERROR] ${error instanceof OperationError ? error.message : errorMessage(error)}`,
@@ -63,5 +60,5 @@ export async function upgrade(options: Options, context: CommandContext): Promis
     });
   if (exitCode === EXIT_OK) return exitCode;
   // An operation of its own, which only a second interruption ends.
-  return await runOperation(call, (operation) => upgrade.rollBack(operation).then(() => exitCode));
+  return await operate((operation) => upgrade.rollBack(operation).then(() => exitCode));
 }

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import { completeZooCfg, type DataDirectories } from "../../../config/zoo_cfg/apache_server.ts";
-import { formatProblem, type Problem } from "../../../config/config_error.ts";
 import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../../config/zoo_cfg/embedded_server.ts";
 import { parseServerChoice } from "../../../config/values/zookeeper_server.ts";
@@ -22,9 +21,8 @@ import { refuseEmbeddedData } from "../../../zookeeper/server/startup/embedded_d
 import type { ApacheServer, Readiness } from "../../../hosts/daemons/apache_zookeeper.ts";
 import { findDirectories } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { UsageError } from "../../errors.ts";
+import { printWarnings, UsageError } from "../../errors.ts";
 import {
   dataDirectoriesOf,
   embeddedDirectoriesOf,
@@ -36,15 +34,16 @@ import {
 const MULTI_ADDRESS = "multiAddress.enabled";
 
 /** Prints the complete configuration of a ZooKeeper server or one of its settings, or prepares its start. */
-export async function zooCfg(options: Options, context: CommandContext): Promise<number> {
-  const { confDir, homeDir } = findDirectories(options, context);
+export async function zooCfg(context: CommandContext): Promise<number> {
+  const { options } = context;
+  const { confDir, homeDir } = findDirectories(context);
   const peerId = options.integer("peer-id", 255);
   const wanted = options.text("server");
   if (peerId === undefined && wanted === undefined) {
     throw new UsageError("--peer-id N is missing: the N of server.N");
   }
   if (peerId !== undefined && options.flag("install")) {
-    for (const line of describe(await prepareServer(options, context))) context.print(line);
+    for (const line of describe(await prepareServer(context))) context.print(line);
     return EXIT_OK;
   }
   const parsed = await loadZooCfg(confDir, { homeDir });
@@ -61,14 +60,11 @@ export async function zooCfg(options: Options, context: CommandContext): Promise
 }
 
 /** Prepares the start of the server in `--peer-id` on this host. Fails if its data directory belongs to another one. */
-export async function prepareServer(
-  options: Options,
-  context: CommandContext,
-): Promise<ApacheServer | "embedded"> {
-  const { confDir, homeDir } = findDirectories(options, context);
-  const target = { peerId: options.integer("peer-id", 255)!, homeDir, context };
+export async function prepareServer(context: CommandContext): Promise<ApacheServer | "embedded"> {
+  const { confDir, homeDir } = findDirectories(context);
+  const target = { peerId: context.options.integer("peer-id", 255)!, homeDir, context };
   const parsed = await loadZooCfg(confDir, { homeDir });
-  const server = await serverOf(parsed, options.text("server") ?? "apache", context);
+  const server = await serverOf(parsed, context.options.text("server") ?? "apache", context);
   if (server === "apache") return await install(parsed, target);
   await checkEmbedded(parsed, target);
   return server;
@@ -112,15 +108,11 @@ async function checkEmbedded(
 ): Promise<void> {
   const { warnings, ...embedded } = resolveEmbeddedZooCfg(zooCfg, peerId);
   checkSecurityFiles(embedded, zooCfg.file);
-  warn([...reviewZooCfg(zooCfg), ...warnings], context);
+  printWarnings([...reviewZooCfg(zooCfg), ...warnings], context);
   const { dataDir } = await embeddedDirectoriesOf(zooCfg, { peerId, homeDir }, context);
   if (!await isOwnDirectory(dataDir, peerId)) {
     reportDefaultDirectory(zooCfg, { peerId, dataDir }, context);
   }
-}
-
-function warn(problems: readonly Problem[], context: CommandContext): void {
-  for (const problem of problems) context.printError(`warning: ${formatProblem(problem)}`);
 }
 
 async function install(
@@ -130,7 +122,7 @@ async function install(
   const directories = await dataDirectoriesOf(zooCfg, { peerId, homeDir, isInstalled: true });
   const { dataDir, dataLogDir } = directories;
   const completed = completeForHost(zooCfg, { peerId, ...directories });
-  warn(reviewZooCfg(zooCfg), context);
+  printWarnings(reviewZooCfg(zooCfg), context);
   warnOfDirectory(zooCfg, { homeDir, dataDir }, context);
   await refuseEmbeddedData(dataDir);
   const { printError } = context;

@@ -25,5 +25,6 @@ export const ZOOKEEPER: Declaration = {
     ["zookeeper", "Run the server in the foreground"],
   ],
   permissions: { ...HOST_ACCESS, ffi: ["serverSasl"] },
+  usesLibc: true,
   load: async () => (await import("./zookeeper.ts")).zookeeper,
 };

@@ -10,7 +10,6 @@ import { claimDataDirectory } from "../../../zookeeper/server/startup/data_direc
 import { checkSecurityFiles } from "../../../zookeeper/server/startup/security.ts";
 import { runZooKeeperServer } from "../../../zookeeper/server/startup/zookeeper_server.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
-import type { Options } from "../../options.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { embeddedDirectoriesOf, reportDefaultDirectory } from "./directories.ts";
 import { runDaemonProcess } from "../../daemon.ts";
@@ -18,10 +17,10 @@ import { runDaemonProcess } from "../../daemon.ts";
 const DEFAULT_PEER_ID = 0;
 
 /** Runs the embedded ZooKeeper server until it stops. */
-export async function zookeeper(options: Options, context: CommandContext): Promise<number> {
-  const { zooCfg, zooWarnings, directory } = await prepare(options, context);
+export async function zookeeper(context: CommandContext): Promise<number> {
+  const { zooCfg, zooWarnings, directory } = await prepare(context);
   context.limitTo?.({ serverSasl: zooCfg.sasl !== undefined });
-  const { configuration, warnings } = await loadFor(options, context);
+  const { configuration, warnings } = await loadFor(context);
   const krb5Conf = configuration.kerberos.login?.krb5Conf;
   const start = {
     configuration,
@@ -38,12 +37,11 @@ export async function zookeeper(options: Options, context: CommandContext): Prom
 
 /** Reserves the data directory for this server. Errors in zoo.cfg are reported first. */
 async function prepare(
-  options: Options,
   context: CommandContext,
 ): Promise<{ zooCfg: EmbeddedZooCfg; zooWarnings: readonly Problem[]; directory: string }> {
-  const { confDir, homeDir } = findDirectories(options, context);
+  const { confDir, homeDir } = findDirectories(context);
   const parsed = await loadZooCfg(confDir, { homeDir });
-  const wantedId = options.integer("peer-id", 255);
+  const wantedId = context.options.integer("peer-id", 255);
   const zooCfg = resolveEmbeddedZooCfg(parsed, wantedId);
   checkSecurityFiles(zooCfg, parsed.file);
   const peerId = wantedId ?? parsed.servers[0]?.id ?? DEFAULT_PEER_ID;

@@ -3,6 +3,7 @@ import type { Terminal } from "../../../../../src/cli/byte_streams.ts";
 import type { CommandContext } from "../../../../../src/cli/command_context.ts";
 import type { StateCommandContext } from "../../../../../src/cli/commands/state/state_command.ts";
 import type { StateAccess } from "../../../../../src/cli/commands/state/zookeeper_access.ts";
+import { Options } from "../../../../../src/cli/options.ts";
 import type { Configuration } from "../../../../../src/config/configuration.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
 import type { EntryVersion } from "../../../../../src/state/entry.ts";
@@ -67,6 +68,7 @@ export class FakeRun implements AsyncDisposable {
 
   #context({ input = [], isTerminal = false, terminal }: FakeRunOptions): CommandContext {
     return {
+      options: new Options(new Map()),
       environment: {},
       workingDirectory: this.homeDir,
       input: {
