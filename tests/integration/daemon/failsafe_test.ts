@@ -4,6 +4,7 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { StateCluster } from "./state_cluster.ts";
+import { twoMasters } from "./two_masters.ts";
 
 const CONF = `masterd.failsafe: true
 masterd.jobmanager.command: ["sh", "-c", "echo $MASTERD_EPOCH >>starts; exec sleep 600"]
@@ -69,4 +70,17 @@ Deno.test("a master that the dead leader did not know leads only after reset-fai
   assert.equal(refused.code, 1, refused.text);
   assert.equal((await home.run("reset-failsafe", "--force")).code, 0);
   await cluster.untilStatus(second, ({ role }) => role === "leader");
+});
+
+Deno.test("the state is not replaced under a leader that has no session", async () => {
+  await using cluster = await twoMasters();
+  const [{ home, link, port }] = cluster.masters;
+  await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${port}\n`);
+  cluster.masters[0].start([], "-D", "masterd.failsafe=true");
+  await until(() => cluster.masters[0].status(), isIn("ready"));
+  await link.setMode("drop");
+  const other = cluster.masters[1].home;
+  await until(() => other.run("leader"), ({ code }) => code === 1, { intervalMs: 2000 });
+  const { text } = await other.run("state", "move", `file://${cluster.shared}`);
+  assert.match(text, /while masters are running/);
 });

@@ -1,6 +1,10 @@
 import { joinPath, type ZooKeeper } from "zookeeper";
+import { WebClient } from "../../../api/client/web_client.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
+import { parseHostPort } from "../../../config/values/host_port.ts";
+import { requestStatus } from "../../../diagnosis/collect/master_status.ts";
+import { readRecord } from "../../../election/failsafe/record.ts";
 import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { STATE_COMMAND } from "../../../election/candidates.ts";
@@ -24,7 +28,10 @@ export async function exclusiveAccess(
   const { zk, storage } = await access.reader({ signal });
   const act = `${command} the state`;
   const node = await asStateError(act, () => blockElections(zk, zookeeper, { command, signal }));
-  if (node === undefined) {
+  if (
+    node === undefined ||
+    await asStateError(act, () => hasFailsafeLeader(zk, access.configuration, signal))
+  ) {
     throw new StartError(
       `Cannot ${act} while masters are running: stop them first (bin/stop-cluster.sh); ` +
         "`masterd status` lists them",
@@ -37,6 +44,22 @@ export async function exclusiveAccess(
     reader: new StateReader({ zk, namespace, storage: fencedStorage(storage, { zk, fence }) }),
     fence,
   };
+}
+
+/** A leader in failsafe mode can be without a session, and so without a place in the election. */
+async function hasFailsafeLeader(
+  zk: ZooKeeper,
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { zookeeper: { namespace }, rest } = configuration;
+  const { record } = await readRecord(zk, electionLayout(namespace).failsafe, { signal });
+  if (!record?.members.length) return false;
+  const leader = parseHostPort(record.leader, { defaultPort: rest.port });
+  const web = await WebClient.withToken(configuration);
+  const answer = await requestStatus(leader, { web, signal }).catch(() => undefined);
+  signal.throwIfAborted();
+  return answer?.status?.role === "leader";
 }
 
 /**
