@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { contains } from "../../config/values/saved_files.ts";
-import type { FilesConfiguration } from "../../config/sections/state_configuration.ts";
+import type { FilesConfiguration } from "../../config/sections/state.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { idOf, type Manifest, type SavedFile, shortHash } from "./archive.ts";
 import { hasShrunk } from "./generations.ts";

@@ -1,1 +1,0 @@
-export { FILE_PART_BYTES, type FilesConfiguration } from "./state.ts";
