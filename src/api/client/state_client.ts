@@ -13,6 +13,7 @@ import {
   parseAnswer,
   responseError,
 } from "./state_answer.ts";
+import { Upload } from "../../state/upload.ts";
 
 export interface StateClientOptions {
   leaderSessionId: string;
@@ -117,36 +118,6 @@ export class StateClient {
       request.signal.throwIfAborted();
       const message = `${(error as Error).message}: nothing was written`;
       throw new StateError("unavailable", message, { cause: error });
-    }
-  }
-}
-
-/** The content of a request. The leader writes nothing until it has received the end of the content. */
-class Upload {
-  readonly #content: Bytes;
-  #failure: { error: unknown } | undefined;
-  #isComplete = false;
-
-  constructor(content: Bytes) {
-    this.#content = content;
-  }
-
-  /** Why the content could not be read. */
-  get failure(): { error: unknown } | undefined {
-    return this.#failure;
-  }
-
-  get isComplete(): boolean {
-    return this.#isComplete;
-  }
-
-  async *pieces(): AsyncGenerator<Uint8Array, void, void> {
-    try {
-      yield* this.#content;
-      this.#isComplete = true;
-    } catch (error) {
-      this.#failure = { error };
-      throw error;
     }
   }
 }

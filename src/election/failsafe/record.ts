@@ -15,6 +15,9 @@ const Member = v.object({
   memberId: v.string(),
 });
 
+/** A leader writes members back, with the fields that a newer version has added. */
+const StoredMember: v.GenericSchema<Member> = v.looseObject(Member.entries);
+
 /** Orders all records of a cluster: the epoch of a leader, and the number of its write. */
 export interface Revision {
   epoch: bigint;
@@ -25,7 +28,7 @@ export interface Revision {
 export type Membership = v.InferOutput<typeof Membership>;
 const Membership = v.object({
   /** The leader and all masters that may succeed it. If it is empty, the mode is off. */
-  members: v.pipe(v.array(Member), v.readonly()),
+  members: v.pipe(v.array(StoredMember), v.readonly()),
   /** Candidates that ignore the record. They stay listed, because they may return at any time. */
   incompatible: v.pipe(v.array(v.string()), v.readonly()),
   /** The masters that were ever seen to support the mode. */

@@ -12,6 +12,7 @@ import { isStateError, StateError } from "../errors.ts";
 import type { EntryList, StateReader } from "../state_reader.ts";
 import type { Bytes } from "../storage/storage.ts";
 import type { LeaderState } from "./leader_state.ts";
+import { Upload } from "../upload.ts";
 
 export interface StateApiOptions {
   /** The state, while this master leads. */
@@ -99,13 +100,13 @@ export class StateApi implements StateCalls {
     call: StateCall & { expect?: Expectation },
   ): Promise<{ entry: Entry; isNew: boolean }> {
     this.#refuseManaged(name);
-    const source = new Source(content);
+    const upload = new Upload(content);
     const { expect } = call;
     return await this.#write(
       call,
-      (state, signal) => state.put(name, source.pieces(), { expect, signal }),
+      (state, signal) => state.put(name, upload.pieces(), { expect, signal }),
     ).catch((error) => {
-      throw source.failure?.error ?? error;
+      throw upload.failure?.error ?? error;
     });
   }
 
@@ -206,25 +207,6 @@ export class StateApi implements StateCalls {
     } catch (error) {
       if (isStateError(error, "broken")) await state?.reportIfCurrent(entry, error.message);
       throw this.#failure(error);
-    }
-  }
-}
-
-/** The content that a client sends. Its errors must not be reported as failures of the storage. */
-class Source {
-  readonly #content: Bytes;
-  failure: { error: unknown } | undefined;
-
-  constructor(content: Bytes) {
-    this.#content = content;
-  }
-
-  async *pieces(): AsyncGenerator<Uint8Array, void, void> {
-    try {
-      yield* this.#content;
-    } catch (error) {
-      this.failure = { error };
-      throw error;
     }
   }
 }

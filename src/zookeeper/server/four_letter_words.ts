@@ -2,7 +2,8 @@ import { join } from "node:path";
 import { formatPeer } from "./client_socket.ts";
 import type { ClientConnection, ServerContext } from "./server_context.ts";
 import { formatId } from "./sessions.ts";
-import { countOpenFileDescriptors, fileDescriptorLimit } from "./statistics.ts";
+import { countOpenFileDescriptors } from "./statistics.ts";
+import { openFilesLimit } from "../../os/processes.ts";
 
 type Answer = (context: ServerContext) => string;
 
@@ -117,7 +118,7 @@ function monitorLines(context: ServerContext): string {
     ["packets_sent", statistics.sent],
     ["packets_received", statistics.received],
     ["open_file_descriptor_count", countOpenFileDescriptors()],
-    ["max_file_descriptor_count", fileDescriptorLimit()],
+    ["max_file_descriptor_count", openFilesLimit()],
     ["watch_count", watches],
     ["approximate_data_size", memory.approximateDataSize],
     ["masterd_tree_bytes", memory.treeBytes],

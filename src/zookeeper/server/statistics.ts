@@ -1,3 +1,5 @@
+import { countOpenFiles } from "../../os/processes.ts";
+
 /** Latencies in whole milliseconds, as in ZooKeeper. */
 export class LatencyStatistics {
   #count = 0;
@@ -78,37 +80,15 @@ export class ConnectionStatistics {
 /** What ZooKeeper reports if the system does not provide a number. */
 const UNKNOWN = -1;
 
-/** Deno does not let the server read /proc, and a shell blocks it for some milliseconds. */
+/** Counting thousands of connections blocks the server for some milliseconds. */
 const COUNT_INTERVAL_MS = 1000;
 
-let knownLimit = UNKNOWN;
 let counted = { count: UNKNOWN, atMs: -Infinity };
 
 /** Number of open file descriptors of this process, including connections. */
 export function countOpenFileDescriptors(): number {
   if (performance.now() - counted.atMs >= COUNT_INTERVAL_MS) {
-    // One is the pipe from the shell.
-    const count = askShell('set -- "/proc/$PPID/fd"/*; echo $(($# - 1))');
-    counted = { count, atMs: performance.now() };
+    counted = { count: countOpenFiles() ?? UNKNOWN, atMs: performance.now() };
   }
   return counted.count;
-}
-
-/**
- * Maximum number of open file descriptors. Deno does not provide it, but a shell inherits the
- * limit.
- */
-export function fileDescriptorLimit(): number {
-  if (knownLimit === UNKNOWN) knownLimit = askShell("ulimit -n");
-  return knownLimit;
-}
-
-function askShell(script: string): number {
-  try {
-    const shell = new Deno.Command("sh", { args: ["-c", script], stderr: "null" });
-    const count = Number(new TextDecoder().decode(shell.outputSync().stdout));
-    return count > 0 ? count : UNKNOWN;
-  } catch {
-    return UNKNOWN;
-  }
 }

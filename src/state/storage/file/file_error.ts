@@ -1,5 +1,5 @@
-import { constants } from "node:os";
 import { StorageError, type StorageErrorKind } from "../errors.ts";
+import { systemErrorCode } from "../../../os/error_code.ts";
 
 /** A failed file system call. */
 export class FileError extends Error {
@@ -9,7 +9,7 @@ export class FileError extends Error {
 
   constructor(cause: unknown) {
     super(cause instanceof Error ? cause.message : String(cause), { cause });
-    this.code = codeOf(cause);
+    this.code = systemErrorCode(cause);
   }
 }
 
@@ -27,10 +27,6 @@ export async function ignoreMissing<T>(result: Promise<T>): Promise<T | undefine
     return undefined;
   }
 }
-
-const NAMES: ReadonlyMap<number, string> = new Map(
-  Object.entries(constants.errno).map(([name, number]) => [number, name]),
-);
 
 const MEANINGS: Readonly<Record<string, { kind: StorageErrorKind; fact: string }>> = {
   ENOSPC: { kind: "full", fact: "no space left" },
@@ -57,13 +53,4 @@ export function toStorageError(act: string, error: unknown): unknown {
   return new StorageError(meaning?.kind ?? "failed", `Cannot ${act}: ${fact}`, {
     cause: error.cause,
   });
-}
-
-// Deno 2.6 does not set `code` for some errors, such as an exceeded quota, a file that is too large
-// or a call that the file system does not support. Only their message contains the error number.
-function codeOf(error: unknown): string {
-  if (!(error instanceof Error)) return "unknown";
-  const { code, message, name } = error as Error & { code?: string };
-  const number = /\(os error (\d+)\)/.exec(message)?.[1];
-  return code ?? (number === undefined ? name : NAMES.get(Number(number)) ?? name);
 }

@@ -1,4 +1,4 @@
-import { constants } from "node:os";
+import { systemErrorCode } from "../../../os/error_code.ts";
 
 /** The file system has failed: no more writes can become durable. */
 export class StorageFailedError extends Error {
@@ -40,10 +40,6 @@ export async function wrapStorageErrors<T>(act: string, call: () => Promise<T>):
   }
 }
 
-const NAMES: ReadonlyMap<number, string> = new Map(
-  Object.entries(constants.errno).map(([name, number]) => [number, name]),
-);
-
 const FACTS: Readonly<Record<string, string>> = {
   ENOSPC: "no space left on the device",
   EDQUOT: "the disk quota is exceeded",
@@ -56,15 +52,6 @@ const FACTS: Readonly<Record<string, string>> = {
   ENOTDIR: "a component of the path is not a directory",
   EEXIST: "a file with this name exists",
 };
-
-/** The system's error code, such as `ENOSPC`; the name of the error if it has none. */
-export function systemErrorCode(error: unknown): string {
-  if (!(error instanceof Error)) return "unknown";
-  const { code, message, name } = error as Error & { code?: string };
-  // Deno 2.6 does not set `code` for some error numbers; they are only in the message.
-  const number = /\(os error (\d+)\)/.exec(message)?.[1];
-  return code ?? (number === undefined ? name : NAMES.get(Number(number)) ?? name);
-}
 
 /** A readable description of the error. */
 export function systemErrorText(error: unknown): string {
