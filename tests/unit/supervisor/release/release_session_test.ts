@@ -203,12 +203,16 @@ Deno.test("releaseSession() refuses files that other users could have written", 
 Deno.test("releaseSession() does not close the session while a command may still run (T20)", async () => {
   for (
     const [kill, reason] of [
-      [() => Promise.resolve({ left: 2 }), "2 processes of workload first survive SIGKILL"],
-      [() => Promise.reject(new Error("no shell")), "no shell"],
+      [() => Promise.resolve({ left: 2 }), "2 processes of the command survive SIGKILL"],
+      [
+        () => Promise.reject(new Error("no /proc")),
+        "the search for processes of the command failed",
+      ],
     ] as const
   ) {
     await using crash = await Crash.create();
-    assert.deepEqual(await crash.release({ kill }), { kind: "processes-left", reason });
+    const outcome = await crash.release({ kill });
+    assert.equal(outcome.kind === "processes-left" && outcome.reason, reason);
     assert.equal(crash.server.acceptedCount, 0);
     assert.deepEqual(await crash.left(), ["a.session"]);
   }
