@@ -5,6 +5,7 @@ import { delay } from "../../src/base/async/delay.ts";
 import { RawZooKeeper, request } from "../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { randomSource } from "../unit/election/random_source.ts";
+import { concatenate } from "../../src/base/bytes.ts";
 import { HostileFrames } from "./hostile_frames.ts";
 import { seedOf, wholeNumber } from "../support/run_options.ts";
 
@@ -59,7 +60,7 @@ async function flood(): Promise<void> {
     // The server may close the connection meanwhile.
     const last = request(SpecialXid.ping, OpCode.ping);
     const { bytes, isHonest } = frames.connectRequest();
-    const sending = client.send(joined([bytes, ...many, last])).catch(() => {});
+    const sending = client.send(concatenate([bytes, ...many, last])).catch(() => {});
     // Otherwise the server may wait for the rest of a connect request.
     if (isHonest) await readUntilPing(client);
     client[Symbol.dispose]();
@@ -118,14 +119,4 @@ async function received(): Promise<string> {
 async function residentMb(): Promise<number> {
   const status = await Deno.readTextFile(`/proc/${pid}/status`);
   return Math.round(Number(/^VmRSS:\s+(\d+) kB$/m.exec(status)![1]) / 1000);
-}
-
-function joined(parts: readonly Uint8Array[]): Uint8Array {
-  const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const part of parts) {
-    all.set(part, at);
-    at += part.length;
-  }
-  return all;
 }

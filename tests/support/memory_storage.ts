@@ -1,7 +1,7 @@
-import { Buffer } from "node:buffer";
 import { abortable, aborted } from "../../src/base/async/abortable.ts";
 import { StorageError, type StorageErrorKind } from "../../src/state/storage/errors.ts";
 import type { BlobInfo, Bytes, Storage } from "../../src/state/storage/storage.ts";
+import { concatenate } from "../../src/base/bytes.ts";
 
 /** A fault of a storage operation. */
 export interface StorageFault {
@@ -128,5 +128,5 @@ async function collect(content: Bytes, signal: AbortSignal): Promise<Uint8Array>
     signal.throwIfAborted();
     pieces.push(piece);
   }
-  return new Uint8Array(Buffer.concat(pieces));
+  return concatenate(pieces);
 }

@@ -1,5 +1,5 @@
+import { concatenate } from "../../src/base/bytes.ts";
 import { close, freePort, listenAgain } from "./ports.ts";
-import { Buffer } from "node:buffer";
 
 /** A request whose body is read on demand. */
 export interface PlainRequest {
@@ -160,7 +160,7 @@ class ConnectionReader {
     const chunk = new Uint8Array(256 * 1024);
     const count = await this.#connection.read(chunk).catch(() => null);
     if (count === null) return false;
-    this.#unread = joined([this.#unread, chunk.subarray(0, count)]);
+    this.#unread = concatenate([this.#unread, chunk.subarray(0, count)]);
     return true;
   }
 }
@@ -202,8 +202,8 @@ async function readChunks(reader: ConnectionReader): Promise<Uint8Array<ArrayBuf
     const chunk = await reader.bytes(size || 0);
     chunks.push(chunk);
     const end = await reader.line();
-    if (line === "" || chunk.length < size) throw new BrokenBody(joined(chunks));
-    if (size === 0 && end === "") return joined(chunks);
+    if (line === "" || chunk.length < size) throw new BrokenBody(concatenate(chunks));
+    if (size === 0 && end === "") return concatenate(chunks);
   }
 }
 
@@ -232,8 +232,4 @@ async function writeAnswer(connection: Deno.Conn, answer: PlainAnswer, method: s
 async function writeAll(connection: Deno.Conn, content: Uint8Array | string): Promise<void> {
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   for (let at = 0; at < bytes.length;) at += await connection.write(bytes.subarray(at));
-}
-
-function joined(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  return new Uint8Array(Buffer.concat(pieces));
 }

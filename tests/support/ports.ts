@@ -104,6 +104,7 @@ function table(family: string): string {
   }
 }
 
+/** Closes a connection unless it is closed already. */
 export function close(connection: Deno.Conn): void {
   try {
     connection.close();

@@ -7,6 +7,7 @@ import {
   type ConnectResponse,
   connectResponse,
 } from "../../src/zookeeper/wire/records.ts";
+import { close } from "./ports.ts";
 
 const LIMIT_MS = 10_000;
 
@@ -90,11 +91,7 @@ export class RawZooKeeper implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    try {
-      this.#connection.close();
-    } catch (error) {
-      if (!(error instanceof Deno.errors.BadResource)) throw error;
-    }
+    close(this.#connection);
   }
 }
 

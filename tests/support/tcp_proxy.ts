@@ -1,5 +1,6 @@
 import { delay } from "../../src/base/async/delay.ts";
 import { LatestValue } from "../../src/base/async/latest_value.ts";
+import { writeAll } from "../../src/base/bytes.ts";
 import { close, freePort, listenAgain } from "./ports.ts";
 
 /**
@@ -179,9 +180,4 @@ export class TcpProxy implements AsyncDisposable {
 
 function passes(mode: ProxyMode, direction: Direction): boolean {
   return mode !== "drop" && mode !== `hold-${direction === "request" ? "requests" : "replies"}`;
-}
-
-async function writeAll(connection: Deno.Conn, bytes: Uint8Array): Promise<void> {
-  let written = 0;
-  while (written < bytes.length) written += await connection.write(bytes.subarray(written));
 }

@@ -1,4 +1,5 @@
 import { delay } from "../../../src/base/async/delay.ts";
+import { close } from "../../support/ports.ts";
 import type { EntryChecker, Write } from "./entry_checker.ts";
 import { contentOf } from "./content.ts";
 import { readWriteAnswer, type WriteAnswer } from "./state_call.ts";
@@ -63,10 +64,6 @@ export class HalfSentPut implements Disposable {
 
   // The stream may have closed it already.
   #close(): void {
-    try {
-      this.#connection.close();
-    } catch (error) {
-      if (!(error instanceof Deno.errors.BadResource)) throw error;
-    }
+    close(this.#connection);
   }
 }

@@ -5,6 +5,7 @@ import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { parseJson } from "../../../src/base/json_document.ts";
 import { clusterConf, MasterdHome } from "./masterd_home.ts";
 import { LocalCluster } from "./local_cluster.ts";
 
@@ -156,14 +157,6 @@ export class StateApiClient {
 
   get(path: string, headers = {}): Promise<Reply> {
     return this.call("GET", path === "" ? "" : `/${path}`, { headers });
-  }
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 

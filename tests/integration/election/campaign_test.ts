@@ -11,8 +11,7 @@ const ABORTS = 60;
 
 Deno.test("campaign() elects one leader while the others wait in order", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   await using third = await election.candidate("third");
   const won: string[] = [];
   const enter = async (candidate: Candidate) => {
@@ -46,11 +45,7 @@ Deno.test("campaign() elects one leader while the others wait in order", async (
 
 Deno.test("campaign() elects the next candidate when the leader's session ends", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const { first, leadership, waiting } = await election.queuedPair();
   await first.zk.close();
   assert.equal(leadership.lost.aborted, true);
   assert.ok((await waiting).epoch > leadership.epoch);
@@ -78,8 +73,7 @@ Deno.test("campaign() returns increasing epochs even if the latch is recreated",
 
 Deno.test("campaign() deletes its node when aborted while waiting", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   await using third = await election.candidate("third");
   const leadership = await first.campaign();
   const controller = new AbortController();
@@ -191,11 +185,7 @@ Deno.test("campaign() ignores other children of the latch, and warns about each 
   for (const name of ["0config", "lock-0000000000", "latch-x", "!"]) {
     await observer.create(joinPath(layout.latch, name), new Uint8Array(100_000).fill(0xff));
   }
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const { first, second, leadership, waiting } = await election.queuedPair();
   await leadership.release();
   await waiting;
   for (const candidate of [first, second]) {

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { isZkError, joinPath } from "zookeeper";
 import type { Leadership } from "../../../src/election/leadership.ts";
-import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
 import { deleteAll, layout, LIMIT_MS, loss, renewal, TestElection } from "./test_election.ts";
@@ -42,7 +41,7 @@ Deno.test("Leadership survives a restart of its server with the same epoch and n
 for (const mode of ["refuse", "drop", "hold-requests", "hold-replies"] as const) {
   Deno.test(`Leadership survives a disconnect that is shorter than its lease: ${mode}`, async () => {
     await using election = await TestElection.start();
-    await using proxy = TcpProxy.start({ target: election.server.address });
+    const proxy = election.proxy();
     const options = { address: proxy.address, sessionTimeoutMs: 2000 };
     await using first = await election.candidate("first", options);
     await using second = await election.candidate("second");
@@ -65,9 +64,8 @@ for (const mode of ["refuse", "drop", "hold-requests", "hold-replies"] as const)
 
 Deno.test("Leadership survives two disconnects within 50 ms, whatever the delays (T7)", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first", { address: proxy.address });
-  await using second = await election.candidate("second");
+  const proxy = election.proxy();
+  const { first, second } = await election.pair({ first: proxy.address });
   const leadership = await first.lead();
   const waiting = second.campaign();
   await election.queued("first", "second");
@@ -106,8 +104,7 @@ Deno.test("a heartbeat does not write the latch node or trigger its watches", as
 
 Deno.test("each candidate registers under its own session, and again when the registration is deleted", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   const leadership = await first.campaign();
   await until(() => registrations(election), (nodes) => nodes.size === 2);
   const expected = new Map([
@@ -127,7 +124,7 @@ Deno.test("each candidate registers under its own session, and again when the re
 
 Deno.test("a master that restarts within its session timeout registers under its new session (T14)", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   const sessionTimeoutMs = 1000;
   await using dead = await election.candidate("one", { address: proxy.address, sessionTimeoutMs });
   await dead.campaign();

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { isZkError, parentPath, TransactionError } from "zookeeper";
 import { decodeDetails, decodeLeaderInformation } from "../../../src/election/leader_format.ts";
 import { type Leadership, LeadershipLostError } from "../../../src/election/leadership.ts";
-import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ADDRESS, errorOf, layout, LIMIT_MS, loss, TestElection } from "./test_election.ts";
 
@@ -89,7 +88,7 @@ Deno.test("Leadership.publish() can be called again and keeps the last address",
 
 Deno.test("Leadership.publish() fails once the latch node is deleted", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one", { address: proxy.address });
   const leadership = await candidate.campaign();
   // The server's event is delayed, so that only the transaction can detect the deletion.
@@ -150,8 +149,7 @@ for (const mode of ["ephemeral", "persistent"] as const) {
 
 Deno.test("Leadership.publish() replaces the nodes of a former leader whose session is still alive", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   const deposed = await first.lead();
   await election.deleteNode("first");
   await loss(deposed);
@@ -258,8 +256,7 @@ Deno.test("Leadership competes with another writer at increasing intervals only"
 
 Deno.test("Leadership stops writing as soon as it is released, even against another writer", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   for (let round = 0; round < 10; round++) {
     const leadership = await first.lead();
     const waiting = second.lead();
@@ -278,9 +275,8 @@ Deno.test("Leadership stops writing as soon as it is released, even against anot
 
 Deno.test("Leadership of a former leader never deletes the nodes of the next leader", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first", { address: proxy.address });
-  await using second = await election.candidate("second");
+  const proxy = election.proxy();
+  const { first, second } = await election.pair({ first: proxy.address });
   for (let round = 0; round < 10; round++) {
     const deposed = await first.lead();
     const waiting = second.lead();

@@ -5,7 +5,6 @@ import { publish } from "../../../src/election/leader_publication.ts";
 import { followLeader } from "../../../src/election/leader_retrieval.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
-import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ADDRESS, layout, LIMIT_MS, openSession, TestElection } from "./test_election.ts";
 
@@ -59,8 +58,7 @@ async function publishAsFlink(election: TestElection, data: Uint8Array): Promise
 
 Deno.test("followLeader() reports no leader, a leader, another one, and none again", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   await using follower = new Follower(election.observer);
   await follower.count(1);
   const one = await first.lead();
@@ -92,7 +90,7 @@ Deno.test("followLeader() reports an existing leader first", async () => {
 
 Deno.test("followLeader() without tolerance reports no leader while suspended, and the leader afterwards", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one");
   const { leaderSessionId } = await candidate.lead();
   await using zk = await openSession(proxy.address);
@@ -122,9 +120,8 @@ Deno.test("followLeader() keeps the leader during a ZooKeeper restart, and repor
 
 Deno.test("followLeader() reports a change of leader that happened while it was disconnected", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const proxy = election.proxy();
+  const { first, second } = await election.pair();
   const one = await first.lead();
   await using zk = await openSession(proxy.address);
   await using follower = new Follower(zk);
@@ -246,7 +243,7 @@ Deno.test("followLeader() keeps one watch per node, however often it is written"
 
 Deno.test("followLeader() stops when its signal aborts, even while it waits for the server", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using zk = await openSession(proxy.address);
   {
     await using follower = new Follower(zk);

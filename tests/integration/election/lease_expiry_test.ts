@@ -30,7 +30,7 @@ async function cut(proxy: TcpProxy, mode: ProxyMode): Promise<void> {
 for (const [what, breakLink] of Object.entries(CUTS)) {
   Deno.test(`a leader that ${what} loses leadership at its deadline, before another master leads`, async () => {
     await using election = await TestElection.start();
-    await using proxy = TcpProxy.start({ target: election.server.address });
+    const proxy = election.proxy();
     const sessionTimeoutMs = SESSION_TIMEOUT_MS;
     await using first = await election.candidate("first", {
       address: proxy.address,

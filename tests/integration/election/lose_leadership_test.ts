@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { isZkError, joinPath, ZooKeeper } from "zookeeper";
 import { LeadershipLostError } from "../../../src/election/leadership.ts";
-import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import {
   ADDRESS,
@@ -23,7 +22,7 @@ async function watchCount(election: TestElection): Promise<number> {
 
 Deno.test("Leadership without tolerance for disconnects ends with the connection, and does not return", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one", { address: proxy.address });
   const leadership = await candidate.campaign(signal, { tolerateSuspendedConnections: false });
   await leadership.publish(ADDRESS, { signal });
@@ -60,11 +59,7 @@ Deno.test("Leadership.lost aborts when another process closes the session", asyn
 
 Deno.test("Leadership.lost aborts when its node is deleted, and the next candidate leads", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const { leadership, waiting } = await election.queuedPair();
   await election.deleteNode("first");
   assert.match((await loss(leadership)).message, /the latch node was deleted/);
   await waiting;
@@ -74,11 +69,7 @@ Deno.test("Leadership.lost aborts when its node is deleted, and the next candida
 
 Deno.test("Leadership.lost aborts when the latch is deleted, and waiting candidates join again", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const { first, second, leadership, waiting } = await election.queuedPair();
   await deleteAll(election.observer, layout.latch);
   await loss(leadership);
   const next = await waiting;
@@ -95,11 +86,7 @@ Deno.test("Leadership.lost aborts when the latch is deleted, and waiting candida
 
 Deno.test("campaign() joins again when its waiting node is deleted before its turn", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const { leadership, waiting } = await election.queuedPair();
   await election.deleteNode("second");
   await leadership.release();
   await waiting;
@@ -137,8 +124,7 @@ Deno.test("Leadership ends when its node is deleted right after a data change", 
 
 Deno.test("campaign() does not elect a leader whose node is deleted as its turn comes", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   for (let round = 0; round < 20; round++) {
     const leadership = await first.campaign();
     const waiting = second.campaign();
@@ -155,7 +141,7 @@ Deno.test("campaign() does not elect a leader whose node is deleted as its turn 
 
 Deno.test("campaign() rejects when its session expires while it waits", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using first = await election.candidate("first");
   const options = { address: proxy.address, sessionTimeoutMs: 1000 };
   await using second = await election.candidate("second", options);
@@ -173,12 +159,8 @@ Deno.test("campaign() rejects when its session expires while it waits", async ()
 
 Deno.test("campaign() keeps its place in the queue when the connection is lost", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second", { address: proxy.address });
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const proxy = election.proxy();
+  const { second, leadership, waiting } = await election.queuedPair({ second: proxy.address });
   const [, node] = await election.nodes();
   for (let round = 0; round < 3; round++) {
     const accepted = proxy.acceptedCount;
@@ -194,12 +176,8 @@ Deno.test("campaign() keeps its place in the queue when the connection is lost",
 
 Deno.test("campaign() notices after a reconnect that its predecessor is gone", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second", { address: proxy.address });
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const proxy = election.proxy();
+  const { leadership, waiting } = await election.queuedPair({ second: proxy.address });
   await proxy.setMode("refuse");
   proxy.cutConnections();
   await leadership.release();

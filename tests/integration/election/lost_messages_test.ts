@@ -17,7 +17,7 @@ async function dropDelayedData(proxy: TcpProxy): Promise<void> {
 
 Deno.test("campaign() finds its node when the reply to the creation is lost", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one", { address: proxy.address });
   const sessionId = candidate.zk.credentials.id;
   await proxy.setMode("hold-replies");
@@ -38,7 +38,7 @@ Deno.test("campaign() finds its node when the reply to the creation is lost", as
 
 Deno.test("campaign() creates its node once when the request is lost", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one", { address: proxy.address });
   await proxy.setMode("hold-requests");
   const campaigning = candidate.campaign();
@@ -51,7 +51,7 @@ Deno.test("campaign() creates its node once when the request is lost", async () 
 
 Deno.test("campaign() creates one node, however often the connection breaks while it joins", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one", { address: proxy.address });
   await proxy.setMode("hold-replies");
   const campaigning = candidate.campaign();
@@ -68,7 +68,7 @@ Deno.test("campaign() creates one node, however often the connection breaks whil
 
 Deno.test("campaign() does not mistake the node of an expired session for its own", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   const options = { address: proxy.address, sessionTimeoutMs: 1000 };
   await using candidate = await election.candidate("one", options);
   await proxy.setMode("hold-replies");
@@ -84,7 +84,7 @@ Deno.test("campaign() does not mistake the node of an expired session for its ow
 
 Deno.test("campaign() deletes a recovered node if it was aborted meanwhile", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using candidate = await election.candidate("one", { address: proxy.address });
   await proxy.setMode("hold-replies");
   const controller = new AbortController();
@@ -102,9 +102,8 @@ for (const mode of ["hold-requests", "hold-replies"] as const) {
     const what = `${isPublished ? "all published nodes" : "the latch node"} in mode ${mode}`;
     Deno.test(`Leadership.release() deletes ${what}`, async () => {
       await using election = await TestElection.start();
-      await using proxy = TcpProxy.start({ target: election.server.address });
-      await using first = await election.candidate("first", { address: proxy.address });
-      await using second = await election.candidate("second");
+      const proxy = election.proxy();
+      const { first, second } = await election.pair({ first: proxy.address });
       const sessionId = first.zk.credentials.id;
       const leadership = await (isPublished ? first.lead() : first.campaign());
       const waiting = second.campaign();
@@ -128,9 +127,8 @@ for (const mode of ["hold-requests", "hold-replies"] as const) {
 
 Deno.test("campaign() deletes its candidate node even if the first deletion is lost", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second", { address: proxy.address });
+  const proxy = election.proxy();
+  const { first, second } = await election.pair({ second: proxy.address });
   await first.campaign();
   const controller = new AbortController();
   const reason = new Error("changed its mind");
@@ -147,12 +145,8 @@ Deno.test("campaign() deletes its candidate node even if the first deletion is l
 
 Deno.test("campaign() reads the queue again when the connection is lost as it is elected", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second", { address: proxy.address });
-  const leadership = await first.campaign();
-  const waiting = second.campaign();
-  await election.queued("first", "second");
+  const proxy = election.proxy();
+  const { leadership, waiting } = await election.queuedPair({ second: proxy.address });
   const nodes = await election.nodes();
   await proxy.setMode("hold-replies");
   await leadership.release();
@@ -164,7 +158,7 @@ Deno.test("campaign() reads the queue again when the connection is lost as it is
 
 Deno.test("Leadership.release() ends soon when the candidate stops while disconnected", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   const options = { address: proxy.address, sessionTimeoutMs: 10_000 };
   await using candidate = await election.candidate("one", options);
   const controller = new AbortController();

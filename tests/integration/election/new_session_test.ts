@@ -5,7 +5,6 @@ import { openZooKeeperServices } from "../../../src/election/services/zookeeper.
 import type { LeaderInformation, Leadership } from "../../../src/election/leadership.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { freePort } from "../../support/ports.ts";
-import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { testConfiguration } from "../../unit/election/services/fakes.ts";
 import { shortOrFull } from "../../support/full_run.ts";
@@ -92,7 +91,7 @@ Deno.test("openZooKeeperServices() keeps waiting for leadership in a new session
 
 Deno.test("openZooKeeperServices() leads again after its session expired while disconnected", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using daemon = new Daemon(proxy.address);
   const leadership = await daemon.campaign();
   await proxy.setMode("refuse");

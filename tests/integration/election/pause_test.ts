@@ -8,7 +8,6 @@ import {
   resumeFailovers,
 } from "../../../src/election/pause_failovers.ts";
 import { prepareSwitchover, switchOver } from "../../../src/election/switchover/switch_over.ts";
-import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import {
   ADDRESS,
@@ -39,8 +38,7 @@ async function held(candidate: Candidate, times = 1): Promise<void> {
 
 Deno.test("a standby next in the queue while failovers are paused leads as soon as they resume", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   const leadership = await first.lead();
   const waiting = second.campaign();
   await election.queued("first", "second");
@@ -68,7 +66,7 @@ Deno.test("a candidate that joins without a leader while failovers are paused wa
 
 Deno.test("a candidate does not lead while it cannot read the pause", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   const options = { address: proxy.address, sessionTimeoutMs: 2000 };
   await using candidate = await election.candidate("one", options);
   await pause(election, { isForced: true });
@@ -170,7 +168,7 @@ Deno.test("a pause and a switchover exclude each other: the second request is re
 
 Deno.test("pauseFailovers() does not claim to know the outcome if ZooKeeper does not answer", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using operator = await election.candidate("operator", { address: proxy.address });
   await proxy.setMode("hold-replies");
   const options = { layout, acl: OPEN_ACL, isForced: false, timeoutMs: 300, signal };
@@ -180,7 +178,7 @@ Deno.test("pauseFailovers() does not claim to know the outcome if ZooKeeper does
 
 Deno.test("pauseFailovers() reads the pause back when the answer is lost", async () => {
   await using election = await TestElection.start();
-  await using proxy = TcpProxy.start({ target: election.server.address });
+  const proxy = election.proxy();
   await using operator = await election.candidate("operator", { address: proxy.address });
   await proxy.setMode("hold-replies");
   const pausing = pauseFailovers(operator.zk, PAUSE, {
@@ -201,8 +199,7 @@ Deno.test("pauseFailovers() reads the pause back when the answer is lost", async
 
 Deno.test("a pause during a failover either reports the new leader or prevents it from leading", async () => {
   await using election = await TestElection.start();
-  await using first = await election.candidate("first");
-  await using second = await election.candidate("second");
+  const { first, second } = await election.pair();
   for (let round = 0; round < 30; round++) {
     const old = await first.lead();
     const heldBefore = second.logged(WAITS);

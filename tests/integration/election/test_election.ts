@@ -8,6 +8,7 @@ import { createLogger, type Logger } from "../../../src/base/log/logger.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { TcpProxy } from "../../support/tcp_proxy.ts";
 
 export const layout = electionLayout("/flink/cluster_one");
 
@@ -26,6 +27,7 @@ export const LIMIT_MS = TEST_TIMEOUT_MS;
 export class TestElection implements AsyncDisposable {
   readonly server: ZooKeeperServer;
   readonly observer: ZooKeeper;
+  readonly #owned = new AsyncDisposableStack();
 
   static async start(): Promise<TestElection> {
     const server = await ZooKeeperServer.start();
@@ -46,6 +48,30 @@ export class TestElection implements AsyncDisposable {
   ): Promise<Candidate> {
     const { address = this.server.address, sessionTimeoutMs } = options;
     return new Candidate(participant, await openSession(address, { sessionTimeoutMs }));
+  }
+
+  /** Creates the candidates `first` and `second`, each through a proxy if it has an address. */
+  async pair(
+    addresses: { first?: string; second?: string } = {},
+  ): Promise<{ first: Candidate; second: Candidate }> {
+    return {
+      first: this.#owned.use(await this.candidate("first", { address: addresses.first })),
+      second: this.#owned.use(await this.candidate("second", { address: addresses.second })),
+    };
+  }
+
+  /** Like `pair()`; `first` leads, and `second` waits behind it. */
+  async queuedPair(addresses: { first?: string; second?: string } = {}) {
+    const { first, second } = await this.pair(addresses);
+    const leadership = await first.campaign();
+    const waiting = second.campaign();
+    await this.queued("first", "second");
+    return { first, second, leadership, waiting };
+  }
+
+  /** Starts a proxy to the server. Like pairs, it ends with the election. */
+  proxy(): TcpProxy {
+    return this.#owned.use(TcpProxy.start({ target: this.server.address }));
   }
 
   /** Returns the names of the candidates' nodes in order. */
@@ -78,6 +104,7 @@ export class TestElection implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    await this.#owned.disposeAsync();
     await this.observer.close();
     await this.server[Symbol.asyncDispose]();
   }

@@ -1,4 +1,5 @@
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
+import { close } from "../../support/ports.ts";
 export interface PersistentAnswer {
   status: number;
   headers: Headers;
@@ -31,11 +32,7 @@ export class PersistentConnection implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    try {
-      this.#connection.close();
-    } catch (error) {
-      if (!(error instanceof Deno.errors.BadResource)) throw error;
-    }
+    close(this.#connection);
   }
 
   async #answer(): Promise<PersistentAnswer> {

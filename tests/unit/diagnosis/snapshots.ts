@@ -24,7 +24,9 @@ export interface Reported {
   connection?: string;
   lastZxid?: string;
   session?: string;
-  command?: CommandCondition & { memoryBytes?: number } | null;
+  command?:
+    | CommandCondition & { memoryBytes?: number; unfinished?: string; untracked?: string }
+    | null;
   stateProblem?: string;
   stateAccess?: StateAccess;
   virtualIpProblem?: string;

@@ -57,8 +57,7 @@ for (
 ) {
   Deno.test(`the model detects a rule that is too weak: ${name}`, () => {
     const random = randomSource();
-    let unsafe = 0;
-    for (let run = 0; run < RUNS; run++) if (isUnsafe(runModel(random, rule))) unsafe++;
-    assert.ok(unsafe > 0, random.seed);
+    for (let run = 0; run < RUNS; run++) if (isUnsafe(runModel(random, rule))) return;
+    assert.fail(`no run was unsafe: ${random.seed}`);
   });
 }

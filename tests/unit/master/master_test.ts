@@ -4,6 +4,10 @@ import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { listenAgain } from "../../support/ports.ts";
 import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
+import { libc } from "../../../src/os/libc.ts";
+
+// A master loads the library for the life of its process, which would count as a leak of the first test.
+libc();
 
 const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 const signal = new AbortController().signal;

@@ -24,8 +24,7 @@ Deno.test("delete() that expects another version deletes nothing", async () => {
 });
 
 Deno.test("delete() keeps an entry that was written again before its node was removed", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const go = Promise.withResolvers<void>();
   const { storage } = fixture;
   const remove = storage.delete.bind(storage);
@@ -42,8 +41,7 @@ Deno.test("delete() keeps an entry that was written again before its node was re
 });
 
 Deno.test("delete() succeeds if the blobs cannot be deleted, and collect() finishes it", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.storage.faults.push({ act: "delete", kind: "read-only" });
   await fixture.store.delete("a", OPTIONS);
   await rejects(fixture.get("a"), "not-found");
@@ -59,8 +57,7 @@ Deno.test("delete() succeeds if the blobs cannot be deleted, and collect() finis
 });
 
 Deno.test("delete() reports a node that has children of another program", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.ensemble.make(`${ENTRIES}/a/foreign`);
   await fixture.store.delete("a", OPTIONS);
   assert.match(fixture.logged.join(), /WARN .*NotEmpty/);

@@ -62,8 +62,7 @@ Deno.test("put() continues the versions of an entry whose deletion was not finis
 });
 
 Deno.test("put() preserves fields that a newer masterd added", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const document = fixture.pointer("a");
   fixture.overwrite(`${ENTRIES}/a`, {
     ...document,
@@ -79,8 +78,7 @@ Deno.test("put() preserves fields that a newer masterd added", async () => {
 });
 
 Deno.test("put() and delete() do not touch a pointer that cannot be read", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   await fixture.put("b", "v1");
   const document = { ...fixture.pointer("a"), format: 2 };
   fixture.overwrite(`${ENTRIES}/a`, document);
@@ -95,8 +93,7 @@ Deno.test("put() and delete() do not touch a pointer that cannot be read", async
 });
 
 Deno.test("put() refuses to overflow the version, and leaves the entry unchanged", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const document = fixture.pointer("a");
   document.versions[0].version = String(2n ** 63n - 1n);
   fixture.overwrite(`${ENTRIES}/a`, document);
@@ -105,8 +102,7 @@ Deno.test("put() refuses to overflow the version, and leaves the entry unchanged
 });
 
 Deno.test("put() fails if another client keeps changing the entry", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const document = fixture.pointer("a");
   fixture.ensemble.onCommit = () => {};
   const { zk } = fixture;
@@ -123,8 +119,7 @@ Deno.test("put() fails if another client keeps changing the entry", async () => 
 
 Deno.test("put() restores deleted parent nodes for the same blobs", async () => {
   for (const removed of [ENTRIES, ROOT, `${NAMESPACE}/masterd`]) {
-    const fixture = new StateFixture();
-    await fixture.put("a", "v1");
+    const fixture = await StateFixture.withEntry();
     fixture.ensemble.remove(removed);
     const { isNew } = await fixture.store.put("a", bytesOf("v2"), OPTIONS);
     assert.ok(isNew);
@@ -133,8 +128,7 @@ Deno.test("put() restores deleted parent nodes for the same blobs", async () => 
 });
 
 Deno.test("put() creates every node with the ACL it is given", async () => {
-  const fixture = new StateFixture({ acl: CREATOR_ACL });
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry({ acl: CREATOR_ACL });
   fixture.ensemble.remove(`${NAMESPACE}/masterd`);
   await fixture.put("a", "v2");
   const nodes = [...fixture.ensemble.tree].filter(([path]) => path.includes("/masterd"));
@@ -143,8 +137,7 @@ Deno.test("put() creates every node with the ACL it is given", async () => {
 });
 
 Deno.test("put() of a former leader is rejected, and its blob deleted", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const next = fixture.successor();
   await rejects(fixture.put("a", "late"), "not-leading");
   await rejects(fixture.store.delete("a", OPTIONS), "not-leading");

@@ -38,8 +38,7 @@ Deno.test("follow() yields the current entry, each change and the deletion", asy
 });
 
 Deno.test("follow() yields nothing twice", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { next } = follow(fixture);
   await next();
   const following = next();
@@ -68,8 +67,7 @@ Deno.test("follow() reads the entry again after a reconnect", async () => {
 });
 
 Deno.test("follow() reports an unreadable pointer", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { next } = follow(fixture);
   await next();
   const following = next();

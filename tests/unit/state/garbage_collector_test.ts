@@ -8,8 +8,7 @@ const NOW = { graceMs: 0, isDryRun: false, signal: forever };
 const NOTHING = { removed: [], waiting: [], finishedDeletions: [] };
 
 async function setUp() {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { storage, store, ensemble, latch } = fixture;
   const epoch = ensemble.tree.get(latch)!.czxid;
   const directory = [...storage.blobs.keys()][0]!.split("/")[0]!;

@@ -32,8 +32,7 @@ for (const kind of ["lost-before", "lost-after"] as const) {
   });
 
   Deno.test(`delete() finds its outcome when the connection is lost (${kind})`, async () => {
-    const fixture = new StateFixture();
-    await fixture.put("a", "v1");
+    const fixture = await StateFixture.withEntry();
     for (let count = 0; count < 2; count++) {
       fixture.zk.faults.push({ operation: "multi", path: "/entries/", kind });
     }
@@ -44,8 +43,7 @@ for (const kind of ["lost-before", "lost-after"] as const) {
 }
 
 Deno.test("put() with a history of one reports a replaced entry as not new after a lost answer", async () => {
-  const fixture = new StateFixture({ historyLength: 1 });
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry({ historyLength: 1 });
   fixture.zk.faults.push({ operation: "multi", path: "/entries/", kind: "lost-after" });
   const { isNew } = await fixture.store.put("a", bytesOf("v2"), OPTIONS);
   await nextTurn();
@@ -131,8 +129,7 @@ Deno.test("put() does not overwrite a change that another client made between it
 });
 
 Deno.test("put() and delete() report that leadership ended if the session has expired", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.ensemble.expire(1n);
   await rejects(fixture.put("a", "v2"), "not-leading");
   await rejects(fixture.store.delete("a", OPTIONS), "not-leading");
@@ -141,8 +138,7 @@ Deno.test("put() and delete() report that leadership ended if the session has ex
 
 Deno.test("put() with an unknown outcome keeps its blob, and the next leader resolves it", async () => {
   for (const kind of ["lost-before", "lost-after"] as const) {
-    const fixture = new StateFixture();
-    await fixture.put("a", "v1");
+    const fixture = await StateFixture.withEntry();
     const then = () => fixture.ensemble.expire(1n);
     fixture.zk.faults.push({ operation: "multi", kind, then });
     await rejects(fixture.put("a", "v2"), "unknown-outcome");

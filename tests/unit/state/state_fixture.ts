@@ -7,6 +7,7 @@ import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { FakeEnsemble } from "./fake_ensemble.ts";
 import { FakeZooKeeper } from "./fake_zookeeper.ts";
+import { textOf } from "./storage/contents.ts";
 
 export const NAMESPACE = "/flink/c";
 export const ROOT = `${NAMESPACE}/masterd/state`;
@@ -32,6 +33,13 @@ export class StateFixture {
   readonly logged: string[] = [];
   readonly store: StateStore;
   now = 0;
+
+  /** A leader whose entry `a` contains `v1`. */
+  static async withEntry(options: FixtureOptions = {}): Promise<StateFixture> {
+    const fixture = new StateFixture(options);
+    await fixture.put("a", "v1");
+    return fixture;
+  }
 
   constructor(options: FixtureOptions = {}) {
     const { ensemble = new FakeEnsemble(), storage = new MemoryStorage(), session = 1n } = options;
@@ -106,13 +114,6 @@ export async function* bytesOf(text: string, pieceBytes = 4): Bytes & AsyncGener
     await Promise.resolve();
     yield bytes.slice(at, at + pieceBytes);
   }
-}
-
-export async function textOf(content: Bytes): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = "";
-  for await (const piece of content) text += decoder.decode(piece, { stream: true });
-  return text + decoder.decode();
 }
 
 /** Content that blocks until the test continues it. */

@@ -11,8 +11,8 @@ import {
   rejects,
   ROOT,
   StateFixture,
-  textOf,
 } from "./state_fixture.ts";
+import { textOf } from "./storage/contents.ts";
 
 const OPTIONS = { signal: forever };
 
@@ -61,15 +61,13 @@ Deno.test("get() returns each stored version", async () => {
 });
 
 Deno.test("get() reports an entry as damaged if its blob is missing", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.storage.blobs.delete(onlyBlob(fixture));
   assert.match((await rejects(fixture.get("a"), "broken")).message, /its blob is missing/);
 });
 
 Deno.test("get() reports the wrong storage instead of a damaged entry", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { reader } = readerOf(fixture, new MemoryStorage({ url: "file:///elsewhere" }));
   const error = await rejects(reader.get("a", OPTIONS), "wrong-storage");
   assert.match(error.message, /memory:\/\/\/state.*file:\/\/\/elsewhere/);
@@ -110,8 +108,7 @@ Deno.test("get() reports a storage error in the middle of the content", async ()
 });
 
 Deno.test("get() reads the next version if the current one is replaced meanwhile", async () => {
-  const fixture = new StateFixture({ historyLength: 1 });
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry({ historyLength: 1 });
   const { reader, storage } = readerOf(fixture);
   let hasReplaced = false;
   storage.turn = async () => {
@@ -124,8 +121,7 @@ Deno.test("get() reads the next version if the current one is replaced meanwhile
 });
 
 Deno.test("get() does not report damage if its server lags behind a replacement", async () => {
-  const fixture = new StateFixture({ historyLength: 1 });
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry({ historyLength: 1 });
   const { reader, zk } = readerOf(fixture);
   zk.isLagging = true;
   await fixture.put("a", "v2");
@@ -147,8 +143,7 @@ Deno.test("get() fails if the entry changes faster than it can be read", async (
 });
 
 Deno.test("get() rejects when its signal aborts", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { storage, reader } = fixture;
   storage.faults.push({ act: "read", kind: "hang" });
   const stop = new AbortController();
@@ -159,8 +154,7 @@ Deno.test("get() rejects when its signal aborts", async () => {
 });
 
 Deno.test("every method rejects entries without a directory", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.overwrite(ROOT, "");
   const next = fixture.successor();
   const { store, reader } = next;
@@ -173,8 +167,7 @@ Deno.test("every method rejects entries without a directory", async () => {
 });
 
 Deno.test("every method rejects the state of another version of masterd", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.overwrite(ROOT, { format: 2, directories: [] });
   const next = fixture.successor();
   const error = await rejects(next.put("b", "v1"), "broken");

@@ -50,8 +50,7 @@ for (const length of [0, 1, 4096, 1_000_000]) {
 }
 
 Deno.test("put() refuses content above the size limit, and leaves nothing behind", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   await fixture.store.put("a", bytesOf("12345678"), { ...OPTIONS, maxBytes: 8 });
   await rejects(
     fixture.store.put("a", bytesOf("123456789"), { ...OPTIONS, maxBytes: 8 }),
@@ -89,8 +88,7 @@ Deno.test("put() of a new leader finds the right version through a lagging serve
 });
 
 Deno.test("put() stops when leadership ends even if its content hangs, and closes the content", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { content, isClosed, go } = haltingContent();
   const putting = fixture.store.put("a", content, OPTIONS);
   await nextTurn();
@@ -121,8 +119,7 @@ Deno.test("every method rejects when its signal aborts, or is already aborted", 
 });
 
 Deno.test("a disposed store aborts running operations, and refuses new ones", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.storage.faults.push({ act: "write", kind: "hang" });
   const hanging = fixture.put("a", "v2");
   const halting = fixture.store.put("b", haltingContent().content, OPTIONS);
@@ -135,8 +132,7 @@ Deno.test("a disposed store aborts running operations, and refuses new ones", as
 });
 
 Deno.test("a disposed store waits for a pointer that is being written", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const { zk } = fixture;
   const asked = Promise.withResolvers<void>();
   const go = Promise.withResolvers<void>();
@@ -159,8 +155,7 @@ Deno.test("a disposed store waits for a pointer that is being written", async ()
 });
 
 Deno.test("put() needs two reads and one write in ZooKeeper once it has verified the storage", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.zk.calls.length = 0;
   await fixture.put("a", "v2");
   assert.deepEqual(fixture.zk.calls, ["getData", "exists", "multi"]);

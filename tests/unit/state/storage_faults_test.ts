@@ -21,8 +21,7 @@ for (const kind of KINDS) {
   for (const hasEffect of [false, true]) {
     const what = `${kind}, ${hasEffect ? "after" : "before"} it took effect`;
     Deno.test(`put() fails on a storage error (${what}), and the old value stays readable`, async () => {
-      const fixture = new StateFixture();
-      await fixture.put("a", "v1");
+      const fixture = await StateFixture.withEntry();
       fixture.storage.faults.push({ act: "write", name: "/a.", kind, hasEffect });
       const error = await rejects(fixture.put("a", "v2"), "storage");
       assert.ok(isStorageError(error.cause, kind));
@@ -37,8 +36,7 @@ for (const kind of KINDS) {
 }
 
 Deno.test("put() rejects with the error of its content, and leaves nothing behind", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const failing = async function* () {
     yield* bytesOf("some");
     throw new Error("the sender went away");
@@ -50,8 +48,7 @@ Deno.test("put() rejects with the error of its content, and leaves nothing behin
 });
 
 Deno.test("put() refuses storage that does not hold the state", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   const contents = new Map(fixture.storage.blobs);
   fixture.storage.blobs.clear();
   await rejects(fixture.put("a", "v2"), "wrong-storage");
@@ -62,8 +59,7 @@ Deno.test("put() refuses storage that does not hold the state", async () => {
 });
 
 Deno.test("put() fails immediately for the wrong storage, even if its content is slow", async () => {
-  const fixture = new StateFixture();
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry();
   fixture.storage.blobs.clear();
   const { content } = haltingContent();
   await rejects(fixture.store.put("a", content, OPTIONS), "wrong-storage");
@@ -71,8 +67,7 @@ Deno.test("put() fails immediately for the wrong storage, even if its content is
 
 Deno.test("put() rejects when its signal aborts while the storage hangs", async () => {
   for (const act of ["write", "read"] as const) {
-    const fixture = new StateFixture();
-    await fixture.put("a", "v1");
+    const fixture = await StateFixture.withEntry();
     fixture.storage.faults.push({ act, kind: "hang" });
     const stop = new AbortController();
     const putting = fixture.store.put("a", bytesOf("v2"), { signal: stop.signal });
@@ -84,8 +79,7 @@ Deno.test("put() rejects when its signal aborts while the storage hangs", async 
 });
 
 Deno.test("put() leaves old blobs that it cannot delete to collect()", async () => {
-  const fixture = new StateFixture({ historyLength: 1 });
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry({ historyLength: 1 });
   fixture.storage.faults.push({ act: "delete", kind: "failed" });
   await fixture.put("a", "v2");
   await nextTurn();
@@ -100,8 +94,7 @@ Deno.test("put() leaves old blobs that it cannot delete to collect()", async () 
 });
 
 Deno.test("put() does not wait until the old blob is deleted, but closing the store does", async () => {
-  const fixture = new StateFixture({ historyLength: 1 });
-  await fixture.put("a", "v1");
+  const fixture = await StateFixture.withEntry({ historyLength: 1 });
   fixture.storage.faults.push({ act: "delete", kind: "hang" });
   await fixture.put("a", "v2");
   await fixture.store[Symbol.asyncDispose]();

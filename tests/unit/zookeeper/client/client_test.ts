@@ -7,9 +7,8 @@ import {
   TransactionError,
   ZooKeeper,
 } from "../../../../src/zookeeper/mod.ts";
-import { FakeServer } from "./fake_server.ts";
 import { type FakeRequest, STAT } from "./frames.ts";
-import { openSession } from "./opened_session.ts";
+import { serverAndSession } from "./opened_session.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 const DATA = new Uint8Array([1, 2]);
@@ -130,8 +129,7 @@ const METHODS: Record<string, Row> = {
 
 for (const [name, { act, sent, answer, result }] of Object.entries(METHODS)) {
   Deno.test(`${name} sends a valid request with the path below the chroot`, async () => {
-    await using server = FakeServer.start();
-    await using opened = await openSession(server, { chroot: "/app" });
+    await using opened = await serverAndSession({ chroot: "/app" });
     const acting = act(opened.zk);
     const request = await opened.connection.request();
     assert.deepEqual([request.operation, request.body], sent);
@@ -142,8 +140,7 @@ for (const [name, { act, sent, answer, result }] of Object.entries(METHODS)) {
 }
 
 Deno.test("exists() and hasWatches() return a value for a missing node", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const answers = [zk.exists("/a"), zk.hasWatches("/a", "data")];
   await connection.answer("exists", { error: -101 });
@@ -152,8 +149,7 @@ Deno.test("exists() and hasWatches() return a value for a missing node", async (
 });
 
 Deno.test("multi() fails with the error of the failed step even if the header reports success", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const failing = opened.zk.multi([{ kind: "create", path: "/a" }, { kind: "check", path: "/b" }]);
   const answer = [{ kind: "error", error: 0 }, { kind: "error", error: -101 }];
   await opened.connection.answer("multi", { answer });
@@ -165,16 +161,14 @@ Deno.test("multi() fails with the error of the failed step even if the header re
 });
 
 Deno.test("multi() fails with the header's error if there is no body", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const failing = opened.zk.multi([{ kind: "create", path: "/a" }]);
   await opened.connection.answer("multi", { error: -5 });
   await assert.rejects(failing, (error) => isZkError(error, "MarshallingError"));
 });
 
 Deno.test("multiRead() returns each node's data or its error", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { chroot: "/app" });
+  await using opened = await serverAndSession({ chroot: "/app" });
   const reading = opened.zk.multiRead(["/a", "/b"]);
   const request = await opened.connection.answer("multiRead", {
     answer: [{ kind: "data", data: DATA, stat: STAT }, { kind: "error", error: -101 }],
@@ -193,8 +187,7 @@ Deno.test("multiRead() returns each node's data or its error", async () => {
 });
 
 Deno.test("createPath() creates missing nodes from the top", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { connection } = opened;
   const creating = opened.zk.createPath("/a/b", { mode: "container" });
   await connection.answer("createContainer", { error: -101 });
@@ -205,8 +198,7 @@ Deno.test("createPath() creates missing nodes from the top", async () => {
 });
 
 Deno.test("createPath() fails when the chroot itself is missing", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { chroot: "/app" });
+  await using opened = await serverAndSession({ chroot: "/app" });
   const creating = opened.zk.createPath("/a", { signal: testTimeout() });
   await opened.connection.answer("create2", { error: -101 });
   await assert.rejects(creating, { code: "NoNode", message: /the chroot .* does not exist/ });
@@ -214,8 +206,7 @@ Deno.test("createPath() fails when the chroot itself is missing", async () => {
 });
 
 Deno.test("an invalid path is refused before a request is sent", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const acts: Promise<unknown>[] = [
     zk.create("a", DATA),

@@ -1,13 +1,11 @@
 import assert from "node:assert/strict";
 import type { WatchEvent } from "../../../../src/zookeeper/mod.ts";
-import { FakeServer } from "./fake_server.ts";
 import { eventFrame, replyFrame } from "./frames.ts";
-import { openSession } from "./opened_session.ts";
+import { serverAndSession } from "./opened_session.ts";
 import { reached } from "./session_trace.ts";
 
 Deno.test("an event that follows the reply to its read is delivered", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const order: string[] = [];
   const first = zk.getData("/a", { watch: ({ kind }) => order.push(kind) });
@@ -23,8 +21,7 @@ Deno.test("an event that follows the reply to its read is delivered", async () =
 });
 
 Deno.test("exists() sets a watch on a missing node", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const received: WatchEvent[] = [];
   const reply = zk.exists("/a", { watch: (event) => received.push(event) });
@@ -39,9 +36,8 @@ Deno.test("exists() sets a watch on a missing node", async () => {
 });
 
 Deno.test("a failed read sets no watch", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection } = opened;
   const watch = () => assert.fail("told");
   const failing = [
     assert.rejects(zk.getData("/a", { watch })),
@@ -63,8 +59,7 @@ Deno.test("a failed read sets no watch", async () => {
 });
 
 Deno.test("a watcher that is registered twice is notified once", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const received: WatchEvent[] = [];
   const watch = (event: WatchEvent) => received.push(event);
@@ -80,8 +75,7 @@ Deno.test("a watcher that is registered twice is notified once", async () => {
 });
 
 Deno.test("events contain paths relative to the chroot", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { chroot: "/app" });
+  await using opened = await serverAndSession({ chroot: "/app" });
   const { zk, connection } = opened;
   const received: WatchEvent[] = [];
   const replies = [
@@ -106,8 +100,7 @@ Deno.test("events contain paths relative to the chroot", async () => {
 });
 
 Deno.test("removeWatches() notifies the watchers and removes them", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { chroot: "/app" });
+  await using opened = await serverAndSession({ chroot: "/app" });
   const { zk, connection } = opened;
   const received: [string, WatchEvent][] = [];
   const replies = [
@@ -134,8 +127,7 @@ Deno.test("removeWatches() notifies the watchers and removes them", async () => 
 });
 
 Deno.test("a failed removeWatches() keeps the watches", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const received: WatchEvent[] = [];
   const reply = zk.getData("/a", { watch: (event) => received.push(event) });

@@ -1,6 +1,6 @@
 import { type ClientOptions, type SessionEvent, ZooKeeper } from "../../../../src/zookeeper/mod.ts";
 import type { ConnectResponse } from "../../../../src/zookeeper/wire/records.ts";
-import type { FakeConnection, FakeServer } from "./fake_server.ts";
+import { type FakeConnection, FakeServer } from "./fake_server.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 export interface OpenedSession extends AsyncDisposable {
@@ -40,6 +40,16 @@ export async function openSession(
   const connection = await server.establish(response);
   await started.zk.connected({ signal: testTimeout() });
   return { ...started, connection };
+}
+
+/** Starts a server, and opens a client that is connected to it. */
+export async function serverAndSession(
+  options?: Parameters<typeof openSession>[1],
+): Promise<OpenedSession & { server: FakeServer }> {
+  const stack = new AsyncDisposableStack();
+  const server = stack.use(FakeServer.start());
+  const session = stack.use(await openSession(server, options));
+  return { ...session, server, [Symbol.asyncDispose]: () => stack.disposeAsync() };
 }
 
 /** With a number close to 1, the shuffle does not change the order. */

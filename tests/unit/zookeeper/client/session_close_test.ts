@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { isZkError, type WatchEvent } from "../../../../src/zookeeper/mod.ts";
 import { FakeServer } from "./fake_server.ts";
 import { connectResponseFrame } from "./frames.ts";
-import { openSession, startSession } from "./opened_session.ts";
+import { openSession, serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { abortable } from "../../../../src/base/async/abortable.ts";
@@ -11,8 +11,7 @@ const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const isClosed = (error: unknown) => isZkError(error, "SessionClosed");
 
 Deno.test("close() sends closeSession and waits for the reply", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection, events } = opened;
   const states = traceStates(zk);
   const closing = zk.close({ limitMs: 5000 });
@@ -27,8 +26,7 @@ Deno.test("close() sends closeSession and waits for the reply", sanitized, async
 });
 
 Deno.test("close() changes from connected to closed if the server closes the connection immediately", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const states = traceStates(zk);
   const closing = zk.close({ limitMs: 5000 });
@@ -39,8 +37,7 @@ Deno.test("close() changes from connected to closed if the server closes the con
 });
 
 Deno.test("a request made while the session closes fails with SessionClosed", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const late = Promise.withResolvers<unknown>();
   zk.onStateChange(() => zk.getData("/a").catch(late.resolve));
@@ -51,8 +48,7 @@ Deno.test("a request made while the session closes fails with SessionClosed", as
 });
 
 Deno.test("close() waits for the replies to earlier requests", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const reply = zk.getData("/a");
   const closing = zk.close({ limitMs: 5000 });
@@ -63,8 +59,7 @@ Deno.test("close() waits for the replies to earlier requests", async () => {
 });
 
 Deno.test("close() does not wait for a silent server beyond its limit", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection, events } = opened;
   await zk.close({ limitMs: 20 });
   assert.equal(zk.state.kind, "closed");
@@ -91,8 +86,7 @@ Deno.test("close() before the first attempt prevents it", sanitized, async () =>
 });
 
 Deno.test("close() while suspended ends within its limit", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   opened.connection.close();
   await reached(opened.zk, "suspended");
   await opened.zk.close({ limitMs: 20 });
@@ -111,9 +105,8 @@ Deno.test("close() while suspended sends closeSession after a reconnect", saniti
 });
 
 Deno.test("close() uses another server if the first one disconnects", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection, events } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection, events } = opened;
   const closing = zk.close({ limitMs: 5000 });
   await connection.request();
   connection.close();
@@ -125,9 +118,8 @@ Deno.test("close() uses another server if the first one disconnects", sanitized,
 });
 
 Deno.test("close() resolves if the session has expired", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection, events } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection, events } = opened;
   const closing = zk.close({ limitMs: 5000 });
   await connection.request();
   connection.close();
@@ -138,8 +130,7 @@ Deno.test("close() resolves if the session has expired", sanitized, async () => 
 });
 
 Deno.test("close() called twice closes the session once", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const closings = [zk.close({ limitMs: 5000 }), zk.close({ limitMs: 5000 })];
   await connection.answer("closeSession");
@@ -175,8 +166,7 @@ Deno.test("close() fails requests that wait for a connection, and later ones", a
 });
 
 Deno.test("close() notifies watchers that the session ended", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { chroot: "/app" });
+  await using opened = await serverAndSession({ chroot: "/app" });
   const { zk, connection } = opened;
   const received: WatchEvent[] = [];
   const reply = zk.getChildren("/w", { watch: (event) => received.push(event) });

@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { openTcpSocket } from "../../../../src/zookeeper/mod.ts";
 import { type FakeConnection, FakeServer } from "./fake_server.ts";
-import { type OpenedSession, openSession, startSession } from "./opened_session.ts";
+import {
+  type OpenedSession,
+  openSession,
+  serverAndSession,
+  startSession,
+} from "./opened_session.ts";
 import { failedAttempts, reached } from "./session_trace.ts";
 
 const sanitized = { sanitizeOps: true, sanitizeResources: true };
@@ -30,9 +35,8 @@ Deno.test(
   "after an unanswered reconnect, the session is not renewed until another session is answered",
   sanitized,
   async () => {
-    await using server = FakeServer.start();
-    await using opened = await openSession(server, LIMIT);
-    const { zk } = opened;
+    await using opened = await serverAndSession(LIMIT);
+    const { server, zk } = opened;
     const { credentials } = zk;
     await leaveUnanswered(server, opened);
     for (let attempt = 0; attempt < 3; attempt++) await (await acceptProbe(server)).ended;
@@ -90,9 +94,8 @@ Deno.test(
   "no test session is needed if the server closed the connection",
   sanitized,
   async () => {
-    await using server = FakeServer.start();
-    await using opened = await openSession(server, LIMIT);
-    const { zk, connection } = opened;
+    await using opened = await serverAndSession(LIMIT);
+    const { server, zk, connection } = opened;
     connection.close();
     for (let attempt = 0; attempt < 3; attempt++) {
       const refused = await server.accept();

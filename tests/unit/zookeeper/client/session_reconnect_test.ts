@@ -8,7 +8,7 @@ import {
 } from "../../../../src/zookeeper/mod.ts";
 import { FakeServer } from "./fake_server.ts";
 import { eventFrame, replyFrame } from "./frames.ts";
-import { openSession, startSession } from "./opened_session.ts";
+import { openSession, serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
@@ -16,9 +16,8 @@ const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const signal = () => testTimeout();
 
 Deno.test("a lost connection is replaced within the same session", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { sessionTimeoutMs: 7000 });
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession({ sessionTimeoutMs: 7000 });
+  const { server, zk, connection } = opened;
   const states = traceStates(zk);
   const reply = zk.getData("/a");
   await connection.answer("getData", { zxid: 42n });
@@ -101,8 +100,7 @@ Deno.test(
 );
 
 Deno.test("a pending request fails with ConnectionLoss while the session is suspended", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   let state: SessionState | undefined;
   const failed = assert.rejects(
@@ -119,9 +117,8 @@ Deno.test("a pending request fails with ConnectionLoss while the session is susp
 });
 
 Deno.test("watches are set again before any other request", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { chroot: "/app" });
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession({ chroot: "/app" });
+  const { server, zk, connection } = opened;
   const watch = () => {};
   const replies = [
     zk.getData("/d", { watch }),
@@ -152,9 +149,8 @@ Deno.test("watches are set again before any other request", sanitized, async () 
 });
 
 Deno.test("missed changes are reported before the session is connected again", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection } = opened;
   const received: [WatchEvent, SessionState["kind"]][] = [];
   const reply = zk.getData("/d", { watch: (event) => received.push([event, zk.state.kind]) });
   await connection.answer("getData");
@@ -168,9 +164,8 @@ Deno.test("missed changes are reported before the session is connected again", a
 });
 
 Deno.test("persistent watches are set again with setWatches2", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection } = opened;
   const adding = [
     zk.addWatch("/p", "persistent", () => {}),
     zk.addWatch("/", "persistentRecursive", () => {}),
@@ -187,9 +182,8 @@ Deno.test("persistent watches are set again with setWatches2", async () => {
 });
 
 Deno.test("watches are set again in packets that a server accepts", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection } = opened;
   const paths = Array.from({ length: 50 }, (_, index) => `/${index}`.padEnd(8000, "x"));
   const replies = paths.map((path) => zk.getData(path, { watch: () => {} }));
   for (const request of await connection.requests(paths.length)) await connection.reply(request);
@@ -326,9 +320,8 @@ for (
     `${what} on a reconnect ends the session and fails waiting requests`,
     sanitized,
     async () => {
-      await using server = FakeServer.start();
-      await using opened = await openSession(server);
-      const { zk, connection } = opened;
+      await using opened = await serverAndSession();
+      const { server, zk, connection } = opened;
       const { id } = zk.credentials;
       const received: WatchEvent[] = [];
       const reply = zk.getData("/w", { watch: (event) => received.push(event) });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { isZkError } from "../../../../src/zookeeper/mod.ts";
 import { FakeServer } from "./fake_server.ts";
 import { failsWith, replyFrame, STAT } from "./frames.ts";
-import { openSession, startSession } from "./opened_session.ts";
+import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
@@ -44,8 +44,7 @@ Deno.test(
 );
 
 Deno.test("a request with an aborted signal is not sent", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const aborted = AbortSignal.abort(new Error("stop"));
   await assert.rejects(zk.getData("/aborted", { signal: aborted }), /stop/);
@@ -70,8 +69,7 @@ Deno.test(
 );
 
 Deno.test("a request waits no longer than the negotiated timeout", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, {
+  await using opened = await serverAndSession({
     sessionTimeoutMs: 60_000,
     response: { timeoutMs: 40 },
   });
@@ -82,8 +80,7 @@ Deno.test("a request waits no longer than the negotiated timeout", sanitized, as
 });
 
 Deno.test("the reply to an aborted request does not disturb the order", sanitized, async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const controller = new AbortController();
   const aborted = zk.getData("/aborted", { signal: controller.signal });
@@ -100,9 +97,8 @@ Deno.test("the reply to an aborted request does not disturb the order", sanitize
 });
 
 Deno.test("an aborted request that fails later causes no error", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession();
+  const { server, zk, connection } = opened;
   const controller = new AbortController();
   const aborted = zk.getData("/aborted", { signal: controller.signal });
   await connection.request();
@@ -115,9 +111,8 @@ Deno.test("an aborted request that fails later causes no error", async () => {
 });
 
 Deno.test("a reply that is too large fails its request, and the session continues", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { maxResponseBytes: 1000 });
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession({ maxResponseBytes: 1000 });
+  const { server, zk, connection } = opened;
   const reply = zk.getData("/large");
   const request = await connection.request();
   await connection.reply(request, { answer: { data: new Uint8Array(1000), stat: STAT } });
@@ -130,9 +125,8 @@ Deno.test("a reply that is too large fails its request, and the session continue
 });
 
 Deno.test("a request that is too large is refused by the client, and the connection stays open", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { maxRequestBytes: 1000 });
-  const { zk, connection } = opened;
+  await using opened = await serverAndSession({ maxRequestBytes: 1000 });
+  const { server, zk, connection } = opened;
   await assert.rejects(zk.setData("/a", new Uint8Array(1000)), failsWith("RequestTooLarge"));
   const next = zk.getData("/a");
   await connection.answer("getData");
@@ -141,8 +135,7 @@ Deno.test("a request that is too large is refused by the client, and the connect
 });
 
 Deno.test("an error of one request does not affect others", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const [missing, present] = [zk.getData("/missing"), zk.getData("/present")];
   await connection.answer("getData", { error: -101 });

@@ -8,7 +8,7 @@ import { SwitchoverService } from "../../../../../src/election/switchover/operat
 import { recordedLog } from "../../services/fakes.ts";
 
 const ACTOR = { by: "ann", from: "192.0.2.1" };
-const CONFIGURATION = { rest: { port: 8081 } } as Configuration;
+const CONFIGURATION = { rest: { port: 8081 }, jobmanager: {} } as Configuration;
 const LEADER = { address: "http://a:8081", leaderSessionId: "x", details: undefined };
 const REFUSED: PlannedSwitchover = { kind: "refused", refusal: { kind: "no-standby" } };
 
