@@ -1,3 +1,5 @@
+import { shortOrFull } from "./full_run.ts";
+
 /** The ZooKeeper server that the tests use. */
 export type ZooKeeperKind = "apache" | "embedded";
 
@@ -5,6 +7,9 @@ const VARIABLE = "MASTERD_TEST_ZOOKEEPER";
 
 /** Apache ZooKeeper, unless the environment variable `MASTERD_TEST_ZOOKEEPER` is `embedded`. */
 export const zooKeeperKind: ZooKeeperKind = read();
+
+/** For fixtures that start a server for each of many tests: Apache's takes four times the CPU time. */
+export const quickKind: ZooKeeperKind = shortOrFull("embedded", zooKeeperKind);
 
 function read(): ZooKeeperKind {
   const value = Deno.env.get(VARIABLE) ?? "apache";

@@ -4,6 +4,7 @@ import type { TestProcess } from "../../support/process.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { clusterConf, MasterdHome } from "../daemon/masterd_home.ts";
 import { SOURCE_PROGRAM } from "../../faults/program.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 /** The result of a command. */
 export interface Run {
@@ -27,7 +28,7 @@ export class StateCluster implements AsyncDisposable {
   readonly #commands: Deno.ChildProcess[] = [];
 
   static async create(conf = ""): Promise<StateCluster> {
-    const server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+    const server = await ZooKeeperServer.start({ kind: quickKind, tickTimeMs: 500 });
     const ports = freePorts(2);
     const home = await MasterdHome.create({
       "conf/flink-conf.yaml": clusterConf(server.address, "5 s", conf),

@@ -6,6 +6,7 @@ import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { parseJson } from "../../../src/base/json_document.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 import { clusterConf, MasterdHome } from "./masterd_home.ts";
 import { LocalCluster } from "./local_cluster.ts";
 
@@ -18,7 +19,7 @@ const signal = new AbortController().signal;
 /** A ZooKeeper server, and masters that keep their state in a local directory. */
 export class StateCluster extends LocalCluster {
   static async create(conf = "", files: Record<string, string> = {}): Promise<StateCluster> {
-    const server = await ZooKeeperServer.start({ tickTimeMs: TICK_MS });
+    const server = await ZooKeeperServer.start({ kind: quickKind, tickTimeMs: TICK_MS });
     const ports = freePorts(2) as [number, number];
     const settings = `high-availability.storageDir: storage
 masterd.zookeeper.tick-time: ${TICK_MS} ms

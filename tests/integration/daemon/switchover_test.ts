@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
-import { type ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
 import { LocalCluster } from "./local_cluster.ts";
 
@@ -18,7 +19,7 @@ class Cluster extends LocalCluster<ZooKeeperServer, readonly number[]> {
 
   static async create(options: { masters?: number; conf?: string } = {}): Promise<Cluster> {
     const { masters = 3, conf = "" } = options;
-    const server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+    const server = await ZooKeeperServer.start({ kind: quickKind, tickTimeMs: 500 });
     const ports = freePorts(3);
     const settings = `masterd.zookeeper.tick-time: 500 ms\n${conf}`;
     const home = await MasterdHome.create({

@@ -55,7 +55,7 @@ Deno.test("possibleAddresses() returns nothing if no line contains this host", (
 
 Deno.test("possibleAddresses() prefers the port of -D to the lines, but not to --webui-port", () => {
   const near = (webuiPort: number) => ({ host: "near.example", webuiPort });
-  const rest = { port: 8085, isPortGiven: true };
+  const rest = { port: 8085, isPortGiven: true } as const;
   assert.deepEqual(addresses({}, { rest }), [near(8085)]);
   assert.deepEqual(addresses({ webuiPort: 8082 }, { rest }), [near(8082)]);
   assert.deepEqual(addresses({ host: "far.example" }, { rest }), [

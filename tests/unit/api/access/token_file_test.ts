@@ -54,12 +54,12 @@ Deno.test("readTokens() says what is wrong with a file, without its content", as
 Deno.test("readStatusToken() needs the file, and sends an operator's token, only if reading is protected", async () => {
   await using directory = await TestDirectory.create();
   const tokenFile = directory.path("tokens");
-  assert.equal(await readStatusToken({ tokenFile }), undefined);
+  assert.equal(await readStatusToken({ tokenFile, isReadProtected: false }), undefined);
   await assert.rejects(readStatusToken({ tokenFile, isReadProtected: true }), {
     name: "TokenError",
     message: /no such file/,
   });
   await Deno.writeTextFile(tokenFile, TOKEN, { mode: 0o600 });
-  assert.equal(await readStatusToken({ tokenFile }), undefined);
+  assert.equal(await readStatusToken({ tokenFile, isReadProtected: false }), undefined);
   assert.equal(await readStatusToken({ tokenFile, isReadProtected: true }), TOKEN);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ConfigError, formatProblem, type Place } from "../../../../src/config/config_error.ts";
-import { type LoadedConfiguration } from "../../../../src/config/read_configuration.ts";
+import type { LoadedConfiguration } from "../../../../src/config/read_configuration.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 import {
   checkLease,
@@ -10,14 +10,14 @@ import {
   summarizeLease,
 } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { leaseBudget } from "../../../../src/election/lease.ts";
-import { load } from "../../config/conf_dir.ts";
+import { load as loadText } from "../../config/conf_dir.ts";
 
 const SESSION_TIMEOUT = "high-availability.zookeeper.client.session-timeout";
 const FILE = "conf/flink-conf.yaml";
 
 /** Loads a configuration with these lines, which start at line 5 of the file. */
 async function load(...lines: string[]): Promise<LoadedConfiguration> {
-  return await load(`high-availability: zookeeper
+  return await loadText(`high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181
 high-availability.cluster-id: /cluster_one
 high-availability.storageDir: /state
@@ -143,7 +143,7 @@ Deno.test("checkLease() reports the origin of a value that is not from the file"
 
 for (const mode of ["NONE", "my/ha.js"]) {
   Deno.test(`checkLease() reports nothing in mode ${mode}`, async () => {
-    const loaded = await load(`high-availability: ${mode}
+    const loaded = await loadText(`high-availability: ${mode}
 ${SESSION_TIMEOUT}: 1 s
 masterd.zookeeper.tick-time: 10 s
 masterd.jobmanager.stop-grace: 60 s
@@ -183,7 +183,7 @@ Deno.test("summarizeLease() returns the length of the lease, and nothing without
     heldMs: 7100,
     longestStopGraceMs: 5916,
   });
-  assert.equal(summarizeLease(await load("high-availability: NONE\n")), undefined);
+  assert.equal(summarizeLease(await loadText("high-availability: NONE\n")), undefined);
 });
 
 Deno.test("summarizeLease() uses the session timeout that the servers grant", async () => {

@@ -42,7 +42,9 @@ Deno.test("LeaderState allows leadership if required entries were never written"
 
 for (const [required, kind] of [[[], "recovered"], [["a"], "refused"]] as const) {
   Deno.test(`LeaderState with unreachable storage is ${kind} with ${required.length} required`, async () => {
-    const { state, store } = fakeLeaderState({ configuration: { required, recoverTimeoutMs: 20 } });
+    const { state, store } = fakeLeaderState({
+      configuration: { required: [...required], recoverTimeoutMs: 20 },
+    });
     store.recover = async ({ signal }) => {
       await aborted(signal);
       throw signal.reason;
