@@ -33,3 +33,10 @@ Deno.test("secretFileWarning() considers the mode of the file and of its directo
   await Deno.chmod(path, 0o660);
   assert.match((await secretFileWarning(path))!, /its group can change/);
 });
+
+Deno.test("readSecretFile() reads UTF-16, as PowerShell writes it", async () => {
+  await using directory = await TestDirectory.create();
+  const bytes = Uint8Array.of(0xff, 0xfe, 0xe9, 0, 13, 0, 10, 0);
+  await Deno.writeFile(directory.path("secret"), bytes, { mode: 0o600 });
+  assert.equal(await readSecretFile(directory.path("secret")), "é");
+});

@@ -1,23 +1,10 @@
 import assert from "node:assert/strict";
-import { dirname } from "node:path";
-import { ConfigError, formatProblem } from "../../../src/config/config_error.ts";
-import {
-  loadConfiguration,
-  type LoadedConfiguration,
-} from "../../../src/config/read_configuration.ts";
-import { withConfDir } from "./conf_dir.ts";
-
-async function load(text: string, dynamicProperties: string[] = []): Promise<LoadedConfiguration> {
-  const loaded: LoadedConfiguration[] = [];
-  await withConfDir({ "flink-conf.yaml": text }, async (confDir) => {
-    const source = { confDir, homeDir: dirname(confDir), environment: {}, dynamicProperties };
-    loaded.push(await loadConfiguration(source));
-  });
-  return loaded[0]!;
-}
+import { formatProblem } from "../../../src/config/config_error.ts";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { load, problemsOf } from "./conf_dir.ts";
 
 async function commandsOf(text: string, dynamicProperties: string[] = []) {
-  const { configuration: { jobmanager, taskmanager } } = await load(text, dynamicProperties);
+  const { configuration: { jobmanager, taskmanager } } = await load(text, { dynamicProperties });
   return { jobmanager: jobmanager.command, taskmanager: taskmanager.command };
 }
 
@@ -39,6 +26,10 @@ Deno.test("loadConfiguration() has defaults for all other settings of a command"
       readyTimeoutMs: 60_000,
       health: { intervalMs: 5000, timeoutMs: 5000, failures: 3 },
       stopGraceMs: 15_000,
+      stopTimeoutMs: 90_000,
+      stopSignal: "SIGTERM",
+      beforeStart: undefined,
+      afterStop: undefined,
       logMaxBytes: 64 * 1024 * 1024,
       restart: { initialDelayMs: 1000, maxDelayMs: 30_000, attempts: 3, stableAfterMs: 60_000 },
       coolDownMs: 60_000,
@@ -48,7 +39,9 @@ Deno.test("loadConfiguration() has defaults for all other settings of a command"
     taskmanager: {
       argv: ["b"],
       onLeaderChange: "restart",
-      stopGraceMs: 10_000,
+      stopGraceMs: 90_000,
+      stopTimeoutMs: 90_000,
+      stopSignal: "SIGTERM",
       logMaxBytes: 64 * 1024 * 1024,
       restart: {
         initialDelayMs: 1000,
@@ -97,6 +90,10 @@ Deno.test("loadConfiguration() reads every key of a command", async () => {
     readyTimeoutMs: 2000,
     health: { intervalMs: 3000, timeoutMs: 4000, failures: 5 },
     stopGraceMs: 0,
+    stopTimeoutMs: 0,
+    stopSignal: "SIGTERM",
+    beforeStart: undefined,
+    afterStop: undefined,
     logMaxBytes: 1024 * 1024,
     restart: { initialDelayMs: 7000, maxDelayMs: 8000, attempts: 9, stableAfterMs: 10_000 },
     coolDownMs: 11_000,
@@ -107,6 +104,8 @@ Deno.test("loadConfiguration() reads every key of a command", async () => {
     argv: ["python3", "worker.py"],
     onLeaderChange: "signal",
     stopGraceMs: 12_000,
+    stopTimeoutMs: 12_000,
+    stopSignal: "SIGTERM",
     logMaxBytes: 1024 * 1024,
     restart: {
       initialDelayMs: 13_000,
@@ -205,9 +204,7 @@ const REFUSED: [setting: string, says: string][] = [
 for (const [setting, says] of REFUSED) {
   Deno.test(`loadConfiguration() refuses ${setting}`, async () => {
     const [key] = setting.split(":", 1);
-    const error = await load(`# c\n${setting}\n`).then(() => undefined, (error) => error);
-    assert.ok(error instanceof ConfigError, "no ConfigError was thrown");
-    const [problem, ...others] = error.problems.map(formatProblem);
+    const [problem, ...others] = await problemsOf(load(`# c\n${setting}\n`));
     assert.ok(problem?.startsWith(`conf/flink-conf.yaml:2: ${key}: ${says}`), problem);
     assert.deepEqual(others, []);
   });
@@ -243,7 +240,8 @@ Deno.test("loadConfiguration() warns about probe intervals without a probe", asy
 
 Deno.test("loadConfiguration() warns about a grace period longer than the daemon's own shutdown timeout", async () => {
   const text = "masterd.taskmanager.command: a\nmasterd.taskmanager.stop-grace: 30 s\n";
-  assert.deepEqual(await warningsOf(text), [
+  assert.deepEqual(await warningsOf(text), []);
+  assert.deepEqual(await warningsOf(`${text}cluster.services.shutdown-timeout: 30 s\n`), [
     "conf/flink-conf.yaml:2: masterd.taskmanager.stop-grace: 30000 ms are not shorter than " +
     "cluster.services.shutdown-timeout, 30000 ms, after which the command is killed; " +
     "write less, or a longer timeout",

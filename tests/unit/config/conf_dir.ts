@@ -5,7 +5,7 @@ import {
   loadConfiguration,
   type LoadedConfiguration,
 } from "../../../src/config/read_configuration.ts";
-import { type ConfigurationSource } from "../../../src/config/sources.ts";
+import type { ConfigurationSource } from "../../../src/config/sources.ts";
 import { TestDirectory } from "../os/test_directory.ts";
 
 /** Runs the test with a temporary configuration directory `conf` that contains these files. */
@@ -23,20 +23,23 @@ export async function withConfDir<T>(
   return await test(confDir);
 }
 
-type Given = Partial<Omit<ConfigurationSource, "confDir" | "homeDir">>;
+type Given = Partial<ConfigurationSource>;
 
-export function loadFrom(confDir: string, given: Given = {}): Promise<LoadedConfiguration> {
-  const homeDir = dirname(confDir);
-  return loadConfiguration({ confDir, homeDir, environment: {}, dynamicProperties: [], ...given });
+export function sourceIn(confDir: string, given: Given = {}): ConfigurationSource {
+  return { confDir, homeDir: dirname(confDir), environment: {}, dynamicProperties: [], ...given };
 }
 
-/** Loads the text of a flink-conf.yaml. */
-export function load(text: string, given: Given = {}): Promise<LoadedConfiguration> {
-  return withConfDir({ "flink-conf.yaml": text }, (confDir) => loadFrom(confDir, given));
+/** Loads this text as flink-conf.yaml. */
+export function load(text: string, given?: Given): Promise<LoadedConfiguration> {
+  const files = { "flink-conf.yaml": text };
+  return withConfDir(files, (confDir) => loadConfiguration(sourceIn(confDir, given)));
 }
 
-export async function problemsOf(text: string, given: Given = {}): Promise<string[]> {
-  const error = await load(text, given).then(() => undefined, (error) => error);
+/** Returns the formatted problems with which loading fails. */
+export async function problemsOf(loading: Promise<unknown>): Promise<string[]> {
+  const error = await loading.then(() => undefined, (error) => error);
   assert.ok(error instanceof ConfigError, "no ConfigError was thrown");
   return error.problems.map(formatProblem);
 }
+
+export const warningsOf = ({ warnings }: LoadedConfiguration) => warnings.map(formatProblem);

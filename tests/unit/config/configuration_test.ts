@@ -6,7 +6,7 @@ import {
   type LoadedConfiguration,
   readConfiguration,
 } from "../../../src/config/read_configuration.ts";
-import { load, loadFrom, withConfDir } from "./conf_dir.ts";
+import { load, problemsOf, sourceIn, warningsOf, withConfDir } from "./conf_dir.ts";
 
 const EXAMPLE = `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181
@@ -15,13 +15,6 @@ high-availability.cluster-id: /cluster_one
 high-availability.storageDir: hdfs:///flink/recovery
 `;
 
-async function problemsOf(load: Promise<unknown>): Promise<string[]> {
-  const error = await load.then(() => undefined, (error) => error);
-  assert.ok(error instanceof ConfigError, "no ConfigError was thrown");
-  return error.problems.map(formatProblem);
-}
-
-const warningsOf = ({ warnings }: LoadedConfiguration) => warnings.map(formatProblem);
 const settingOf = ({ settings }: LoadedConfiguration, key: string) =>
   settings.find((setting) => setting.key === key);
 
@@ -50,7 +43,7 @@ Deno.test("loadConfiguration() reads the reference example without a warning", a
 
 Deno.test("loadConfiguration() has a default for everything except ZooKeeper", async () => {
   await withConfDir({ "flink-conf.yaml": "" }, async (confDir) => {
-    const { configuration, warnings } = await loadFrom(confDir);
+    const { configuration, warnings } = await loadConfiguration(sourceIn(confDir));
     const homeDir = dirname(confDir);
     assert.deepEqual(warnings, []);
     assert.deepEqual(configuration.highAvailability.mode, { kind: "none" });
@@ -92,11 +85,11 @@ Deno.test("loadConfiguration() reads nested maps as flat keys", async () => {
 
 Deno.test("loadConfiguration() reads config.yaml only if there is no flink-conf.yaml", async () => {
   await withConfDir({ "config.yaml": "rest:\n  port: 9000\n" }, async (confDir) => {
-    const loaded = await loadFrom(confDir);
+    const loaded = await loadConfiguration(sourceIn(confDir));
     assert.equal(loaded.configuration.rest.port, 9000);
     assert.equal(settingOf(loaded, "rest.port")?.origin, "conf/config.yaml:2");
     await Deno.writeTextFile(join(confDir, "flink-conf.yaml"), "rest.port: 9001\n");
-    const both = await loadFrom(confDir);
+    const both = await loadConfiguration(sourceIn(confDir));
     assert.equal(both.configuration.rest.port, 9001);
     assert.deepEqual(warningsOf(both), [
       "conf/config.yaml: is ignored, because conf/flink-conf.yaml exists; remove one of them",
@@ -106,7 +99,7 @@ Deno.test("loadConfiguration() reads config.yaml only if there is no flink-conf.
 
 Deno.test("loadConfiguration() lists where it looked for a missing file", async () => {
   await withConfDir({}, async (confDir) => {
-    assert.deepEqual(await problemsOf(loadFrom(confDir)), [
+    assert.deepEqual(await problemsOf(loadConfiguration(sourceIn(confDir))), [
       `conf/flink-conf.yaml: no such file in ${confDir}; ` +
       "create it there, or name another directory with --config-dir",
     ]);
@@ -122,7 +115,9 @@ Deno.test("loadConfiguration() does not report an unreadable file as missing", a
   ];
   for (const conf of files) {
     await withConfDir(conf, async (confDir) => {
-      const problems = await problemsOf(loadFrom(confDir, { dynamicProperties }));
+      const problems = await problemsOf(
+        loadConfiguration(sourceIn(confDir, { dynamicProperties })),
+      );
       assert.doesNotMatch(problems.join(), /is missing|is empty/);
       assert.match(problems.at(-1)!, /^-D: rest.port: "x" is neither a port nor a range/);
     });
@@ -323,7 +318,7 @@ Deno.test("loadConfiguration() requires quorum and storageDir for ZooKeeper", as
 
 Deno.test("loadConfiguration() accepts a module as mode, without ZooKeeper's settings", async () => {
   await withConfDir({ "flink-conf.yaml": "high-availability: my/ha.js\n" }, async (confDir) => {
-    const { configuration } = await loadFrom(confDir);
+    const { configuration } = await loadConfiguration(sourceIn(confDir));
     assert.deepEqual(configuration.highAvailability.mode, {
       kind: "module",
       specifier: `file://${dirname(confDir)}/my/ha.js`,

@@ -1,14 +1,9 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { ConfigError, formatProblem } from "../../../src/config/config_error.ts";
-import {
-  loadConfiguration,
-  type LoadedConfiguration,
-} from "../../../src/config/read_configuration.ts";
+import { ConfigError } from "../../../src/config/config_error.ts";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import type { Environment } from "../../../src/config/environment.ts";
-import { load, problemsOf, withConfDir } from "./conf_dir.ts";
-
-const warningsOf = ({ warnings }: LoadedConfiguration) => warnings.map(formatProblem);
+import { load, problemsOf, warningsOf, withConfDir } from "./conf_dir.ts";
 
 Deno.test("jobmanager.web.address is an old name of rest.bind-address", async () => {
   const loaded = await load("jobmanager.web.address: 127.0.0.1\n");
@@ -66,7 +61,7 @@ Deno.test("env.hadoop.conf.dir is not checked unless storage needs it", async ()
   const setting = loaded.settings.find(({ key }) => key === "env.hadoop.conf.dir");
   assert.equal(setting?.hasEffect, false);
   assert.match(
-    (await problemsOf(`${ON_HDFS}env.hadoop.conf.dir: $HADOOP_HOME/etc/hadoop\n`)).join(),
+    (await problemsOf(load(`${ON_HDFS}env.hadoop.conf.dir: $HADOOP_HOME/etc/hadoop\n`))).join(),
     /^conf\/flink-conf.yaml:2: env.hadoop.conf.dir: "\$HADOOP_HOME\/etc\/hadoop" is taken literally/,
   );
 });
@@ -134,7 +129,7 @@ for (const key of PATHS) {
 
 Deno.test("FLINK_LOG_DIR and FLINK_PID_DIR refuse unexpanded shell variables", async () => {
   const environment = { HOME: "/home/ann", FLINK_LOG_DIR: "~/log", FLINK_PID_DIR: "%h/run" };
-  const problems = await problemsOf("", { environment });
+  const problems = await problemsOf(load("", { environment }));
   assert.deepEqual(problems.map((problem) => problem.split(": ", 2).join(" ")).toSorted(), [
     "environment FLINK_LOG_DIR env.log.dir",
     "environment FLINK_PID_DIR env.pid.dir",

@@ -21,3 +21,43 @@ export function adviceOf(read: () => unknown): string[] {
   assert.ok(advice !== undefined, `no advice: ${problem}`);
   return advice;
 }
+
+/** Registers a test for each text, with the expected result. */
+export function testResults<T>(
+  name: string,
+  read: (text: string) => T,
+  cases: [string, NoInfer<T>][],
+): void {
+  for (const [text, result] of cases) {
+    Deno.test(`${name} ${JSON.stringify(text)}`, () => assert.deepEqual(read(text), result));
+  }
+}
+
+/** Registers a test for each invalid text, with its only problem or a pattern of its problems. */
+export function testProblems(
+  name: string,
+  read: (text: string) => unknown,
+  cases: [string, string | RegExp][],
+): void {
+  for (const [text, expected] of cases) {
+    Deno.test(`${name} ${JSON.stringify(text)}`, () => {
+      const problems = problemsOf(() => read(text));
+      if (typeof expected === "string") assert.deepEqual(problems, [expected]);
+      else assert.match(problems.join(), expected);
+    });
+  }
+}
+
+/** Registers a test for each invalid text, with the suggestion, which `normalize` must return unchanged. */
+export function testAdvice(
+  name: string,
+  normalize: (text: string) => string,
+  cases: [string, string][],
+): void {
+  for (const [text, correct] of cases) {
+    Deno.test(`${name} ${correct} for ${JSON.stringify(text)}`, () => {
+      assert.deepEqual(adviceOf(() => normalize(text)), [correct]);
+      assert.equal(normalize(correct), correct);
+    });
+  }
+}

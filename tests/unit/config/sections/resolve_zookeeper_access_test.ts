@@ -1,25 +1,19 @@
 import assert from "node:assert/strict";
 import { readConfiguration } from "../../../../src/config/read_configuration.ts";
 import { checkZooKeeperAccess } from "../../../../src/diagnosis/preflight/zookeeper_access.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { sourceIn, withConfDir } from "../conf_dir.ts";
 
 const KERBEROS = [
   "security.kerberos.login.contexts=Client",
   "security.kerberos.login.keytab=/missing",
 ];
 
-async function resolve(...dynamicProperties: string[]) {
-  await using temporary = await TestDirectory.create();
-  const confDir = temporary.path();
-  await Deno.writeTextFile(`${confDir}/flink-conf.yaml`, "");
-  const loaded = await readConfiguration({
-    confDir,
-    homeDir: "/",
-    environment: {},
-    dynamicProperties,
+function resolve(...dynamicProperties: string[]) {
+  return withConfDir({ "flink-conf.yaml": "" }, async (confDir) => {
+    const loaded = await readConfiguration(sourceIn(confDir, { dynamicProperties }));
+    const problems = [...loaded.problems, ...checkZooKeeperAccess(loaded).problems];
+    return { ...loaded.configuration.zookeeper, problems: problems.map((it) => it.message).join() };
   });
-  const problems = [...loaded.problems, ...checkZooKeeperAccess(loaded).problems];
-  return { ...loaded.configuration.zookeeper, problems: problems.map((it) => it.message).join() };
 }
 
 Deno.test("Flink's keys enable an optional login, whose files may be missing", async () => {

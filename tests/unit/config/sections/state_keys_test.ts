@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
-import { dirname, join } from "node:path";
-import { ConfigError, formatProblem } from "../../../../src/config/config_error.ts";
-import {
-  loadConfiguration,
-  type LoadedConfiguration,
-} from "../../../../src/config/read_configuration.ts";
+import { join } from "node:path";
+import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
 import { parseEntryNames } from "../../../../src/config/values/entry_list.ts";
 import type { Environment } from "../../../../src/config/environment.ts";
 import { lookUpKey } from "../../../../src/config/key_lookup.ts";
 import { isEntryName } from "../../../../src/state/entry.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
-import { load as loadText, withConfDir } from "../conf_dir.ts";
+import { load, problemsOf, warningsOf } from "../conf_dir.ts";
 
 const CLUSTER = `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181
@@ -18,22 +14,6 @@ high-availability.cluster-id: /one
 `;
 const ON_DISK = `${CLUSTER}high-availability.storageDir: /state\n`;
 const ON_S3 = `${CLUSTER}high-availability.storageDir: s3://bucket/state\n`;
-
-function load(
-  text: string,
-  environment: Environment = {},
-  dynamicProperties: string[] = [],
-): Promise<LoadedConfiguration> {
-  return loadText(text, { environment, dynamicProperties });
-}
-
-const warningsOf = ({ warnings }: LoadedConfiguration) => warnings.map(formatProblem);
-
-async function problemsOf(text: string, environment: Environment = {}): Promise<string[]> {
-  const error = await load(text, environment).then(() => undefined, (error) => error);
-  assert.ok(error instanceof ConfigError, "no ConfigError was thrown");
-  return error.problems.map(formatProblem);
-}
 
 Deno.test("loadConfiguration() has defaults for all state settings", async () => {
   const loaded = await load(ON_DISK);
@@ -53,8 +33,7 @@ Deno.test("loadConfiguration() has defaults for all state settings", async () =>
 });
 
 Deno.test("loadConfiguration() reads every state key", async () => {
-  await withConfDir({
-    "flink-conf.yaml": `${ON_DISK}masterd.state:
+  const loaded = await load(`${ON_DISK}masterd.state:
   history: 1
   required: [checkpoint, "topology.v2", checkpoint]
   max-size: 1 kb
@@ -62,23 +41,18 @@ Deno.test("loadConfiguration() reads every state key", async () => {
   recover-timeout: 2 s
 masterd.storage.timeout: 5 s
 masterd.token-file: conf/token
-`,
-  }, async (confDir) => {
-    const homeDir = dirname(confDir);
-    const source = { confDir, homeDir, environment: {}, dynamicProperties: [] };
-    const loaded = await loadConfiguration(source);
-    const { state, storage, tokenFile } = loaded.configuration;
-    assert.deepEqual(warningsOf(loaded), []);
-    assert.deepEqual(state, {
-      history: 1,
-      required: ["checkpoint", "topology.v2"],
-      maxBytes: 1024,
-      collectGraceMs: 0,
-      recoverTimeoutMs: 2000,
-    });
-    assert.equal(storage.timeoutMs, 5000);
-    assert.equal(tokenFile, join(homeDir, "conf/token"));
+`);
+  const { state, storage, tokenFile } = loaded.configuration;
+  assert.deepEqual(warningsOf(loaded), []);
+  assert.deepEqual(state, {
+    history: 1,
+    required: ["checkpoint", "topology.v2"],
+    maxBytes: 1024,
+    collectGraceMs: 0,
+    recoverTimeoutMs: 2000,
   });
+  assert.equal(storage.timeoutMs, 5000);
+  assert.equal(tokenFile, join(loaded.configuration.confDir, "token"));
 });
 
 Deno.test("loadConfiguration() accepts both names of the S3 keys", async () => {
@@ -119,56 +93,65 @@ Deno.test("loadConfiguration() falls back to the environment variables of AWS an
     HADOOP_CONF_DIR: "/etc/hadoop",
     HADOOP_USER_NAME: "flink",
   };
-  const ambient = await load(ON_S3, environment);
+  const ambient = await load(ON_S3, { environment });
   assert.deepEqual(warningsOf(ambient), []);
   const { s3 } = ambient.configuration.storage;
   assert.deepEqual([s3.accessKey, s3.secretKey, s3.sessionToken], ["EA", "ES", "ET"]);
   assert.deepEqual([s3.region, s3.endpoint], ["region", "http://s3:1"]);
   const written = await load(
     `${ON_S3}s3.access-key: A\ns3.secret-key: S\ns3.region: written\n`,
-    environment,
+    { environment },
   );
   const { s3: own } = written.configuration.storage;
   assert.deepEqual([own.accessKey, own.secretKey, own.sessionToken], ["A", "S", undefined]);
   assert.equal(own.region, "written");
   const onHdfs = `${CLUSTER}high-availability.storageDir: webhdfs://node:9870/flink\n`;
-  const { hdfs } = (await load(onHdfs, environment)).configuration.storage;
+  const { hdfs } = (await load(onHdfs, { environment })).configuration.storage;
   assert.deepEqual([hdfs.confDir, hdfs.user], ["/etc/hadoop", "flink"]);
 });
 
 Deno.test("loadConfiguration() ignores variables of AWS and Hadoop without such storage", async () => {
   const environment = { AWS_ENDPOINT_URL: "no URL at all", HADOOP_USER_NAME: "flink" };
-  const { configuration, settings, warnings } = await load(ON_DISK, environment);
+  const { configuration, settings, warnings } = await load(ON_DISK, { environment });
   assert.deepEqual(warnings, []);
   assert.equal(configuration.storage.hdfs.user, undefined);
   assert.ok(settings.every(({ origin }) => !origin.includes("environment")));
 });
 
 Deno.test("loadConfiguration() shows no secret from any source", async () => {
-  const loaded = await load(`${ON_S3}s3.access-key: hunter1\n`, {}, ["s3.secret-key=hunter2"]);
+  const loaded = await load(`${ON_S3}s3.access-key: hunter1\n`, {
+    dynamicProperties: ["s3.secret-key=hunter2"],
+  });
   const ambient = await load(ON_S3, {
-    AWS_ACCESS_KEY_ID: "hunter3",
-    AWS_SECRET_ACCESS_KEY: "hunter4",
-    AWS_SESSION_TOKEN: "hunter5",
+    environment: {
+      AWS_ACCESS_KEY_ID: "hunter3",
+      AWS_SECRET_ACCESS_KEY: "hunter4",
+      AWS_SESSION_TOKEN: "hunter5",
+    },
   });
   for (const { settings, warnings } of [loaded, ambient]) {
     assert.doesNotMatch(JSON.stringify([settings, warnings]), /hunter/);
     assert.match(JSON.stringify(settings), /"s3.secret-key","value":"\*+"/);
   }
-  const problems = await problemsOf(
+  const problems = await problemsOf(load(
     `${ON_S3}s3.access-key: A\ns3.secret-key: "hunter 6"\ns3.endpoint: http://a:hunter7@b\n`,
-  );
+  ));
   assert.equal(problems.length, 2);
   assert.doesNotMatch(problems.join(), /hunter/);
 });
 
 Deno.test("loadConfiguration() refuses one half of a key pair, and requires both if none is set", async () => {
   assert.match(
-    (await problemsOf(`${ON_S3}s3.access-key: A\n`, { AWS_SECRET_ACCESS_KEY: "ES" })).join(),
+    (await problemsOf(
+      load(`${ON_S3}s3.access-key: A\n`, { environment: { AWS_SECRET_ACCESS_KEY: "ES" } }),
+    )).join(),
     /s3.secret-key: is missing, but s3.access-key/,
   );
   assert.match(warningsOf(await load(ON_S3)).join(), /AWS_ACCESS_KEY_ID/);
-  assert.deepEqual(warningsOf(await load(ON_DISK, { AWS_ACCESS_KEY_ID: "EA" })), []);
+  assert.deepEqual(
+    warningsOf(await load(ON_DISK, { environment: { AWS_ACCESS_KEY_ID: "EA" } })),
+    [],
+  );
 });
 
 Deno.test("loadConfiguration() reads name nodes, and warns about unused ones", async () => {
@@ -205,7 +188,7 @@ const REFUSED = [
 
 for (const line of REFUSED) {
   Deno.test(`loadConfiguration() refuses ${line}`, async () => {
-    const problems = await problemsOf(`${ON_DISK}${line}\n`);
+    const problems = await problemsOf(load(`${ON_DISK}${line}\n`));
     assert.equal(problems.length, 1, problems.join("\n"));
     assert.ok(problems[0]!.startsWith(`conf/flink-conf.yaml:5: ${line.split(":")[0]}: `));
   });
@@ -229,8 +212,8 @@ Deno.test("lookUpKey() suggests the right name for a misspelled S3 key", () => {
   assert.equal(lookUpKey("s3.upload.min.part.size").kind, "without effect");
 });
 
-const s3Of = async (text: string, environment?: Environment) =>
-  (await load(ON_S3 + text, environment)).configuration.storage.s3;
+const s3Of = async (text: string, environment: Environment = {}) =>
+  (await load(ON_S3 + text, { environment })).configuration.storage.s3;
 
 Deno.test("a configured profile precedes keys in the environment, and these the default file", async () => {
   await using home = await TestDirectory.create();

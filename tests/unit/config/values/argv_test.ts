@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { checkArgv, formatArgv, parseArgv } from "../../../../src/config/values/argv.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf, testResults } from "../problems.ts";
 
-const COMMANDS: [string, string[]][] = [
+testResults("parseArgv() reads", parseArgv, [
   ["java", ["java"]],
   ["  java \t -jar  app.jar ", ["java", "-jar", "app.jar"]],
   ["java -jar 'a b.jar'", ["java", "-jar", "a b.jar"]],
@@ -17,13 +17,7 @@ const COMMANDS: [string, string[]][] = [
   ['["java", "-jar", "a b.jar"]', ["java", "-jar", "a b.jar"]],
   ["[java, -Xmx1g, 'a b', 007, true, 1.50]", ["java", "-Xmx1g", "a b", "007", "true", "1.50"]],
   ["[a, '', ~]", ["a", "", ""]],
-];
-
-for (const [text, words] of COMMANDS) {
-  Deno.test(`parseArgv() reads ${text}`, () => {
-    assert.deepEqual(parseArgv(text), words);
-  });
-}
+]);
 
 const EXAMPLE = "write the program and its arguments, " +
   `for example java -jar 'a b.jar', or ["java", "-jar", "a b.jar"]`;

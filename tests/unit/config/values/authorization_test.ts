@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import {
-  type Authorization,
-  parseAuthorizations,
-} from "../../../../src/config/values/authorization.ts";
-import { problemsOf } from "../problems.ts";
+import { parseAuthorizations } from "../../../../src/config/values/authorization.ts";
+import { problemsOf, testResults } from "../problems.ts";
 
-const MAPS: [string, Authorization[]][] = [
+testResults("parseAuthorizations() reads", parseAuthorizations, [
   ["digest:user:password", [{ scheme: "digest", credential: "user:password" }]],
   ["a:1, b:2", [{ scheme: "a", credential: "1" }, { scheme: "b", credential: "2" }]],
   ["digest:'u:p,q'", [{ scheme: "digest", credential: "u:p,q" }]],
@@ -15,13 +12,7 @@ const MAPS: [string, Authorization[]][] = [
   ]],
   ["digest:'u:it''s'", [{ scheme: "digest", credential: "u:it's" }]],
   ["digest:u:it's", [{ scheme: "digest", credential: "u:it's" }]],
-];
-
-for (const [text, authorizations] of MAPS) {
-  Deno.test(`parseAuthorizations() reads ${text}`, () => {
-    assert.deepEqual(parseAuthorizations(text), authorizations);
-  });
-}
+]);
 
 for (const text of ["hunter2", ":hunter2", "digest:", "di gest:hunter2"]) {
   Deno.test(`parseAuthorizations() refuses ${text} without repeating it`, () => {

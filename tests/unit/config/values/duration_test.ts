@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parseDuration } from "../../../../src/config/values/duration.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf, testResults } from "../problems.ts";
 
-const DURATIONS: [string, number][] = [
+testResults("parseDuration() reads", parseDuration, [
   ["60000", 60_000],
   ["60 s", 60_000],
   ["60s", 60_000],
@@ -27,13 +27,7 @@ const DURATIONS: [string, number][] = [
   ["1000 micros", 1],
   ["1000000 ns", 1],
   ["2147483647", 2_147_483_647],
-];
-
-for (const [text, ms] of DURATIONS) {
-  Deno.test(`parseDuration() reads ${JSON.stringify(text)}`, () => {
-    assert.equal(parseDuration(text), ms);
-  });
-}
+]);
 
 for (const text of ["", " ", "s", "abc", "-5 s", "1.5 s", "5 s 3 ms", "0x10", "1e3"]) {
   Deno.test(`parseDuration() refuses ${JSON.stringify(text)}`, () => {

@@ -1,14 +1,13 @@
-import assert from "node:assert/strict";
 import {
   type HighAvailabilityMode,
   parseHighAvailabilityMode,
 } from "../../../../src/config/values/high_availability.ts";
-import { problemsOf } from "../problems.ts";
+import { testProblems, testResults } from "../problems.ts";
 
 const parse = (text: string) => parseHighAvailabilityMode(text, { homeDir: "/opt/masterd" });
 const module = (specifier: string): HighAvailabilityMode => ({ kind: "module", specifier });
 
-const MODES: [string, HighAvailabilityMode][] = [
+testResults("parseHighAvailabilityMode() reads", parse, [
   ["NONE", { kind: "none" }],
   ["none", { kind: "none" }],
   ["Standalone", { kind: "none" }],
@@ -21,16 +20,10 @@ const MODES: [string, HighAvailabilityMode][] = [
   ["file:///ha.js", module("file:///ha.js")],
   ["https://example.com/ha.js", module("https://example.com/ha.js")],
   ["data:text/javascript,export default 1", module("data:text/javascript,export default 1")],
-];
-
-for (const [text, mode] of MODES) {
-  Deno.test(`parseHighAvailabilityMode() reads ${JSON.stringify(text)}`, () => {
-    assert.deepEqual(parse(text), mode);
-  });
-}
+]);
 
 const ALL = "modes are NONE, ZOOKEEPER, or the path or URL of a JavaScript module";
-const REFUSED: [string, string][] = [
+testProblems("parseHighAvailabilityMode() refuses", parse, [
   ["zookeper", `"zookeper" is not a high availability mode; did you mean zookeeper? ${ALL}`],
   ["ZOOKEPER", `"ZOOKEPER" is not a high availability mode; did you mean zookeeper? ${ALL}`],
   ["kubernetes", `"kubernetes" is not a high availability mode; ${ALL}`],
@@ -39,10 +32,4 @@ const REFUSED: [string, string][] = [
     "com.example.HaFactory",
     `"com.example.HaFactory" is not a high availability mode; Java classes cannot be loaded; ${ALL}`,
   ],
-];
-
-for (const [text, message] of REFUSED) {
-  Deno.test(`parseHighAvailabilityMode() refuses ${text}`, () => {
-    assert.deepEqual(problemsOf(() => parse(text)), [message]);
-  });
-}
+]);

@@ -8,7 +8,7 @@ import {
   parsePort,
   splitHostPort,
 } from "../../../../src/config/values/host_port.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf, testAdvice, testProblems } from "../problems.ts";
 
 const ADDRESSES: [string, string, number][] = [
   ["localhost:2181", "localhost", 2181],
@@ -37,7 +37,7 @@ Deno.test("splitHostPort() omits a missing port", () => {
   assert.deepEqual(splitHostPort("h"), { host: "h" });
 });
 
-const CORRECTED: [string, string][] = [
+testAdvice("parseHostPort() suggests", (text) => formatHostPort(parseHostPort(text)), [
   ["h", "h:8081"],
   ["h:", "h:8081"],
   ["h 8081", "h:8081"],
@@ -61,14 +61,7 @@ const CORRECTED: [string, string][] = [
   ["2001:db8:0:0:0:0:0:1:9000", "[2001:db8:0:0:0:0:0:1]:9000"],
   ["1:2:3:4:5:6:7:9000", "[1:2:3:4:5:6:7:9000]:8081"],
   ["::ffff:10.0.0.1:9000", "[::ffff:10.0.0.1]:9000"],
-];
-
-for (const [text, correct] of CORRECTED) {
-  Deno.test(`parseHostPort() suggests ${correct} for ${JSON.stringify(text)}`, () => {
-    assert.deepEqual(adviceOf(() => parseHostPort(text)), [correct]);
-    assert.equal(formatHostPort(parseHostPort(correct)), correct);
-  });
-}
+]);
 
 Deno.test("parseHostPort() adds the default port to its suggestion", () => {
   assert.deepEqual(adviceOf(() => parseHostPort("::1", { defaultPort: 9000 })), ["[::1]:9000"]);
@@ -82,7 +75,7 @@ Deno.test("parseHostPorts() suggests commas, and a port for each host", () => {
   }
 });
 
-const REFUSED: [string, RegExp][] = [
+testProblems("parseHostPort() refuses", parseHostPort, [
   ["", /"" has no host; write for example localhost:8081/],
   ["h:abc", /"abc" is not a port; write a number from 0 to 65535/],
   ["h:-1", /"-1" is not a port/],
@@ -105,13 +98,7 @@ const REFUSED: [string, RegExp][] = [
   ["h'x:1", /is not a host/],
   ["höst:1", /is not a host/],
   [`${"a".repeat(254)}:1`, /has 254 characters; a host name has at most 253/],
-];
-
-for (const [text, message] of REFUSED) {
-  Deno.test(`parseHostPort() refuses ${JSON.stringify(text.slice(0, 30))}`, () => {
-    assert.match(problemsOf(() => parseHostPort(text)).join(), message);
-  });
-}
+]);
 
 Deno.test("parseHost() accepts IPv6 with and without brackets", () => {
   assert.equal(parseHost("[::1]"), "::1");
@@ -119,21 +106,14 @@ Deno.test("parseHost() accepts IPv6 with and without brackets", () => {
   assert.equal(parseHost("0.0.0.0"), "0.0.0.0");
 });
 
-const ONE_HOST: [string, string][] = [
+testAdvice("parseHost() suggests", parseHost, [
   ["h:1", "h"],
   ["http://h:1/", "h"],
   ["h1,h2", "h1"],
   ["h.example.com.", "h.example.com"],
   ["[::1]:8081", "::1"],
   ["::1:8081", "::1"],
-];
-
-for (const [text, correct] of ONE_HOST) {
-  Deno.test(`parseHost() suggests ${correct} for ${text}`, () => {
-    assert.deepEqual(adviceOf(() => parseHost(text)), [correct]);
-    assert.equal(parseHost(correct), correct);
-  });
-}
+]);
 
 Deno.test("parsePort() refuses 0 if others must know the port", () => {
   assert.equal(parsePort("0"), 0);

@@ -1,12 +1,12 @@
-import assert from "node:assert/strict";
 import { isLocalHost } from "../../../../src/config/values/locality.ts";
+import { testResults } from "../problems.ts";
 
 const MACHINE = {
   hostname: "Node1.example.com",
   addresses: ["192.168.0.5", "2001:db8:0:0::1"],
 };
 
-const HOSTS: [string, boolean][] = [
+testResults("isLocalHost() classifies", (host) => isLocalHost(host, MACHINE), [
   ["localhost", true],
   ["LOCALHOST", true],
   ["127.0.0.1", true],
@@ -22,10 +22,4 @@ const HOSTS: [string, boolean][] = [
   ["192.168.0.6", false],
   ["2001:db8::2", false],
   ["127.example.com", false],
-];
-
-for (const [host, isLocal] of HOSTS) {
-  Deno.test(`isLocalHost() returns ${isLocal} for ${host}`, () => {
-    assert.equal(isLocalHost(host, MACHINE), isLocal);
-  });
-}
+]);

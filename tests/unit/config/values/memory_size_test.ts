@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parseMemorySize } from "../../../../src/config/values/memory_size.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf, testResults } from "../problems.ts";
 
-const SIZES: [string, number][] = [
+testResults("parseMemorySize() reads", parseMemorySize, [
   ["64 mb", 64 * 1024 * 1024],
   ["64mb", 64 * 1024 * 1024],
   ["64M", 64 * 1024 * 1024],
@@ -17,11 +17,7 @@ const SIZES: [string, number][] = [
   ["3 g", 3 * 1024 ** 3],
   ["1 tb", 1024 ** 4],
   ["0", 0],
-];
-
-for (const [text, bytes] of SIZES) {
-  Deno.test(`parseMemorySize() reads ${text}`, () => assert.equal(parseMemorySize(text), bytes));
-}
+]);
 
 for (const text of ["", "mb", "-1 mb", "1.5 mb", "1e3", "0x10", "1 mb 2 kb"]) {
   Deno.test(`parseMemorySize() refuses ${JSON.stringify(text)}`, () => {

@@ -1,25 +1,19 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { resolvePath } from "../../../../src/config/values/path_value.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf, testResults } from "../problems.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
 
 const CONTEXT = { homeDir: "/opt/masterd", userHome: "/home/ann" };
 
-const PATHS: [string, string][] = [
+testResults("resolvePath() resolves", (text) => resolvePath(text, CONTEXT), [
   ["run", "/opt/masterd/run"],
   ["./run/", "/opt/masterd/run"],
   ["../run", "/opt/run"],
   ["/run/masterd/", "/run/masterd"],
   ["/srv/a~b/c~", "/srv/a~b/c~"],
   ["/srv/100%/20%20", "/srv/100%/20%20"],
-];
-
-for (const [text, path] of PATHS) {
-  Deno.test(`resolvePath() resolves ${text}`, () => {
-    assert.equal(resolvePath(text, CONTEXT), path);
-  });
-}
+]);
 
 const REFERENCES: [string, string][] = [
   ["~", "/home/ann"],

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { parseFixedPort, parsePortRange } from "../../../../src/config/values/port_range.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf, testAdvice, testProblems, testResults } from "../problems.ts";
 
 const span = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);
 
-const RANGES: [string, number[]][] = [
+testResults("parsePortRange() reads", (text) => [...parsePortRange(text).ports()], [
   ["50010", [50010]],
   ["50000-50025", span(50000, 50025)],
   [
@@ -24,15 +24,9 @@ const RANGES: [string, number[]][] = [
   ["+5", [5]],
   ["007", [7]],
   ["65535", [65535]],
-];
+]);
 
-for (const [text, ports] of RANGES) {
-  Deno.test(`parsePortRange() reads ${JSON.stringify(text)}`, () => {
-    assert.deepEqual([...parsePortRange(text).ports()], ports);
-  });
-}
-
-const CORRECTED: [string, string][] = [
+testAdvice("parsePortRange() suggests", (text) => parsePortRange(text).text, [
   [",5", "5"],
   ["5,,6", "5,6"],
   ["5;6", "5,6"],
@@ -51,16 +45,9 @@ const CORRECTED: [string, string][] = [
   ["[1-3]", "1-3"],
   ["localhost:8081", "8081"],
   ["10.0.0.1:8081-8090", "8081-8090"],
-];
+]);
 
-for (const [text, correct] of CORRECTED) {
-  Deno.test(`parsePortRange() suggests ${correct} for ${JSON.stringify(text)}`, () => {
-    assert.deepEqual(adviceOf(() => parsePortRange(text)), [correct]);
-    assert.equal(parsePortRange(correct).text, correct);
-  });
-}
-
-const REFUSED: [string, RegExp][] = [
+testProblems("parsePortRange() refuses", parsePortRange, [
   ["", /is empty/],
   ["  ", /is empty/],
   ["a", /"a" is neither a port nor a range/],
@@ -72,13 +59,7 @@ const REFUSED: [string, RegExp][] = [
   ["65536", /"65536" is out of range; ports are 0 to 65535/],
   ["70000-70001", /out of range/],
   ["0-70000", /out of range/],
-];
-
-for (const [text, message] of REFUSED) {
-  Deno.test(`parsePortRange() refuses ${JSON.stringify(text)}`, () => {
-    assert.match(problemsOf(() => parsePortRange(text)).join(), message);
-  });
-}
+]);
 
 Deno.test("parsePortRange() keeps the text and can be iterated repeatedly", () => {
   const range = parsePortRange(" 1-3 ");

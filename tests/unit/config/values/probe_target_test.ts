@@ -1,9 +1,8 @@
 import assert from "node:assert/strict";
-import type { ProbeTarget } from "../../../../src/supervisor/health/probe.ts";
 import { parseProbeTarget } from "../../../../src/config/values/probe_target.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf, testResults } from "../problems.ts";
 
-const TARGETS: [string, ProbeTarget][] = [
+testResults("parseProbeTarget() reads", parseProbeTarget, [
   ["8080", { kind: "tcp", host: "localhost", port: 8080 }],
   [" db.example:5432 ", { kind: "tcp", host: "db.example", port: 5432 }],
   ["10.0.0.1:1", { kind: "tcp", host: "10.0.0.1", port: 1 }],
@@ -12,13 +11,7 @@ const TARGETS: [string, ProbeTarget][] = [
   ["HTTPS://[::1]/ready?deep=1", { kind: "http", url: "https://[::1]/ready?deep=1" }],
   ["exec: bin/ok --quiet 'a b'", { kind: "command", argv: ["bin/ok", "--quiet", "a b"] }],
   ['exec:["bin/ok", "a b"]', { kind: "command", argv: ["bin/ok", "a b"] }],
-];
-
-for (const [text, target] of TARGETS) {
-  Deno.test(`parseProbeTarget() reads ${text}`, () => {
-    assert.deepEqual(parseProbeTarget(text), target);
-  });
-}
+]);
 
 const REFUSED = [
   "0",

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { parseQuorum } from "../../../../src/config/values/quorum.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { problemsOf, testAdvice, testProblems, testResults } from "../problems.ts";
 
-const QUORUMS: [string, string][] = [
+testResults("parseQuorum() reads", (text) => parseQuorum(text).connectString, [
   ["localhost:2181", "localhost:2181"],
   ["localhost", "localhost:2181"],
   [" localhost:2891 ", "localhost:2891"],
@@ -16,13 +16,7 @@ const QUORUMS: [string, string][] = [
   ["a:1 / chroot", "a:1/chroot"],
   ["a:1/2181", "a:1/2181"],
   ["[::1]:2181,[2001:db8::1]", "[::1]:2181,[2001:db8::1]:2181"],
-];
-
-for (const [text, connectString] of QUORUMS) {
-  Deno.test(`parseQuorum() reads ${JSON.stringify(text)}`, () => {
-    assert.equal(parseQuorum(text).connectString, connectString);
-  });
-}
+]);
 
 Deno.test("parseQuorum() refuses a very long text without a suggestion", () => {
   const start = performance.now();
@@ -37,7 +31,7 @@ Deno.test("parseQuorum() lists the servers", () => {
   ]);
 });
 
-const CORRECTED: [string, string][] = [
+testAdvice("parseQuorum() suggests", (text) => parseQuorum(text).connectString, [
   ["a:1 b:2", "a:1,b:2"],
   ["a:1;b:2", "a:1,b:2"],
   ["a:1 ; b:2;", "a:1,b:2"],
@@ -64,16 +58,9 @@ const CORRECTED: [string, string][] = [
   ["a:2181:2888:3888,b:2181:2888:3888", "a:2181,b:2181"],
   ["::1", "[::1]:2181"],
   ["::1:2182,2001:db8::1", "[::1]:2182,[2001:db8::1]:2181"],
-];
+]);
 
-for (const [text, correct] of CORRECTED) {
-  Deno.test(`parseQuorum() suggests ${correct} for ${JSON.stringify(text)}`, () => {
-    assert.deepEqual(adviceOf(() => parseQuorum(text)), [correct]);
-    assert.equal(parseQuorum(correct).connectString, correct);
-  });
-}
-
-const REFUSED: [string, RegExp][] = [
+testProblems("parseQuorum() refuses", parseQuorum, [
   ["", /"" contains no ZooKeeper server; write host:port,host:port/],
   ["  ", /contains no ZooKeeper server/],
   [",", /contains no ZooKeeper server/],
@@ -81,10 +68,4 @@ const REFUSED: [string, RegExp][] = [
   ["a:x", /is not a port/],
   ["a:0", /has port 0/],
   ["a$b", /is not a host/],
-];
-
-for (const [text, message] of REFUSED) {
-  Deno.test(`parseQuorum() refuses ${JSON.stringify(text)}`, () => {
-    assert.match(problemsOf(() => parseQuorum(text)).join(), message);
-  });
-}
+]);

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
-import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
 import { parseSavedPaths } from "../../../../src/config/values/saved_files.ts";
-import { withConfDir } from "../conf_dir.ts";
+import { load } from "../conf_dir.ts";
 
 Deno.test("parseSavedPaths() identifies a path without the installation directory", () => {
   assert.deepEqual([...parseSavedPaths("./data/, /a//b, /a/bc", { homeDir: "/opt" })], [
@@ -21,12 +20,6 @@ Deno.test("masterd.jobmanager.files rejects patterns, overlaps and the files of 
     ["log", /files of masterd/],
   ] as const;
   for (const [value, message] of cases) {
-    await withConfDir(
-      { "flink-conf.yaml": `masterd.jobmanager.files: ${value}` },
-      async (confDir) => {
-        const source = { confDir, homeDir: confDir, environment: {}, dynamicProperties: [] };
-        await assert.rejects(loadConfiguration(source), message);
-      },
-    );
+    await assert.rejects(load(`masterd.jobmanager.files: ${value}`), message);
   }
 });

@@ -3,9 +3,9 @@ import {
   checkSshOptions,
   parseSshOptions,
 } from "../../../../src/config/values/ssh_option_syntax.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf, testResults } from "../problems.ts";
 
-const TEXTS: [string, string[]][] = [
+testResults("parseSshOptions() reads", parseSshOptions, [
   ["", []],
   ["  ", []],
   ["-p 2222  -o User=*", ["-p", "2222", "-o", "User=*"]],
@@ -17,13 +17,7 @@ const TEXTS: [string, string[]][] = [
   ]],
   ["-i $HOME/key;id", ["-i", "$HOME/key;id"]],
   ["-o ''", ["-o", ""]],
-];
-
-for (const [text, words] of TEXTS) {
-  Deno.test(`parseSshOptions() reads ${JSON.stringify(text)}`, () => {
-    assert.deepEqual(parseSshOptions(text), words);
-  });
-}
+]);
 
 Deno.test("parseSshOptions() refuses an open quote and control characters", () => {
   assert.deepEqual(problemsOf(() => parseSshOptions("-i '/a b")), [

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseStorageUrl } from "../../../../src/config/values/storage_url.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf, testProblems } from "../problems.ts";
 
 const parse = (text: string) => parseStorageUrl(text, { homeDir: "/opt/masterd" });
 
@@ -72,7 +72,7 @@ Deno.test("parseStorageUrl() refuses unexpanded variables in local and remote UR
   }
 });
 
-const REFUSED: [string, RegExp][] = [
+testProblems("parseStorageUrl() refuses", parse, [
   ["", /"" is not a storage directory; write for example/],
   [":::", /":::" is neither a URL nor a path; write for example/],
   ["foo://", /unknown scheme "foo"; schemes are file, hdfs, webhdfs, swebhdfs, s3/],
@@ -87,13 +87,7 @@ const REFUSED: [string, RegExp][] = [
   ["hdfs:///x?y=z", /is not a storage URL/],
   ["s3://", /has no valid bucket/],
   ["/x\ny", /is not a storage directory/],
-];
-
-for (const [text, message] of REFUSED) {
-  Deno.test(`parseStorageUrl() refuses ${JSON.stringify(text)}`, () => {
-    assert.match(problemsOf(() => parse(text)).join(), message);
-  });
-}
+]);
 
 Deno.test("parseStorageUrl() repeats no password", () => {
   const texts = ["s3://key:SECRET@bucket/x", "s3n://key:SEC/RET@bucket/x", "hdfs://u:SECRET@nn/x"];

@@ -43,58 +43,6 @@ for (
         "line; write dataLogDir=/data/log",
     },
     {
-      line: "clientport=2182",
-      received:
-        "clientport: has no effect, because keys of zoo.cfg are case-sensitive; write clientPort",
-    },
-    {
-      line: "maxClientCnxn=5",
-      received:
-        "maxClientCnxn: has no effect, because ZooKeeper has no such key; write maxClientCnxns",
-    },
-    {
-      line: "zookeeper.snapCount=5",
-      received:
-        "zookeeper.snapCount: has no effect, because ZooKeeper has no such key; write snapCount",
-    },
-    {
-      line: "zookeeper.clientport=5",
-      received:
-        "zookeeper.clientport: has no effect, because ZooKeeper has no such key; write clientPort",
-    },
-    {
-      line: "connectionMaxTokens=5",
-      received: "connectionMaxTokens: has no effect, because ZooKeeper has no such key; " +
-        "write connection_throttle_tokens",
-    },
-    {
-      line: "ssl.keystore.location=/k",
-      received:
-        "ssl.keystore.location: has no effect, because keys of zoo.cfg are case-sensitive; " +
-        "write ssl.keyStore.location",
-    },
-    {
-      line: "Server.1=a:2888:3888",
-      received:
-        "Server.1: has no effect, because keys of zoo.cfg are case-sensitive; write server.1",
-    },
-    {
-      line: "server2=a:2888:3888",
-      received: "server2: has no effect, because ZooKeeper has no such key; write server.2",
-    },
-    {
-      line: "server 3=a:2888:3888",
-      received: "server: has no effect, because ZooKeeper has no such key; write server.3",
-    },
-    {
-      line: "server[4]=a:2888:3888",
-      received: "server[4]: has no effect, because ZooKeeper has no such key; write server.4",
-    },
-    {
-      line: "export dataDir=/data/zk",
-      received: "export: has no effect, because ZooKeeper has no such key; write dataDir",
-    },
-    {
       line: "dataDir=/data/zk;",
       received: 'dataDir: ";" is part of the value; write dataDir=/data/zk',
     },
@@ -108,6 +56,29 @@ for (
 ) {
   Deno.test(`reviewZooCfg() warns about ${line}`, () => {
     assert.deepEqual(review(`tickTime=2000\n${line}\n`), [`conf/zoo.cfg:2: ${received}`]);
+  });
+}
+
+const CASE = "keys of zoo.cfg are case-sensitive";
+const UNKNOWN = "ZooKeeper has no such key";
+const MISSPELLED: [line: string, reason: string, correct: string][] = [
+  ["clientport=2182", CASE, "clientPort"],
+  ["maxClientCnxn=5", UNKNOWN, "maxClientCnxns"],
+  ["zookeeper.snapCount=5", UNKNOWN, "snapCount"],
+  ["zookeeper.clientport=5", UNKNOWN, "clientPort"],
+  ["connectionMaxTokens=5", UNKNOWN, "connection_throttle_tokens"],
+  ["ssl.keystore.location=/k", CASE, "ssl.keyStore.location"],
+  ["Server.1=a:2888:3888", CASE, "server.1"],
+  ["server2=a:2888:3888", UNKNOWN, "server.2"],
+  ["server 3=a:2888:3888", UNKNOWN, "server.3"],
+  ["server[4]=a:2888:3888", UNKNOWN, "server.4"],
+  ["export dataDir=/data/zk", UNKNOWN, "dataDir"],
+];
+
+for (const [line, reason, correct] of MISSPELLED) {
+  Deno.test(`reviewZooCfg() suggests ${correct} for ${line}`, () => {
+    const warning = `${line.split(/[= ]/)[0]}: has no effect, because ${reason}; write ${correct}`;
+    assert.deepEqual(review(`tickTime=2000\n${line}\n`), [`conf/zoo.cfg:2: ${warning}`]);
   });
 }
 

@@ -62,121 +62,93 @@ for (const [line, host, peerPort, electionPort, completed] of SERVERS) {
   });
 }
 
+const NO_HOST =
+  'is not a host; write a name of letters, digits, ".", "-" and "_", or an IP address';
 const BAD_LINES: [string, string][] = [
-  ["server.x=h", 'server.x: "x" is not a server id; write server.N with N from 0 to 255'],
-  ["server.256=h", 'server.256: "256" is not a server id; write server.N with N from 0 to 255'],
-  ["server.01=h", 'server.01: "01" is not a server id; write server.N with N from 0 to 255'],
-  ["server.1=", 'server.1: "" has no host; write host:2888:3888'],
-  ["server.1=:1:2", 'server.1: ":1:2" has no host; write host:2888:3888'],
-  ["server.1=h:x:2", 'server.1: "x" is not a port; write a number from 1 to 65535'],
-  ["server.1=h:0:2", "server.1: port 0 is out of range; write a number from 1 to 65535"],
-  [
-    "server.1=h:1:2:king",
-    'server.1: "h:1:2:king" has the unknown role "king"; write host:2888:3888',
-  ],
+  ["server.x=h", '"x" is not a server id; write server.N with N from 0 to 255'],
+  ["server.256=h", '"256" is not a server id; write server.N with N from 0 to 255'],
+  ["server.01=h", '"01" is not a server id; write server.N with N from 0 to 255'],
+  ["server.1=", '"" has no host; write host:2888:3888'],
+  ["server.1=:1:2", '":1:2" has no host; write host:2888:3888'],
+  ["server.1=h:x:2", '"x" is not a port; write a number from 1 to 65535'],
+  ["server.1=h:0:2", "port 0 is out of range; write a number from 1 to 65535"],
+  ["server.1=h:1:2:king", '"h:1:2:king" has the unknown role "king"; write host:2888:3888'],
   [
     "server.1=h:1:2:observer:3",
-    'server.1: "h:1:2:observer:3" has more than two ports and a role; write host:2888:3888',
+    '"h:1:2:observer:3" has more than two ports and a role; write host:2888:3888',
   ],
   [
     "server.1=h:1:2 # main",
-    'server.1: "h:1:2 # main" includes a comment, which needs its own line; write h:1:2',
+    '"h:1:2 # main" includes a comment, which needs its own line; write h:1:2',
   ],
-  ["server.1=h:1:2;3;4", 'server.1: "h:1:2;3;4" has more than one ";"; write host:2888:3888'],
+  ["server.1=h:1:2;3;4", '"h:1:2;3;4" has more than one ";"; write host:2888:3888'],
   [
     "server.1=h:1:2;::1:2181",
-    'server.1: "::1:2181" is an IPv6 address without brackets; write [address]:2181',
+    '"::1:2181" is an IPv6 address without brackets; write [address]:2181',
   ],
-  ["server.1=h:1:2;h:0", "server.1: port 0 is out of range; write a number from 1 to 65535"],
-  [
-    "server.1=-oProxyCommand=x",
-    'server.1: "-oProxyCommand=x" is not a host; write a name of letters, digits, ".", "-" and ' +
-    '"_", or an IP address',
-  ],
-  [
-    "server.1=$(id):1:2",
-    'server.1: "$(id)" is not a host; write a name of letters, digits, ".", "-" and "_", ' +
-    "or an IP address",
-  ],
-  [
-    "server.1=h$x:1:2",
-    'server.1: "h$x" is not a host; write a name of letters, digits, ".", "-" and "_", ' +
-    "or an IP address",
-  ],
-  ["server.0=other", "server.0: server 0 is already on line 1; write each id once"],
-  ["clientPort=abc", 'clientPort: "abc" is not a port; write a number from 1 to 65535'],
-  ["tickTime=2 s", 'tickTime: "2 s" is not a tick time; write milliseconds, for example 2000'],
-  ["initLimit=0", 'initLimit: "0" is not a number of ticks; write for example 10'],
-  ["syncLimit=5s", 'syncLimit: "5s" is not a number of ticks; write for example 10'],
-  ["secureClientPort=x", 'secureClientPort: "x" is not a port; write a number from 1 to 65535'],
-  [
-    "clientPortAddress=[::1",
-    'clientPortAddress: "[::1" is not a host; write a name of letters, digits, ".", "-" and "_", ' +
-    "or an IP address",
-  ],
-  [
-    "dynamicConfigFile=zoo.dynamic",
-    "dynamicConfigFile: is not supported; write the servers into this file",
-  ],
+  ["server.1=h:1:2;h:0", "port 0 is out of range; write a number from 1 to 65535"],
+  ["server.1=-oProxyCommand=x", `"-oProxyCommand=x" ${NO_HOST}`],
+  ["server.1=$(id):1:2", `"$(id)" ${NO_HOST}`],
+  ["server.1=h$x:1:2", `"h$x" ${NO_HOST}`],
+  ["server.0=other", "server 0 is already on line 1; write each id once"],
+  ["clientPort=abc", '"abc" is not a port; write a number from 1 to 65535'],
+  ["tickTime=2 s", '"2 s" is not a tick time; write milliseconds, for example 2000'],
+  ["initLimit=0", '"0" is not a number of ticks; write for example 10'],
+  ["syncLimit=5s", '"5s" is not a number of ticks; write for example 10'],
+  ["secureClientPort=x", '"x" is not a port; write a number from 1 to 65535'],
+  ["clientPortAddress=[::1", `"[::1" ${NO_HOST}`],
+  ["dynamicConfigFile=zoo.dynamic", "is not supported; write the servers into this file"],
   [
     "clientPort=2181 # clients",
-    'clientPort: "2181 # clients" includes a comment, which needs its own line; ' +
+    '"2181 # clients" includes a comment, which needs its own line; ' +
     "write clientPort=2181",
   ],
-  ["server.1=h 1 2", 'server.1: "h 1 2" is not a server address; write h:1:2'],
-  ["server.1=h;1;2", 'server.1: "h;1;2" is not a server address; write h:1:2'],
-  ["server.1=h,1,2", 'server.1: "h,1,2" is not a server address; write h:1:2'],
-  ["server.1=h/1/2", 'server.1: "h/1/2" is not a server address; write h:1:2'],
-  ["server.1=h:1:2:2181", 'server.1: "h:1:2:2181" is not a server address; write h:1:2;2181'],
-  ["server.1=h：1：2", 'server.1: "h：1：2" is not a server address; write h:1:2'],
-  ["server.1=h:2888-3888", 'server.1: "h:2888-3888" is not a server address; write h:2888:3888'],
-  ['server.1="h:1:2"', 'server.1: "\\"h:1:2\\"" is not a server address; write h:1:2'],
-  ["server.1=tcp://h:1:2", 'server.1: "tcp://h:1:2" is not a server address; write h:1:2'],
+  ["server.1=h 1 2", '"h 1 2" is not a server address; write h:1:2'],
+  ["server.1=h;1;2", '"h;1;2" is not a server address; write h:1:2'],
+  ["server.1=h,1,2", '"h,1,2" is not a server address; write h:1:2'],
+  ["server.1=h/1/2", '"h/1/2" is not a server address; write h:1:2'],
+  ["server.1=h:1:2:2181", '"h:1:2:2181" is not a server address; write h:1:2;2181'],
+  ["server.1=h：1：2", '"h：1：2" is not a server address; write h:1:2'],
+  ["server.1=h:2888-3888", '"h:2888-3888" is not a server address; write h:2888:3888'],
+  ['server.1="h:1:2"', '"\\"h:1:2\\"" is not a server address; write h:1:2'],
+  ["server.1=tcp://h:1:2", '"tcp://h:1:2" is not a server address; write h:1:2'],
   [
     "server.1=fe80::1:2888:3888",
-    'server.1: "fe80::1:2888:3888" is not a server address; write [fe80::1]:2888:3888',
+    '"fe80::1:2888:3888" is not a server address; write [fe80::1]:2888:3888',
   ],
   [
     "server.1=a:1:2, b:1:2",
-    'server.1: "a:1:2, b:1:2" is more than one server; write each on its own line, for example ' +
+    '"a:1:2, b:1:2" is more than one server; write each on its own line, for example ' +
     "server.1=a:1:2",
   ],
   [
     "dataDir=~/zk",
-    'dataDir: "~/zk" would create a directory named ~, because no shell reads this file; write the ' +
+    '"~/zk" would create a directory named ~, because no shell reads this file; write the ' +
     "whole path, for example /var/lib/zookeeper",
   ],
   [
     "dataLogDir=/data/${USER}/zk",
-    'dataLogDir: "/data/${USER}/zk" would create a directory named ${USER}, because no shell reads ' +
+    '"/data/${USER}/zk" would create a directory named ${USER}, because no shell reads ' +
     "this file; write the whole path, for example /var/lib/zookeeper",
   ],
   [
     "dataDir=$(pwd)/zk",
-    'dataDir: "$(pwd)/zk" would create a directory named $(pwd), because no shell reads this file; ' +
+    '"$(pwd)/zk" would create a directory named $(pwd), because no shell reads this file; ' +
     "write the whole path, for example /var/lib/zookeeper",
   ],
-  ["dataDir=“/data”", "dataDir: “/data” includes its quotation marks; write /data"],
-  ['dataDir="/data"', 'dataDir: "/data" includes its quotation marks; write /data'],
-  [
-    "dataDir=# none",
-    'dataDir: "# none" is not an absolute path; write for example /var/lib/zookeeper',
-  ],
-  ["dataDir=", 'dataDir: "" is not an absolute path; write for example /var/lib/zookeeper'],
-  [
-    "dataLogDir=log",
-    'dataLogDir: "log" is not an absolute path; write for example /var/lib/zookeeper',
-  ],
-  [
-    "dataDir=data",
-    'dataDir: "data" is not an absolute path; write for example /var/lib/zookeeper',
-  ],
+  ["dataDir=“/data”", "“/data” includes its quotation marks; write /data"],
+  ['dataDir="/data"', '"/data" includes its quotation marks; write /data'],
+  ["dataDir=# none", '"# none" is not an absolute path; write for example /var/lib/zookeeper'],
+  ["dataDir=", '"" is not an absolute path; write for example /var/lib/zookeeper'],
+  ["dataLogDir=log", '"log" is not an absolute path; write for example /var/lib/zookeeper'],
+  ["dataDir=data", '"data" is not an absolute path; write for example /var/lib/zookeeper'],
 ];
 
 for (const [line, message] of BAD_LINES) {
   Deno.test(`parseZooCfg() refuses ${line}`, () => {
     const text = `server.0=localhost\n${line}\n`;
-    assert.deepEqual(problemsOf(() => parseZooCfg(text, FILE)), [`conf/zoo.cfg:2: ${message}`]);
+    const problem = `conf/zoo.cfg:2: ${line.split("=")[0]}: ${message}`;
+    assert.deepEqual(problemsOf(() => parseZooCfg(text, FILE)), [problem]);
   });
 }
 
