@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { formatProblem } from "../../../src/config/config_error.ts";
-import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { load, problemsOf } from "./conf_dir.ts";
 
 async function commandsOf(text: string, dynamicProperties: string[] = []) {

@@ -1,4 +1,4 @@
-import { retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { retryOnConnectionLoss } from "zookeeper";
 import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { ZooKeeperConfiguration } from "../../../config/configuration.ts";
 import { type ClusterListing, findClusters } from "../../../diagnosis/listing/find_clusters.ts";

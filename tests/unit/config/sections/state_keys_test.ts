@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
 import { parseEntryNames } from "../../../../src/config/values/entry_list.ts";
 import type { Environment } from "../../../../src/config/environment.ts";
 import { lookUpKey } from "../../../../src/config/key_lookup.ts";

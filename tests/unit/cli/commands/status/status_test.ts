@@ -3,6 +3,9 @@ import { PlainHttpServer } from "../../../../support/plain_http_server.ts";
 import { freePort } from "../../../../support/ports.ts";
 import { Installation } from "../../installation.ts";
 
+const NO_MASTER =
+  /^masterd: critical: No master is running: localhost:\d+ does not answer \(Connection refused\)$/;
+
 /** The status of a master without high availability. */
 function document(role: string, workerHosts: readonly string[]): string {
   return JSON.stringify({
@@ -43,14 +46,14 @@ Deno.test("status reports each missing daemon on a line, exit code 1", async () 
   const { code, errors } = await run(server.port);
   assert.deepEqual([code, errors], [
     1,
-    ["masterd: worker host localhost: its worker is not registered"],
+    ["masterd: warning: worker host localhost: its worker is not registered"],
   ]);
 });
 
 Deno.test("status exits with 69 if no daemon answers", async () => {
   const { code, errors } = await run(freePort());
   assert.equal(code, 69);
-  assert.match(errors[1]!, /^masterd: master localhost:\d+ does not answer: Connection refused$/);
+  assert.match(errors[0]!, NO_MASTER);
 });
 
 Deno.test("status --wait repeats until the cluster is healthy", async () => {
@@ -64,7 +67,7 @@ Deno.test("status --wait exits with 75 at its timeout, and reports what is missi
   const { code, out, errors } = await run(freePort(), "--wait", "0.01");
   assert.equal(code, 75);
   assert.match(out[1]!, /^localhost:\d+ +unreachable /);
-  assert.equal(errors[0], "masterd: no master reports that it is the leader");
+  assert.match(errors[0]!, NO_MASTER);
   assert.equal(errors.at(-1), "masterd: there are still problems after 0.01 s");
 });
 
