@@ -46,8 +46,11 @@ class Scripts implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.run("taskmanager.sh", "stop-all");
-    await this.run("jobmanager.sh", "stop-all");
+    // Every started daemon has a log.
+    if ((await this.files("log")).length > 0) {
+      await this.run("taskmanager.sh", "stop-all");
+      await this.run("jobmanager.sh", "stop-all");
+    }
     await Deno.remove(this.homeDir, { recursive: true });
   }
 }

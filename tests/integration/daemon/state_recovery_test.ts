@@ -59,7 +59,7 @@ Deno.test("a damaged optional entry is reported and does not affect the others",
   const [blob] = await cluster.blobsOf("checkpoint");
   await Deno.truncate(blob!, 3);
   const [port] = cluster.ports;
-  const master = await cluster.leader(port);
+  await cluster.leader(port);
   const { state: status } = await cluster.status(port);
   assert.deepEqual([status!.kind, status!.entries, status!.brokenCount], ["degraded", 2, 1]);
   assert.match(JSON.stringify(status!.broken), /checkpoint.*3 of 7 bytes/);
@@ -97,7 +97,7 @@ Deno.test("a leader without storage keeps leading, reports this, and recovers wh
   await using cluster = await clusterWithState();
   const bringBack = await hideStorage(cluster);
   const [port] = cluster.ports;
-  const master = await cluster.leader(port);
+  await cluster.leader(port);
   const degraded = (await cluster.status(port)).state as StateStatus;
   assert.deepEqual([degraded.kind, degraded.entries], ["degraded", null]);
   assert.match(degraded.lastError!, /storage\/cluster_one/);

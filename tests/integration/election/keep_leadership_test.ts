@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { isZkError, joinPath } from "zookeeper";
-import type { Leadership } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../unit/election/random_source.ts";
 import { deleteAll, layout, LIMIT_MS, loss, renewal, TestElection } from "./test_election.ts";

@@ -7,7 +7,7 @@ import {
   type RunOrder,
 } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { readLines } from "../../../src/base/text/lines.ts";
-import { fromFileUrl, main } from "../daemon/source_tree.ts";
+import { fromFileUrl } from "../daemon/source_tree.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { SOURCE_PROGRAM } from "../../faults/program.ts";
