@@ -36,7 +36,8 @@ export interface SupervisionOptions {
 }
 
 const RESTART = {
-  initialDelayMs: 1000,
+  // A starting JVM takes the CPU from the recovery of jobs on the same host.
+  initialDelayMs: 2000,
   maxDelayMs: 30_000,
   attempts: Infinity,
   stableAfterMs: 10_000,
