@@ -143,13 +143,13 @@ Deno.test("check-config rejects every file with which a daemon would exit", asyn
       "hdfs:/// without a Hadoop configuration",
       "high-availability.storageDir: hdfs:///flink/recovery\n",
       /Cannot use high-availability\.storageDir.*hdfs:\/\/\/flink/,
-      /:9: high-availability\.storageDir: .*hdfs:\/\/\/flink\/recovery.*HADOOP_CONF_DIR/,
+      /:8: high-availability\.storageDir: .*hdfs:\/\/\/flink\/recovery.*HADOOP_CONF_DIR/,
     ],
     [
       "a Hadoop configuration that is no XML",
       "high-availability.storageDir: hdfs:///flink/recovery\nmasterd.storage.hdfs.conf-dir: conf\n",
       /Cannot use high-availability\.storageDir.*core-site\.xml/,
-      /:9: high-availability\.storageDir: .*core-site\.xml/,
+      /:8: high-availability\.storageDir: .*core-site\.xml/,
     ],
   ];
   for (const [name, conf, exit, received] of cases) {
