@@ -232,6 +232,9 @@ rest.bind-address: localhost
 # Whether `masterd drill` is allowed to cause failovers in this cluster to measure them.
 # masterd.drill.allowed: true
 
+# With a real Apache Flink: a JobManager that does not answer HTTP for this time is killed and restarted.
+# masterd.flink.unresponsive-timeout: 30 s
+
 # --- Scripts -------------------------------------------------------------------------------------
 
 # Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and
