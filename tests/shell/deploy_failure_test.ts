@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, cp, mkdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
 import { until } from "../support/until.ts";
 import { Deployment, exists, modeOf, target } from "./deployment.ts";
+import { unrelatedProcess } from "./installation.ts";
 
 Deno.test("deploy-cluster.sh converts an existing installation to a version while its daemons run", async () => {
   await using deployment = await Deployment.create("n1");
@@ -182,12 +183,5 @@ async function runningProgram(file: string): Promise<{ pid: number } & AsyncDisp
   await rm(path);
   await cp("/usr/bin/sleep", path);
   await chmod(path, 0o755);
-  const process = new Deno.Command(path, { args: ["600"] }).spawn();
-  return {
-    pid: process.pid,
-    async [Symbol.asyncDispose]() {
-      process.kill("SIGKILL");
-      await process.status;
-    },
-  };
+  return unrelatedProcess(path);
 }

@@ -233,8 +233,8 @@ export async function sessionOf(pid: number): Promise<string> {
 }
 
 /** Starts an unrelated process. */
-export function unrelatedProcess(): { pid: number } & AsyncDisposable {
-  const process = new Deno.Command("sleep", { args: ["600"] }).spawn();
+export function unrelatedProcess(program = "sleep"): { pid: number } & AsyncDisposable {
+  const process = new Deno.Command(program, { args: ["600"] }).spawn();
   return {
     pid: process.pid,
     async [Symbol.asyncDispose]() {

@@ -11,7 +11,8 @@ import { freePort } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { EXAMPLE, Installation } from "../../unit/cli/installation.ts";
 import { MasterdHome } from "../daemon/masterd_home.ts";
-import { bound, open } from "../zookeeper/clients.ts";
+import { open } from "../zookeeper/clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
 
 const NONE = new Uint8Array();
 const LEADER = {
@@ -47,12 +48,12 @@ rest.bind-address: localhost
 
 /** Creates nodes and their missing parents. */
 async function addNodes(zk: ZooKeeper, ...paths: string[]): Promise<void> {
-  for (const path of paths) await zk.createPath(path, { signal: bound() });
+  for (const path of paths) await zk.createPath(path, { signal: testTimeout() });
 }
 
 async function addEphemeral(zk: ZooKeeper, path: string, data?: Uint8Array): Promise<void> {
   await addNodes(zk, parentPath(path));
-  await zk.create(path, data ?? NONE, { mode: "ephemeral", signal: bound() });
+  await zk.create(path, data ?? NONE, { mode: "ephemeral", signal: testTimeout() });
 }
 
 Deno.test("two installations share a ZooKeeper, and stopping one does not affect the other", async () => {
@@ -88,7 +89,7 @@ Deno.test("two installations share a ZooKeeper, and stopping one does not affect
 Deno.test("clusters lists other nodes below the root, and finds clusters below a chroot", async () => {
   await using server = await ZooKeeperServer.start();
   await using zk = await open(server.address);
-  await zk.create("/chroot", NONE, { signal: bound() });
+  await zk.create("/chroot", NONE, { signal: testTimeout() });
   assert.deepEqual(await clusters(`${server.address}/chroot`), {
     code: 0,
     out: [],
@@ -129,7 +130,7 @@ Deno.test("clusters reports nodes that it may not read, and reads them with auth
   await using owner = await open(server.address, { authentications });
   const acl = CREATOR_ACL;
   await addNodes(owner, "/flink/open/masterd/masters");
-  await owner.createPath("/flink/closed/masterd/masters", { acl, signal: bound() });
+  await owner.createPath("/flink/closed/masterd/masters", { acl, signal: testTimeout() });
   const states = (out: string[]) => out.slice(1).map((line) => line.split(/ {2,}/).slice(0, 2));
   const { code, out } = await clusters(server.address);
   assert.equal(code, 0);
@@ -147,7 +148,7 @@ Deno.test("clusters reports that a huge tree was searched only partly, and finds
     const steps = Array.from({ length: 1000 }, (_, at): TransactionStep => {
       return { kind: "create", path: `/flink/big/${start + at}`, data: NONE };
     });
-    await zk.multi(steps, { signal: bound() });
+    await zk.multi(steps, { signal: testTimeout() });
   }
   const { code, out, errors } = await clusters(server.address);
   assert.deepEqual({ code, errors }, {

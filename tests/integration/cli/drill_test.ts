@@ -6,10 +6,7 @@ const ALLOWED = "masterd.zookeeper.tick-time: 500 ms\nmasterd.drill.allowed: tru
 /** Runs `masterd drill` and returns stdout and stderr separately. */
 async function drill(cluster: StatusCluster, ...args: string[]) {
   const process = cluster.home.start("drill", ...args);
-  const { code } = await process.ends();
-  const from = (stream: string) =>
-    process.lines.filter((line) => line.from === stream).map(({ text }) => text);
-  return { code, out: from("stdout"), errors: from("stderr") };
+  return await process.output();
 }
 
 Deno.test("drill --rounds runs that many switchovers and measures the gap of each", async () => {

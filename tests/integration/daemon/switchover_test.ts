@@ -146,7 +146,9 @@ Deno.test("masterd switchover does not ask a candidate other than masterd to ste
 });
 
 Deno.test("masterd switchover to a frozen master changes nothing, exit code 75", async () => {
-  await using cluster = await Cluster.create();
+  // The session of the frozen master must outlast the start of the command.
+  const conf = "high-availability.zookeeper.client.session-timeout: 10 s\n";
+  await using cluster = await Cluster.create({ conf });
   const [first, second] = cluster.ports.map((port) => `localhost:${port}`);
   cluster.masters[1]!.signal("SIGSTOP");
   const { code, errors } = await cluster.switchover("--to", second!, "--timeout", "0.5");

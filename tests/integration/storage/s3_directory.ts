@@ -10,7 +10,7 @@ import {
   SECRET_KEY,
 } from "../../support/s3_server.ts";
 import { type RecordedLog, recordedLog } from "../../unit/election/services/fakes.ts";
-import { textOf } from "../../unit/state/storage/contents.ts";
+import { listed, textOf } from "../../unit/state/storage/contents.ts";
 
 export interface S3DirectoryOptions extends S3ServerOptions {
   timeoutMs?: number;
@@ -60,9 +60,8 @@ export class S3Directory implements AsyncDisposable {
     return textOf(this.storage.read(name, this));
   }
 
-  async list(directory: string): Promise<string[]> {
-    const blobs = await Array.fromAsync(this.storage.list(directory, this));
-    return blobs.map(({ name, length }) => `${name} ${length}`).sort();
+  list(directory: string): Promise<string[]> {
+    return listed(this.storage, directory);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -1,13 +1,9 @@
 import { type ClientOptions, connect, type ZooKeeper } from "../../../src/zookeeper/mod.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
+import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 
 /** For tests that share a server: its output is read across several tests. */
 export const shared = { sanitizeOps: false, sanitizeResources: false };
-
-/** Returns a timeout signal for all waits of a test. */
-export function bound(): AbortSignal {
-  return testTimeout();
-}
 
 /** Converts text to the data of a node. */
 export function bytes(text: string): Uint8Array {
@@ -24,5 +20,12 @@ export async function newRoot(address: string): Promise<string> {
 
 /** Opens a session, by default with a timeout of ten seconds. */
 export function open(address: string, options: ClientOptions = {}): Promise<ZooKeeper> {
-  return connect(address, { sessionTimeoutMs: 10_000, signal: bound(), ...options });
+  return connect(address, { sessionTimeoutMs: 10_000, signal: testTimeout(), ...options });
+}
+
+/** Starts a server for all tests of a file. */
+export async function sharedServer(): Promise<ZooKeeperServer> {
+  const server = await ZooKeeperServer.start();
+  Deno.test.afterAll(() => server[Symbol.asyncDispose]());
+  return server;
 }

@@ -4,7 +4,8 @@ import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
 import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
-import { bound, bytes, open } from "./clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { bytes, open } from "./clients.ts";
 
 apacheTest("a session survives the death of its server, and requests continue", async () => {
   await using ensemble = await ZooKeeperEnsemble.start();
@@ -16,7 +17,7 @@ apacheTest("a session survives the death of its server, and requests continue", 
   await zk.getData("/e", { watch: changed.resolve });
   const states = traceStates(zk);
   await leader.kill();
-  const signal = bound();
+  const signal = testTimeout();
   const stat = await retryOnConnectionLoss(() => zk.setData("/e", bytes("1"), { signal }), {
     signal,
   });

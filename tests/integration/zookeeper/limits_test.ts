@@ -1,16 +1,12 @@
 import assert from "node:assert/strict";
 import { isZkError, type TransactionStep } from "../../../src/zookeeper/mod.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
-import { bound, newRoot, open, shared } from "./clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { newRoot, open, shared, sharedServer } from "./clients.ts";
 
 const LIMIT_BYTES = 1_048_575;
 
-let server: ZooKeeperServer;
-Deno.test.beforeAll(async () => {
-  server = await ZooKeeperServer.start();
-});
-Deno.test.afterAll(() => server[Symbol.asyncDispose]());
+const server = await sharedServer();
 
 /** The maximum data of a setData request in the largest frame. */
 function roomFor(serverPath: string): number {
@@ -28,13 +24,13 @@ Deno.test(
     await using zk = await open(server.address);
     const states = traceStates(zk);
     const largest = new Uint8Array(roomFor(root)).fill(7);
-    const { dataLength } = await zk.setData(root, largest, { signal: bound() });
+    const { dataLength } = await zk.setData(root, largest, { signal: testTimeout() });
     assert.equal(dataLength, largest.length);
     await assert.rejects(
       zk.setData(root, new Uint8Array(largest.length + 1)),
       (error) => isZkError(error, "RequestTooLarge"),
     );
-    assert.deepEqual((await zk.getData(root, { signal: bound() })).data, largest);
+    assert.deepEqual((await zk.getData(root, { signal: testTimeout() })).data, largest);
     assert.deepEqual(states, ["connected"]);
   },
 );
@@ -61,18 +57,18 @@ Deno.test(
         kind: "create",
         path: `/${name}`,
       }));
-      await zk.multi(steps, { signal: bound() });
+      await zk.multi(steps, { signal: testTimeout() });
     }
-    const { children } = await zk.getChildren("/", { signal: bound() });
+    const { children } = await zk.getChildren("/", { signal: testTimeout() });
     assert.deepEqual(children.toSorted(), names.toSorted());
 
     await using small = await open(`${server.address}${root}`, { maxResponseBytes: LIMIT_BYTES });
     const { id } = small.credentials;
     await assert.rejects(
-      small.getChildren("/", { signal: bound() }),
+      small.getChildren("/", { signal: testTimeout() }),
       (error) => isZkError(error, "ResponseTooLarge"),
     );
-    assert.equal((await small.exists("/", { signal: bound() }))?.numChildren, names.length);
+    assert.equal((await small.exists("/", { signal: testTimeout() }))?.numChildren, names.length);
     assert.equal(small.credentials.id, id);
   },
 );

@@ -13,7 +13,8 @@ import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { reached } from "../../unit/zookeeper/client/session_trace.ts";
 import { failsWith } from "../../unit/zookeeper/client/frames.ts";
-import { bound, bytes, newRoot, open, shared } from "./clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { bytes, newRoot, open, shared } from "./clients.ts";
 
 let server: ZooKeeperServer;
 let extended: ZooKeeperServer;
@@ -108,7 +109,7 @@ Deno.test("a missing chroot is reported", shared, async () => {
   await using zk = await open(`${server.address}/nowhere`);
   assert.equal(await zk.exists("/"), undefined);
   await assert.rejects(zk.create("/a", bytes("1")), failsWith("NoNode"));
-  await assert.rejects(zk.createPath("/a/b", { signal: bound() }), failsWith("NoNode"));
+  await assert.rejects(zk.createPath("/a/b", { signal: testTimeout() }), failsWith("NoNode"));
 });
 
 Deno.test(
@@ -194,7 +195,7 @@ Deno.test(
     assert.deepEqual((await eve.getData("/public")).data, bytes("1"));
     proxy.cutConnections();
     await reached(bob, "suspended");
-    assert.deepEqual((await bob.getData("/private", { signal: bound() })).data, bytes("1"));
+    assert.deepEqual((await bob.getData("/private", { signal: testTimeout() })).data, bytes("1"));
     const { acl, stat } = await bob.getAcl("/private");
     assert.equal(acl[0]?.id.scheme, "digest");
     assert.match(acl[0].id.id, /^bob:/);

@@ -1,14 +1,10 @@
 import assert from "node:assert/strict";
 import { connect, isZkError, retryOnConnectionLoss } from "../../../src/zookeeper/mod.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
-import { bound, bytes, open, shared } from "./clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { bytes, open, shared, sharedServer } from "./clients.ts";
 
-let server: ZooKeeperServer;
-Deno.test.beforeAll(async () => {
-  server = await ZooKeeperServer.start();
-});
-Deno.test.afterAll(() => server[Symbol.asyncDispose]());
+const server = await sharedServer();
 
 Deno.test(
   "a frozen server is detected within two thirds of the session timeout",
@@ -26,7 +22,7 @@ Deno.test(
     assert.ok(noticedMs > 900 && noticedMs < 3000, `${noticedMs} ms`);
     await reached(zk, "connected");
     assert.equal(zk.credentials.id, id);
-    assert.equal((await zk.exists("/frozen", { signal: bound() }))?.ephemeralOwner, id);
+    assert.equal((await zk.exists("/frozen", { signal: testTimeout() }))?.ephemeralOwner, id);
   },
 );
 
@@ -42,8 +38,8 @@ Deno.test(
     await zk.getData("/kept", { watch: changed.resolve });
     await server.kill();
     await reached(zk, "suspended");
-    const reading = retryOnConnectionLoss(() => zk.getData("/kept", { signal: bound() }), {
-      signal: bound(),
+    const reading = retryOnConnectionLoss(() => zk.getData("/kept", { signal: testTimeout() }), {
+      signal: testTimeout(),
     });
     await server.restart();
     const { data, stat } = await reading;
@@ -73,6 +69,6 @@ Deno.test("a write in progress when the server dies has an unknown outcome", sha
   await server.kill();
   await write;
   await server.restart();
-  const { data } = await zk.getData("/unknown", { signal: bound() });
+  const { data } = await zk.getData("/unknown", { signal: testTimeout() });
   assert.ok(["0", "1"].includes(new TextDecoder().decode(data)));
 });

@@ -3,15 +3,11 @@ import { isZkError, type WatchEvent } from "../../../src/zookeeper/mod.ts";
 import { SilentServer } from "../../support/silent_server.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
-import { bound, bytes, newRoot, open, shared } from "./clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { bytes, newRoot, open, shared, sharedServer } from "./clients.ts";
 
-let server: ZooKeeperServer;
-Deno.test.beforeAll(async () => {
-  server = await ZooKeeperServer.start();
-});
-Deno.test.afterAll(() => server[Symbol.asyncDispose]());
+const server = await sharedServer();
 
 /** A client behind a proxy, another client without it, and a root node for both. */
 async function openBoth(options: { sessionTimeoutMs?: number } = {}) {
@@ -59,7 +55,7 @@ Deno.test("a session and its ephemeral nodes survive a lost connection", shared,
   await reached(zk, "connected");
   assert.equal(zk.credentials.id, id);
   assert.equal((await other.exists("/e"))?.ephemeralOwner, id);
-  await zk.setData("/e", bytes("y"), { signal: bound() });
+  await zk.setData("/e", bytes("y"), { signal: testTimeout() });
   assert.deepEqual(states, ["connected", "suspended", "connected"]);
 });
 
@@ -82,7 +78,7 @@ Deno.test(
     assert.equal((await gone.promise).kind, "deleted");
 
     const waiting = assert.rejects(
-      zk.getData("/", { signal: bound() }),
+      zk.getData("/", { signal: testTimeout() }),
       (error) => isZkError(error, "SessionExpired"),
     );
     await proxy.setMode("pass");
@@ -132,7 +128,7 @@ Deno.test(
     }
     // The server disconnected the owner when the wrong password arrived, and then accepted it
     // again.
-    await until(() => zk.exists("/", { signal: bound() }), (stat) => stat !== undefined);
+    await until(() => zk.exists("/", { signal: testTimeout() }), (stat) => stat !== undefined);
     assert.equal(zk.credentials.id, id);
   },
 );

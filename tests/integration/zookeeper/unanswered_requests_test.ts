@@ -1,18 +1,14 @@
 import assert from "node:assert/strict";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { failedAttempts, reached } from "../../unit/zookeeper/client/session_trace.ts";
 import type { SessionEvent, ZooKeeper } from "../../../src/zookeeper/mod.ts";
-import { bound, bytes, newRoot, open, shared } from "./clients.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { bytes, newRoot, open, shared, sharedServer } from "./clients.ts";
 
 const SESSION_TIMEOUT_MS = 2000;
 
-let server: ZooKeeperServer;
-Deno.test.beforeAll(async () => {
-  server = await ZooKeeperServer.start();
-});
-Deno.test.afterAll(() => server[Symbol.asyncDispose]());
+const server = await sharedServer();
 
 interface Owner extends AsyncDisposable {
   zk: ZooKeeper;
@@ -30,7 +26,7 @@ async function openOwner(proxy: TcpProxy): Promise<Owner> {
     closeTimeoutMs: 500,
     onEvent: (event) => events.push(event),
   });
-  await zk.create(path, bytes("x"), { mode: "ephemeral", signal: bound() });
+  await zk.create(path, bytes("x"), { mode: "ephemeral", signal: testTimeout() });
   return { zk, events, path, [Symbol.asyncDispose]: () => zk.close() };
 }
 
@@ -44,9 +40,13 @@ Deno.test(
     const { zk, path } = owner;
     await proxy.setMode("hold-replies");
     zk.reconnect(new Error("no answer came"));
-    await until(() => observer.exists(path, { signal: bound() }), (stat) => stat === undefined, {
-      limitMs: 5 * SESSION_TIMEOUT_MS,
-    });
+    await until(
+      () => observer.exists(path, { signal: testTimeout() }),
+      (stat) => stat === undefined,
+      {
+        limitMs: 5 * SESSION_TIMEOUT_MS,
+      },
+    );
     assert.equal(zk.state.kind, "suspended");
     await proxy.setMode("pass");
     await reached(zk, "expired");
@@ -67,6 +67,6 @@ Deno.test(
     server.resume();
     await reached(zk, "connected");
     assert.equal(zk.credentials.id, id);
-    assert.equal((await zk.exists(path, { signal: bound() }))?.ephemeralOwner, id);
+    assert.equal((await zk.exists(path, { signal: testTimeout() }))?.ephemeralOwner, id);
   },
 );

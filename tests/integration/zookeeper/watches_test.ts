@@ -2,15 +2,10 @@ import assert from "node:assert/strict";
 import { isZkError, type WatchEvent } from "../../../src/zookeeper/mod.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { reached } from "../../unit/zookeeper/client/session_trace.ts";
-import { bytes, newRoot, open, shared } from "./clients.ts";
+import { bytes, newRoot, open, shared, sharedServer } from "./clients.ts";
 
-let server: ZooKeeperServer;
-Deno.test.beforeAll(async () => {
-  server = await ZooKeeperServer.start();
-});
-Deno.test.afterAll(() => server[Symbol.asyncDispose]());
+const server = await sharedServer();
 
 /** A client behind a proxy and another without it, both below a chroot. */
 async function openBoth() {

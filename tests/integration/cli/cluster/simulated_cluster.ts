@@ -3,7 +3,8 @@ import { encodeLeaderInformation } from "../../../../src/election/leader_format.
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
 import { Installation } from "../../../unit/cli/installation.ts";
-import { bound, open } from "../../zookeeper/clients.ts";
+import { open } from "../../zookeeper/clients.ts";
+import { testTimeout } from "../../../support/test_timeout.ts";
 
 const CLUSTER = "/flink/cluster_one";
 const STARTED_AT = "2026-01-02T03:04:05.678Z";
@@ -144,8 +145,8 @@ export class SimulatedCluster implements AsyncDisposable {
   ): Promise<void> {
     const zk = this.#sessions["abc".indexOf(name)]!;
     const bytes = typeof data === "string" ? new TextEncoder().encode(data) : data;
-    await zk.createPath(parentPath(path), { signal: bound() });
-    await zk.create(path, bytes, { mode, signal: bound() });
+    await zk.createPath(parentPath(path), { signal: testTimeout() });
+    await zk.create(path, bytes, { mode, signal: testTimeout() });
   }
 
   /** Runs a command and replaces values that differ between runs with constants. */

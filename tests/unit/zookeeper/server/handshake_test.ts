@@ -5,20 +5,12 @@ import {
   SESSION_EXPIRED,
 } from "../../../../src/zookeeper/server/handshake.ts";
 import { ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
-import { JuteWriter } from "../../../../src/zookeeper/wire/jute_writer.ts";
-import { connectRequest } from "../../../../src/zookeeper/wire/records.ts";
+import { connectFrame } from "../../../support/raw_zookeeper.ts";
 
 function request(password: Uint8Array | null = new Uint8Array(16)): Uint8Array {
-  const writer = new JuteWriter();
-  connectRequest.write(writer, {
-    protocolVersion: 0,
-    lastZxidSeen: 5n,
-    timeoutMs: 4000,
-    sessionId: 0n,
-    password,
-    isReadOnlyAllowed: true,
-  });
-  return writer.finishPayload().slice();
+  const fields = { lastZxidSeen: 5n, timeoutMs: 4000, password, isReadOnlyAllowed: true };
+  // Without the length of the frame.
+  return connectFrame(fields).slice(4);
 }
 
 Deno.test("connectResponseFrame() answers a request of 45 bytes with 37, and one of 44 with 36", () => {

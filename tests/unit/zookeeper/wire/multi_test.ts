@@ -9,16 +9,11 @@ import {
   multiResponse,
 } from "../../../../src/zookeeper/wire/multi.ts";
 import type { Stat } from "../../../../src/zookeeper/wire/records.ts";
+import { STAT as EMPTY_NODE } from "../client/frames.ts";
 import { bytesOf, encode, hex, read } from "./bytes.ts";
 
 const STAT: Stat = {
-  czxid: 1n,
-  mzxid: 2n,
-  ctime: 3n,
-  mtime: 4n,
-  version: 5,
-  cversion: 6,
-  aversion: 7,
+  ...EMPTY_NODE,
   ephemeralOwner: 8n,
   dataLength: 9,
   numChildren: 10,
