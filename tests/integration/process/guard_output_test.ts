@@ -37,12 +37,12 @@ Deno.test("excessive output fills neither disk nor memory, and does not delay th
 
 Deno.test("a command whose output cannot be logged keeps running, and this is reported once", async () => {
   await using guard = await TestGuard.start();
-  const logFile = "/no/such/directory/log";
+  const logFile = "/dev/null/directory/log";
   await guard.run("for i in 1 2 3 4 5 6 7 8 9; do seq 10000; done; exit 7", { logFile });
   assert.equal((await guard.report("ended")).code, 7);
   await guard.ended;
   const errors = await guard.errors;
-  assert.match(errors, /No such file/);
+  assert.match(errors, /Not a directory/);
   assert.equal(errors.split("cannot write the command's output").length, 2, errors);
 });
 
