@@ -37,7 +37,7 @@ Deno.test("excessive output fills neither disk nor memory, and does not delay th
 
 Deno.test("a command whose output cannot be logged keeps running, and this is reported once", async () => {
   await using guard = await TestGuard.start();
-  const logFile = "/dev/null/directory/log";
+  const logFile = `${import.meta.filename}/below-a-file/log`;
   await guard.run("for i in 1 2 3 4 5 6 7 8 9; do seq 10000; done; exit 7", { logFile });
   assert.equal((await guard.report("ended")).code, 7);
   await guard.ended;
