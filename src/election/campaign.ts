@@ -102,11 +102,9 @@ async function lead(
   const { signal } = either;
   if (continued === undefined) {
     await waitForTakeover(zk, node, { ...options, ...latchOptions, signal });
-  } else {await waitForTurn(zk, node, {
-      ...latchOptions,
-      readNext: () => Promise.resolve(),
-      signal,
-    });}
+  } else {
+    await waitForTurn(zk, node, { ...latchOptions, readNext: () => Promise.resolve(), signal });
+  }
   const leadership = new LatchLeadership({
     publisher: { zk, layout, acl: latchOptions.acl, latchPath: node.path },
     node,

@@ -36,8 +36,11 @@ let loaded: Libc | undefined;
 export function libc(): Libc {
   if (loaded !== undefined) return loaded;
   const { symbols } = Deno.dlopen("libc.so.6", SYMBOLS);
-  const errno = Deno.UnsafePointerView.getArrayBuffer(symbols.__errno_location()!, 4);
-  return loaded = { ...symbols, errno: () => new Int32Array(errno)[0]! };
+  // Reading it must not allocate, because a garbage collection can change it.
+  const errno = new Int32Array(
+    Deno.UnsafePointerView.getArrayBuffer(symbols.__errno_location()!, 4),
+  );
+  return loaded = { ...symbols, errno: () => errno[0]! };
 }
 
 /** The last modules of a daemon are loaded at its first election. */

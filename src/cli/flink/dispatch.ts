@@ -10,7 +10,7 @@ import {
 } from "../command.ts";
 import type { CommandContext } from "../command_context.ts";
 import { COMMON, text } from "../common_options.ts";
-import { type Directories, sourceFor } from "../configuration_files.ts";
+import type { Directories } from "../configuration_files.ts";
 import { UsageError } from "../errors.ts";
 import type { OptionSpecs } from "../options.ts";
 import { featuresOf, HOST_ACCESS } from "../permissions.ts";
@@ -116,6 +116,8 @@ function dispatch(
       throw new OperationError(`masterd ${name} does not work with Flink: ${variant.refusal}.`);
     }
     const { loadFlink } = await import("../../flink/installation.ts");
+    // Every process loads this file, also the guard, which needs no configuration.
+    const { sourceFor } = await import("../configuration_files.ts");
     const flink = await loadFlink({ ...sourceFor(context), ...directories });
     context.limitTo?.(featuresOf(flink.configuration));
     const action = await (variant === "same" ? command.load() : variant());

@@ -190,7 +190,8 @@ class Guard implements AsyncDisposable {
     const { tree, logger } = this.#options;
     const { signal } = this.#killing;
     this.#afterStop = afterStop;
-    await tree.killer.setState("running");
+    // Written before the order to the command, and not awaited, because failover waits for this.
+    this.#inBackground(tree.killer.setState("running"));
     // As a part of the workload, the hook cannot continue after the deadline or the after-stop hook.
     const problem = beforeStart && await runHook("before-start", beforeStart, {
       id: tree.workload.id,
@@ -340,7 +341,7 @@ class Guard implements AsyncDisposable {
     let { left, remains } = await cleanUp();
     // Before the report, because the next command may use the same port.
     await this.#relay?.[Symbol.asyncDispose]();
-    if (left === 0) await tree.killer.setState("idle");
+    if (left === 0) this.#inBackground(tree.killer.setState("idle"));
     const { code, signal } = left === 0 ? await command.status : { code: null, signal: "SIGKILL" };
     const exit = { code: signal === null ? code : null, signal, cause, leftovers: left ?? null };
     this.#report(

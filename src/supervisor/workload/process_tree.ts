@@ -37,6 +37,8 @@ export class ProcessTree implements AsyncDisposable {
   readonly #outsiders: Set<number>;
   /** Deno waits for these. */
   readonly #spawned = new Set<number>();
+  /** Shared by the checks of the marks and the kill, so that a failover does not examine the whole host. */
+  readonly #search: ProcessSearch;
   #isDead = false;
 
   constructor(release: ReleaseCall) {
@@ -48,6 +50,7 @@ export class ProcessTree implements AsyncDisposable {
     this.killer = new WorkloadKiller({ id, cgroup }, release);
     this.workload = { id, cgroup: cgroup && createCgroup(cgroup) ? cgroup : undefined };
     this.#outsiders = new Set(listChildren());
+    this.#search = new ProcessSearch(this.workload, this.#children);
     Deno.addSignalListener("SIGCHLD", this.#onChildExit);
   }
 
@@ -91,12 +94,11 @@ export class ProcessTree implements AsyncDisposable {
     onUntracked: (reason: string | undefined) => void,
     signal: AbortSignal,
   ): Promise<void> {
-    const search = new ProcessSearch(this.workload, this.#children);
     let reported: string | undefined;
     for (let ms = MARK_CHECKS.initialMs;; ms = Math.min(2 * ms, MARK_CHECKS.maxMs)) {
       await delay(ms, { signal }).catch(() => {});
       if (signal.aborted) return;
-      const reason = await this.#markAll(search, signal).catch((error: Error) => error.message);
+      const reason = await this.#markAll(signal).catch((error: Error) => error.message);
       if (signal.aborted) return;
       if (this.workload.cgroup === undefined && reason !== reported) onUntracked(reported = reason);
     }
@@ -125,7 +127,7 @@ export class ProcessTree implements AsyncDisposable {
 
   /** Like `killProcesses()`. After it has succeeded, new children of this process are left alone. */
   async kill(signal: AbortSignal): Promise<KillResult> {
-    const result = await killProcesses(this.workload, { signal, children: this.#children });
+    const result = await killProcesses(this.workload, { signal, search: this.#search });
     this.#isDead = result.left === 0;
     return result;
   }
@@ -164,10 +166,10 @@ export class ProcessTree implements AsyncDisposable {
   }
 
   /** Returns the reason if a process could survive this one. */
-  async #markAll(search: ProcessSearch, signal: AbortSignal): Promise<string | undefined> {
+  async #markAll(signal: AbortSignal): Promise<string | undefined> {
     const mark = markOf(this.workload);
     let reason: string | undefined;
-    for (const { pid, name } of search.find().alive) {
+    for (const { pid, name } of this.#search.find().alive) {
       if (isForbidden(pid)) reason = `this user may not kill its process ${name}`;
       const limit = readLockLimit(pid);
       // Another mark is that of a `masterd run` within the command.

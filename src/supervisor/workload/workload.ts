@@ -132,10 +132,9 @@ const MIN_ROUNDS = 20;
 /** Kills all processes of a workload, retrying for about two seconds. Rejects if it cannot search for them. */
 export async function killProcesses(
   workload: Workload,
-  { signal, children }: { signal: AbortSignal; children?: () => readonly number[] },
+  { signal, search = new ProcessSearch(workload) }: { signal: AbortSignal; search?: ProcessSearch },
 ): Promise<KillResult> {
   const cgroup = cgroupOf(workload);
-  const search = new ProcessSearch(workload, children);
   const killed = new Set<number>();
   const deadline = monotonicNow() + KILL_LIMIT_MS;
   if (cgroup !== undefined) killCgroup(cgroup);
