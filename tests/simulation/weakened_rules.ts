@@ -1,6 +1,7 @@
 /** Shows that the simulation finds bugs. As a program, it searches random faults for each weakened rule. */
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
+import config from "../../deno.json" with { type: "json" };
 
 interface Weakening {
   /** In src/election. */
@@ -66,6 +67,7 @@ export async function runWeakened(
       (path) => new URL(path, original).href,
     );
     const imports = {
+      valibot: config.imports.valibot,
       zookeeper: import.meta.resolve("zookeeper"),
       [original.href]: pathToFileURL(copy),
     };

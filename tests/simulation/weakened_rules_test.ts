@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
-import { firstOrAll } from "../support/full_run.ts";
 import { runWeakened, VIOLATION, WEAKENED_RULES } from "./weakened_rules.ts";
 
-for (const [name, rule] of firstOrAll(2, Object.entries(WEAKENED_RULES))) {
+for (const [name, rule] of Object.entries(WEAKENED_RULES)) {
   Deno.test(`the simulation detects a weakened rule: ${name}`, async () => {
     const output = await runWeakened(rule, [
       "test",
