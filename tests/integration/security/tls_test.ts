@@ -4,6 +4,7 @@ import { connectTls, type TlsClientSettings } from "../../../src/net/tls/connect
 import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../../src/net/tls/files.ts";
 import { type Accepted, listen, type TlsServerSettings } from "../../../src/net/listen.ts";
+import { libc } from "../../../src/os/libc.ts";
 import {
   type Certificate,
   type CertificateOptions,
@@ -13,6 +14,9 @@ import {
 } from "../../support/certificates.ts";
 import { until } from "../../support/until.ts";
 import { TestDirectory } from "../../unit/os/test_directory.ts";
+
+// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
+libc();
 
 /** Returns what it receives. */
 function startEcho(tls?: Partial<TlsServerSettings>) {

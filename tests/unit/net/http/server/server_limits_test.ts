@@ -8,9 +8,13 @@ import {
 } from "../../../../../src/net/http/server/request_reader.ts";
 import { createLogger } from "../../../../../src/base/log/logger.ts";
 import { resetConnection } from "../../../../../src/net/tcp_reset.ts";
+import { libc } from "../../../../../src/os/libc.ts";
 import { until } from "../../../../support/until.ts";
 import { randomSource } from "../../../election/random_source.ts";
 import { writeAll } from "../../../../../src/base/bytes.ts";
+
+// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
+libc();
 
 const encode = (text: string) => new TextEncoder().encode(text);
 const LAST = "GET /last HTTP/1.1\r\nconnection: close\r\n\r\n";

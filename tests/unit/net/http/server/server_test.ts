@@ -5,6 +5,10 @@ import {
   type HttpServerOptions,
 } from "../../../../../src/net/http/server/server.ts";
 import { createLogger } from "../../../../../src/base/log/logger.ts";
+import { libc } from "../../../../../src/os/libc.ts";
+
+// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
+libc();
 
 const logger = createLogger("test", { write: () => {} });
 const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
