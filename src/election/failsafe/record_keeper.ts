@@ -1,4 +1,5 @@
 import { type Acl, ChangeListener, isFinal, isZkError, type TransactionStep } from "zookeeper";
+import { delay } from "../../base/async/delay.ts";
 import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { readCandidates } from "../candidates.ts";
@@ -26,6 +27,8 @@ export interface RecordKeeperOptions {
 /** A member without a session is removed after this time. Until then it can return and take over. */
 export const REMOVAL_DELAY_MS = 30_000;
 const RETRY_MS = 1000;
+/** ZooKeeper answers a session in order, so the requests that the start of the command waits for go first. */
+const START_DELAY_MS = 50;
 const NOBODY: Membership = { members: [], incompatible: [], known: [] };
 
 /** Keeps the record equal to the running masters: rules 1 and 2 of the proof in promises.ts. */
@@ -53,6 +56,9 @@ export class RecordKeeper {
 
   /** Runs until the signal aborts or the session ends. Never rejects. */
   async run(fence: LeadershipFence, signal: AbortSignal): Promise<void> {
+    if (this.#options.promises.terms.serial === 0) {
+      await delay(START_DELAY_MS, { signal }).catch(() => {});
+    }
     using changes = this.#changes = new ChangeListener(fence.zk);
     while (!signal.aborted && !isFinal(fence.zk.state)) {
       changes.reset();

@@ -44,6 +44,7 @@ export interface GuardOptions {
   confinement?: Confinement;
 }
 
+const GROUP_EXIT_MS = 2;
 const KILL_INTERVAL_MS = 500;
 /** A command that succeeds within this time has probably not run the program itself. */
 const QUICK_EXIT_MS = 5000;
@@ -338,6 +339,9 @@ class Guard implements AsyncDisposable {
         onSpawn: (pid) => tree.exclude(pid),
         logger,
       });
+    // The process group has just got SIGKILL. While it exits, a release can connect, and one search is then enough.
+    const { signal: closing } = this.#closing;
+    await Promise.race([command.status, delay(GROUP_EXIT_MS, { signal: closing }).catch(() => {})]);
     let { left, remains } = await cleanUp();
     // Before the report, because the next command may use the same port.
     await this.#relay?.[Symbol.asyncDispose]();

@@ -60,7 +60,8 @@ export async function closeSession(
   const progress: Progress = { wasResumed: false };
   let lastError: unknown = new Error(`No server closed the session within ${timeoutMs} ms`);
   const closeAt = async (server: Server, delayMs: number) => {
-    await sleep(delayMs, ended);
+    // Even a timer of 0 ms would delay a failover.
+    if (delayMs > 0) await sleep(delayMs, ended);
     let loginUse: LoginUse = "if-ready";
     for (let round = 0; !ended.aborted; round++) {
       let hasLoggedIn: boolean = false;
