@@ -1,4 +1,5 @@
 import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
+import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
 import type { CommandStatus, StateStatus, WorkerStatus } from "./status.ts";
 
@@ -74,6 +75,9 @@ export interface ClusterMaster {
   pid: number | null;
   version: string | null;
   startedAt: string | null;
+  /** Absent if it is 0 or unknown. */
+  priority?: number;
+  maintenance?: Maintenance;
 }
 
 /** How long leadership is guaranteed, and the length of a full lease. */

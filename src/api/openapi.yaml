@@ -549,6 +549,16 @@ components:
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
         program: { $ref: "#/components/schemas/Program" }
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
+        priority: { type: integer, description: Absent if it is 0 }
+        maintenance: { $ref: "#/components/schemas/Maintenance" }
+        isStandbyStarting: { const: true, description: The hot standby has no process yet }
+        failback:
+          type: object
+          description: This leader has a standby with a higher priority, and failback is on
+          required: [to, inMs]
+          properties:
+            to: { type: string }
+            inMs: { type: [integer, "null"], description: Null if failback is suspended }
         failsafe:
           type: object
           description: Absent unless this master leads with `masterd.failsafe`
@@ -684,6 +694,15 @@ components:
           anyOf: [{ $ref: "#/components/schemas/Leader" }, { type: "null" }]
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
+    Maintenance:
+      type: object
+      description: An operator keeps this master out of elections
+      required: [name, since, by, reason]
+      properties:
+        name: { type: string, description: "`host` or `host:port`" }
+        since: { type: string }
+        by: { type: string }
+        reason: { type: [string, "null"] }
     Program:
       type: string
       description: The file name of the program of the leader's command
@@ -821,6 +840,8 @@ components:
         url: { type: string, description: "Its page, at `masterd.rest.public-url` if that is set" }
         isSelf: { type: boolean }
         isRegistered: { type: boolean }
+        priority: { type: integer, description: Absent if it is 0 or unknown }
+        maintenance: { $ref: "#/components/schemas/Maintenance" }
         connection: { type: [string, "null"] }
         pid: { type: [integer, "null"] }
         version: { type: [string, "null"] }

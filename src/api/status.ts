@@ -1,4 +1,6 @@
 import type { FailsafeStatus } from "../election/leadership.ts";
+import type { Maintenance } from "../election/maintenance.ts";
+import type { FailbackStatus } from "../election/switchover/failback.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 
@@ -42,6 +44,12 @@ export interface NodeStatus {
   cannotLead?: string;
   /** Absent unless this node leads with masterd.failsafe. */
   failsafe?: FailsafeStatus;
+  /** Absent if it is 0. */
+  priority?: number;
+  maintenance?: Maintenance;
+  /** True while the process of a hot standby is being started or restarted; otherwise absent. */
+  isStandbyStarting?: boolean;
+  failback?: FailbackStatus;
 }
 
 /** Whether a standby could use the stored state if it became the leader. */

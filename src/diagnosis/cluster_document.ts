@@ -11,6 +11,7 @@ import { formatHostPort } from "../config/values/host_port.ts";
 import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
 import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../api/status.ts";
+import { findMaintenance } from "../election/maintenance.ts";
 import { diagnose } from "./rules/diagnosis.ts";
 import { stateName } from "./ensemble/server_state.ts";
 import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
@@ -148,6 +149,7 @@ function masterOf(
   const { queue = [] } = election;
   const place = queuePlace(master, queue);
   const status = answer.kind === "master" ? answer.status : undefined;
+  const maintenance = findMaintenance(election.maintenance, master.name);
   const isSelf = status === own;
   const isPresent = isRegistered || place !== undefined;
   const otherRole = isLeader(master, election) ? "leader" : isPresent ? "standby" : "unknown";
@@ -164,5 +166,7 @@ function masterOf(
     pid,
     version,
     startedAt,
+    ...(status?.priority ? { priority: status.priority } : {}),
+    ...(maintenance && { maintenance }),
   };
 }

@@ -3,6 +3,7 @@ import { formatHostPort } from "../config/values/host_port.ts";
 import type { HighAvailabilityMode } from "../config/values/high_availability.ts";
 import type { PastLeadership } from "../election/history.ts";
 import type { LeaderAddress, LeaderInformation } from "../election/leadership.ts";
+import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
 import type { ConfiguredMaster } from "./collect/configured_cluster.ts";
 import type { Failover } from "./collect/failovers.ts";
@@ -57,6 +58,8 @@ export interface ElectionFacts {
   /** Newest first. */
   history?: readonly PastLeadership[];
   pause?: Pause;
+  /** Absent if no host is in maintenance. */
+  maintenance?: readonly Maintenance[];
   /** What ZooKeeper does not allow the configured user to do. */
   refusals?: readonly Refusal[];
 }

@@ -14,6 +14,8 @@ import {
 import { LatchLeadership } from "./latch_leadership.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { Leadership } from "./leadership.ts";
+import { MaintenanceError, waitForEndOfMaintenance } from "./maintenance.ts";
+import type { Eligibility } from "./queue_place.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import { SwitchoverCandidate, waitForSwitchover } from "./switchover/candidate.ts";
 import { SwitchoverReader } from "./switchover/state_reader.ts";
@@ -36,6 +38,8 @@ export interface CampaignOptions {
   tolerateSuspendedConnections?: boolean;
   /** The promises that this candidate has to keep. */
   member?: FailsafeMember;
+  /** Without it, this candidate ignores priorities and maintenance. */
+  eligibility?: Eligibility;
   /** A leadership that has outlasted its latch node. The campaign wins it a new one, or ends with it. */
   continued?: Leadership;
   /** Called whenever this candidate has joined the queue. */
@@ -54,22 +58,27 @@ export interface CampaignOptions {
  * with another one
  */
 export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise<LatchLeadership> {
+  const { participant, eligibility, continued } = options;
   const latchOptions = toLatchOptions(options);
   const reader = new SwitchoverReader(zk, options);
   while (true) {
-    options.continued?.lost.throwIfAborted();
-    const node = await joinLatch(zk, options.participant, latchOptions);
+    continued?.lost.throwIfAborted();
+    if (eligibility && !continued) {
+      await waitForEndOfMaintenance(zk, { ...options, ...eligibility });
+    }
+    const node = await joinLatch(zk, participant, { ...latchOptions, rank: eligibility?.rank() });
     options.onQueued?.();
     const switchover = new SwitchoverCandidate(zk, {
       ...options,
       acl: latchOptions.acl,
       node,
       reader,
+      isContinued: continued !== undefined,
     });
     try {
       return await lead(zk, { node, switchover }, options, latchOptions);
     } catch (error) {
-      if (options.continued === undefined) options.member?.standBy();
+      if (continued === undefined) options.member?.standBy();
       await switchover[Symbol.asyncDispose]();
       using limit = new ReleaseTimeout(options.signal);
       await leaveLatch(zk, node, limit.signal).catch((failure) => {
@@ -83,7 +92,7 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
         options.logger.warn("latch node was deleted, joining the election again", {
           path: node.path,
         });
-      } else {
+      } else if (!(error instanceof MaintenanceError)) {
         throw error;
       }
     }

@@ -40,10 +40,10 @@ export class LatchNodeGoneError extends Error {
 export async function joinLatch(
   zk: ZooKeeper,
   participant: string,
-  options: LatchOptions,
+  options: LatchOptions & { rank?: number },
 ): Promise<LatchNode> {
-  const { latch, acl, signal } = options;
-  const prefix = candidatePrefix(crypto.randomUUID());
+  const { latch, acl, rank, signal } = options;
+  const prefix = candidatePrefix(crypto.randomUUID(), rank);
   const data = new TextEncoder().encode(participant);
   // A sent request cannot be cancelled. Its outcome is awaited even after the signal has aborted,
   // so that the caller can delete the node.

@@ -4,9 +4,22 @@ const MARK = "latch-";
 // digits.
 const CANDIDATE = /latch-(?:\d{10}|-\d{9,10})$/;
 
-/** The prefix of a candidate's node name, as created by Curator's protection mode. */
-export function candidatePrefix(id: string): string {
-  return `_c_${id}-${MARK}`;
+/** The rank of a master that cannot lead at the moment. Other ranks are priorities. */
+export const UNFIT = -1;
+
+/**
+ * The prefix of a candidate's node name, as created by Curator's protection mode. The rank is a part of the name,
+ * because older versions compare the data, and so that the list of children shows it.
+ */
+export function candidatePrefix(id: string, rank = 0): string {
+  const label = rank === UNFIT ? "unfit-" : rank > 0 ? `priority${rank}-` : "";
+  return `_c_${id}-${label}${MARK}`;
+}
+
+/** The rank with which a candidate has joined; 0 for older versions and other programs. */
+export function rankOf(name: string): number {
+  if (name.includes(`-unfit-${MARK}`)) return UNFIT;
+  return Number(/-priority(\d{1,9})-latch-/.exec(name)?.[1] ?? 0);
 }
 
 /**

@@ -14,6 +14,10 @@ export interface ElectionLayout {
   switchover: { request: string; ready: string };
   /** While this persistent node exists, no standby takes over. */
   pause: string;
+  /** The hosts that stay out of elections; persistent. */
+  maintenance: string;
+  /** Recent failbacks; persistent. While it has children, there is no failback. */
+  failback: string;
   /** The masters on whose promises the leader may rely; persistent. */
   failsafe: string;
   /** The last leaderships as JSON; persistent. */
@@ -38,6 +42,8 @@ export function electionLayout(namespace: string): ElectionLayout {
     masters: joinPath(own, "masters"),
     switchover: { request: joinPath(switchover, "request"), ready: joinPath(switchover, "ready") },
     pause: joinPath(own, "pause"),
+    maintenance: joinPath(own, "maintenance"),
+    failback: joinPath(own, "failback"),
     failsafe: joinPath(own, "failsafe"),
     history: joinPath(own, "history"),
     audit: joinPath(own, "audit"),

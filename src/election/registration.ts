@@ -30,7 +30,7 @@ export interface RegisteredMaster extends Pick<Registration, "participant" | "me
 export async function readRegistrations(
   zk: ZooKeeper,
   parent: string,
-  { watch, signal }: { watch: Watcher; signal: AbortSignal },
+  { watch, signal }: { watch?: Watcher; signal: AbortSignal },
 ): Promise<RegisteredMaster[]> {
   const names = await readChildren(zk, parent, { watch, signal });
   const nodes = await Promise.all(

@@ -5,7 +5,9 @@ import type { FailsafeMember, Obstacle } from "./failsafe/member.ts";
 import { type FailsafeRecord, readRecord } from "./failsafe/record.ts";
 import { type LatchNode, LatchNodeGoneError, type LatchOptions, waitForTurn } from "./latch.ts";
 import type { ElectionLayout } from "./layout.ts";
+import { findMaintenance, MaintenanceError, readMaintenance } from "./maintenance.ts";
 import { readPausedLeader } from "./pause.ts";
+import type { Eligibility } from "./queue_place.ts";
 import { readRegistrations } from "./registration.ts";
 import { notifyAt } from "./switchover/candidate.ts";
 
@@ -13,6 +15,7 @@ export interface TakeoverOptions extends LatchOptions {
   layout: ElectionLayout;
   participant: string;
   member?: FailsafeMember;
+  eligibility?: Eligibility;
   logger: Logger;
 }
 
@@ -28,7 +31,7 @@ interface Restrictions {
 
 /**
  * Waits until the node is first, and neither a pause nor failsafe mode keeps it from leading.
- * @throws {YieldError | LatchNodeGoneError}
+ * @throws {YieldError | MaintenanceError | LatchNodeGoneError}
  */
 export async function waitForTakeover(
   zk: ZooKeeper,
@@ -61,12 +64,16 @@ export async function waitForTakeover(
 
 async function readRestrictions(
   zk: ZooKeeper,
-  { layout, member, watch, signal }: TakeoverOptions & { watch?: Watcher },
+  { layout, participant, member, eligibility, watch, signal }: TakeoverOptions & {
+    watch?: Watcher;
+  },
 ): Promise<Restrictions> {
-  const [pause, failsafe] = await Promise.all([
+  const [pause, failsafe, maintenance] = await Promise.all([
     readPausedLeader(zk, layout.pause, { watch, signal }),
     member && readRecord(zk, layout.failsafe, { watch, signal }),
+    eligibility && readMaintenance(zk, { layout, watch, signal }),
   ]);
+  if (findMaintenance(maintenance, participant)) throw new MaintenanceError();
   return { pause, record: failsafe?.record };
 }
 

@@ -7,6 +7,8 @@ import { type MasterRole, masterRole } from "../diagnosis/snapshot.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { localHostTest } from "../config/local_host.ts";
+import type { Maintenance } from "../election/maintenance.ts";
+import { suspendFailback } from "../election/services/command_session.ts";
 import { planAndSwitchOver } from "../election/switchover/operation/planned_switchover.ts";
 import { switchoverText } from "../election/switchover/operation/switchover_text.ts";
 import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
@@ -19,6 +21,9 @@ export interface ClusterMonitor {
   roles(): Promise<readonly MasterRole[]>;
   /** Waits at most `waitMs` until the cluster is healthy, and returns the problems that remain. */
   problems(waitMs?: number): Promise<readonly string[]>;
+  maintenance(): Promise<readonly Maintenance[]>;
+  /** Prevents failbacks until the result is disposed of, unless ZooKeeper is unavailable. */
+  suspendFailback(): Promise<AsyncDisposable | undefined>;
   ensemble(): Promise<EnsembleState>;
   /** Moves leadership to the next standby. */
   switchOver(
@@ -59,6 +64,11 @@ export async function monitorCluster(
         });
       return obstacles.map(({ sentence }) => sentence);
     },
+    async maintenance() {
+      const { election } = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });
+      return election.maintenance ?? [];
+    },
+    suspendFailback: () => suspendFailback(configuration, signal).catch(() => undefined),
     async ensemble() {
       const zooCfg = await loadZooCfg(installation.confDir, installation);
       const servers = await surveyQuorum(zooCfg, {
@@ -104,6 +114,7 @@ async function switchOver(
       isForced,
       onPlan: ({ from, target }) =>
         output.printError(`switching over from ${from.participant} to ${target.participant}`),
+      onWait: (message) => output.printError(message),
       signal,
     });
     return { isDone: result.kind === "switched", message: switchoverText(result, timeoutMs) };

@@ -1,6 +1,7 @@
 import { delay } from "../base/async/delay.ts";
 import type { MasterRole } from "../diagnosis/snapshot.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
+import type { Maintenance } from "../election/maintenance.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { ClusterDaemons } from "./cluster_control.ts";
 import type { ClusterMonitor, EnsembleState } from "./cluster_monitor.ts";
@@ -14,6 +15,7 @@ import {
 } from "./host.ts";
 import { HostCalls } from "./host_calls.ts";
 import { checkInstallation, daemonCommand, type Operation } from "./installation.ts";
+import { isInMaintenance } from "./maintenance.ts";
 import type { HostFailure } from "./ssh.ts";
 
 /** How daemons are restarted on their hosts. */
@@ -58,6 +60,7 @@ export class RollingRestart {
   readonly #options: RollingRestartOptions;
   readonly #hostChecks: HostCalls;
   readonly #restarted: ConfiguredDaemon[] = [];
+  #maintenance: readonly Maintenance[] = [];
   /** The daemon that may be stopped. */
   #current: ConfiguredDaemon | undefined;
 
@@ -73,15 +76,17 @@ export class RollingRestart {
 
   /** Checks that the restart can be completed, and changes nothing. */
   async check(): Promise<void> {
-    const { isForced, servers } = this.#options;
+    const { isForced, servers, cluster } = this.#options;
+    this.#maintenance = await cluster.maintenance();
     if (!isForced) await this.#checkMasters();
     if (!isForced && servers !== undefined) await this.#checkServers(servers);
     await this.#checkHosts();
   }
 
   async run(): Promise<void> {
-    const { servers, output } = this.#options;
+    const { servers, cluster, output } = this.#options;
     if (servers !== undefined) await this.#restartServers(servers);
+    await using _ = await cluster.suspendFailback();
     await this.#restartMasters();
     await this.#restartWorkers();
     output.print(`Restarted: ${this.#restarted.length} daemons.`);
@@ -150,9 +155,10 @@ export class RollingRestart {
   }
 
   async #checkMasters(): Promise<void> {
-    if (this.#options.masters.length < 2) {
+    if (this.#inService(this.#options.masters).length < 2) {
+      const others = this.#options.masters.length > 1 ? " that is not in maintenance" : "";
       throw new OperationError(
-        "There is only one master, so the cluster has no leader while it restarts. Use --force to restart it.",
+        `There is only one master${others}, so the cluster has no leader while it restarts. Use --force to restart it.`,
       );
     }
     this.#rejectProblems(
@@ -177,7 +183,9 @@ export class RollingRestart {
   async #checkHosts(): Promise<void> {
     const { masters, workers, servers = [], isForced, restarter } = this.#options;
     const checks = this.#hostChecks;
-    const hosts = distinctHosts([...masters, ...workers, ...servers].map(({ host }) => host));
+    const hosts = distinctHosts(
+      this.#inService([...masters, ...workers, ...servers]).map(({ host }) => host),
+    );
     await checks.forEach(hosts, (host) => restarter.check(host));
     if (checks.exitCode === 0) return;
     checks.printSummary();
@@ -231,7 +239,7 @@ export class RollingRestart {
         },
       );
       const mayStop = roleOf(next) === "standby" ||
-        this.#options.isForced && !roles.includes("standby");
+        this.#options.isForced && !this.#inService(masters).map(roleOf).includes("standby");
       if (mayStop) {
         await this.#restartMaster(next, roleOf(next));
         remaining = remaining.filter((master) => master !== next);
@@ -284,12 +292,20 @@ export class RollingRestart {
     }
   }
 
-  /** Warns and returns true if a forced restart leaves out the daemon. */
+  #inService<Daemon extends ConfiguredDaemon>(daemons: readonly Daemon[]): Daemon[] {
+    return daemons.filter((daemon) => !isInMaintenance(daemon, this.#maintenance));
+  }
+
+  /** Says so and returns true if the daemon is in maintenance, or a forced restart leaves it out. */
   #skip(
     daemon: ConfiguredDaemon,
     { state, isAvailable }: { state?: string; isAvailable: boolean },
   ): boolean {
     const { isForced, output } = this.#options;
+    if (isInMaintenance(daemon, this.#maintenance)) {
+      output.print(`Skipped: ${daemonName(daemon)} (in maintenance).`);
+      return true;
+    }
     if (!isForced || isAvailable && !this.#hostChecks.failureOf(daemon.host)) return false;
     output.printError(`[WARN] Skipped: ${daemonName(daemon)}${state ? ` (${state})` : ""}.`);
     return true;

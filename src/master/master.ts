@@ -12,6 +12,7 @@ import type { HighAvailabilityServices, SessionSource } from "../election/servic
 import { followLeader } from "../election/services/leader_follower.ts";
 import { announce } from "../os/lifetime.ts";
 import { reportToServiceManager, type ServiceManager } from "../os/systemd/service_manager.ts";
+import { Standing, type StandingOptions } from "./standing.ts";
 import { statusLine } from "./status_line.ts";
 import { statusToken, TokenFile } from "../api/access/token_file.ts";
 import { WebClient } from "../api/client/web_client.ts";
@@ -86,6 +87,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     isReadProtected ? "read" : undefined,
   );
   const confinement = await leaderConfinement(configuration);
+  const { masters } = await reloadConfiguredCluster(configuration);
   const switchovers = openSwitchoverService(options);
   const webClient = new WebClient(
     configuration,
@@ -147,6 +149,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     observer,
     workers,
     confinement,
+    settings: () => ({ configuration, masters }),
     commandMemory: metrics.commandMemory,
   });
   logger.info("master bound", { ...address });
@@ -214,6 +217,7 @@ async function openComponents(
       onSession: recorder?.sessionOpened,
       observer: metrics,
       master: { participant: formatHostPort({ host, port: webuiPort }), peers, masterCount },
+      eligibility: master.standing,
       startedAt,
     }),
   );
@@ -245,7 +249,7 @@ async function openComponents(
   return { services, command, virtualIps, state, heartbeat };
 }
 
-interface MasterParts extends MasterOptions {
+interface MasterParts extends MasterOptions, Pick<StandingOptions, "settings"> {
   address: LeaderAddress;
   observer: MasterObserver;
   workers: WorkerRegistry;
@@ -258,6 +262,7 @@ interface MasterParts extends MasterOptions {
 class Master {
   readonly address: LeaderAddress;
   readonly role: MasterRole;
+  readonly standing: Standing;
   /** The leader that is published in ZooKeeper. */
   readonly leader = new LatestValue<LeaderInformation | undefined>(undefined);
   readonly #options: MasterParts;
@@ -270,6 +275,10 @@ class Master {
     this.#options = options;
     this.address = options.address;
     this.role = new MasterRole(() => options.observer.roleChanged?.());
+    const isFit = () =>
+      this.#hostProblem() === undefined &&
+      this.#components?.command?.state.value.kind !== "waiting";
+    this.standing = new Standing({ ...options, role: this.role, isFit });
   }
 
   get startedAt(): Date {
@@ -301,6 +310,8 @@ class Master {
       stateAccess: state?.access,
       virtualIpProblem: this.#components?.virtualIps?.problem,
       cannotLead: this.#cannotLead(),
+      standing: this.standing.status,
+      hasHotStandby: configuration.jobmanager.command?.standby === "hot",
       rejectedWorkers: workers.rejectedCount,
     });
   }
@@ -336,6 +347,7 @@ class Master {
       (signal) => observer.follow(followed, signal),
       (signal) => heartbeat?.follow(signal) ?? aborted(signal),
       (signal) => this.#watchDeadline(signal),
+      (signal) => this.standing.run(signal),
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
@@ -369,14 +381,20 @@ class Master {
   /** Why this standby could not take over, even with a connection to ZooKeeper. */
   #cannotLead(): string | undefined {
     if (this.role.name !== "standby") return undefined;
-    const { services, state, virtualIps } = this.#components ?? {};
+    const { services } = this.#components ?? {};
+    return this.standing.problem ?? this.#programProblem ?? this.#electionProblem ??
+      services?.leaseProblem ?? services?.member?.problem ?? this.#hostProblem();
+  }
+
+  /** Why the command could not run here after an election. */
+  #hostProblem(): string | undefined {
+    const { state, virtualIps } = this.#components ?? {};
     // Without required entries or files, a leader runs its command although the state is degraded.
     const { required, files } = this.#options.configuration.state;
     const needsState = (required.length > 0 || files !== undefined) && state?.access?.isNeeded;
     const { kind, problem } = state?.access?.files ?? {};
     const filesProblem = kind === "unrestorable" ? problem : undefined;
-    return this.#programProblem ?? this.#electionProblem ?? services?.leaseProblem ??
-      services?.member?.problem ??
+    return this.#programProblem ??
       virtualIps?.fatalProblem ?? filesProblem ?? (needsState ? state?.access?.problem : undefined);
   }
 

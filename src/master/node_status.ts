@@ -46,6 +46,8 @@ export interface NodeFacts {
   rejectedWorkers?: number;
   virtualIpProblem?: string;
   cannotLead?: string;
+  standing?: Pick<NodeStatus, "priority" | "maintenance" | "failback">;
+  hasHotStandby?: boolean;
 }
 
 /** The status of a master, as the HTTP API returns it. */
@@ -53,6 +55,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
   const { host, webuiPort, rpcPort, start, clusterId, connection, workers, command } = facts;
   const { commandMemory: memory, stateAccess, rejectedWorkers, virtualIpProblem } = facts;
   const failsafe = facts.role.kind === "leading" && facts.role.leadership.failsafe;
+  const isStandbyStarting = facts.hasHotStandby && facts.role.kind === "standby" &&
+    (command?.kind === "idle" || command?.kind === "waiting");
   return {
     node: {
       host,
@@ -78,6 +82,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(virtualIpProblem ? { virtualIpProblem } : {}),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
+    ...(isStandbyStarting ? { isStandbyStarting } : {}),
+    ...facts.standing,
   };
 }
 

@@ -16,6 +16,7 @@ export * from "./init/command.ts";
 export * from "./jobmanager/command.ts";
 export * from "./leader/command.ts";
 export * from "./logs/command.ts";
+export * from "./maintenance/command.ts";
 export * from "./pause/command.ts";
 export * from "./quorum_status/command.ts";
 export * from "./release/command.ts";

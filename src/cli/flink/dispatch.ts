@@ -53,6 +53,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "logs": "same",
   "history": { refusal: NO_RECORD },
   "events": { refusal: NO_RECORD },
+  "maintenance": { refusal: OWN_ELECTION },
   "pause": { refusal: OWN_ELECTION },
   "resume": { refusal: OWN_ELECTION },
   "reset-failsafe": { refusal: OWN_ELECTION },

@@ -12,7 +12,7 @@ import { DrillReport } from "../commands/drill/report.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
 import { runOperation } from "../host_operation.ts";
-import { openZooKeeper } from "../zookeeper_session.ts";
+import { openZooKeeper } from "../../election/services/command_session.ts";
 import { showStatus } from "./views.ts";
 import { counted, duration } from "../../base/text/phrases.ts";
 

@@ -1,10 +1,13 @@
 import { defineKey } from "../key.ts";
 import type { Resolved, SettingResolver } from "../setting_resolver.ts";
+import { parseDuration } from "../values/duration.ts";
 import { parseHighAvailabilityMode } from "../values/high_availability.ts";
 import { parsePortRange } from "../values/port_range.ts";
 import { parseStorageUrl } from "../values/storage_url.ts";
 import { parseZnodePath } from "../values/znode_path.ts";
 import { KEYS as ZOOKEEPER_KEYS } from "./zookeeper.ts";
+
+const parseFailbackDelay = (text: string) => parseDuration(text, { minMs: 1000 });
 
 /** The mode, and what identifies the cluster and its state. */
 export const KEYS = {
@@ -36,6 +39,10 @@ export const KEYS = {
     default: "0",
     description:
       "Ports and port ranges for connections from workers. A master uses the first free port; 0 means any free port.",
+  }),
+  failbackDelay: defineKey("high-availability.failback-delay", parseFailbackDelay, {
+    description:
+      "Time for which a standby with a higher priority must be healthy before leadership moves to it. Default: no failback.",
   }),
 };
 
@@ -69,5 +76,16 @@ export function resolveHighAvailability(
         "write high-availability: zookeeper",
     );
   }
-  return { mode, clusterId, storageDir, jobmanagerPort: resolver.get(KEYS.jobmanagerPort) };
+  const jobmanagerPort = resolver.get(KEYS.jobmanagerPort);
+  const failbackDelayMs = resolver.get(KEYS.failbackDelay);
+  if (failbackDelayMs !== undefined && mode.kind !== "zookeeper") {
+    resolver.warn(KEYS.failbackDelay, "has no effect without high-availability: zookeeper");
+  }
+  return {
+    mode,
+    clusterId,
+    storageDir,
+    jobmanagerPort,
+    ...(failbackDelayMs ? { failbackDelayMs } : {}),
+  };
 }

@@ -9,11 +9,12 @@ import { findAddresses } from "../values/loose_address.ts";
 export interface HostLine extends Login {
   readonly host: string;
   readonly port?: number;
+  readonly priority?: number;
   readonly line: number;
 }
 
 export interface HostLineOptions {
-  /** The port in corrections that errors suggest. If it is not set, hosts with a port are rejected. */
+  /** The port in corrections that errors suggest. If it is not set, hosts with a port or a priority are rejected. */
   readonly suggestedPort?: number;
   /** Throws a ConfigError if an entry conflicts with an earlier one; `written` is its host and port as written. */
   readonly check?: (line: HostLine, written: string) => void;
@@ -23,7 +24,8 @@ export interface HostLineOptions {
 
 /**
  * Parses a file with one host per line. Comments start with `#`. A network topology prefix (`/rack1/host`) is
- * ignored. `user@host` and `ssh-port=2222` set the ssh login. All invalid lines are reported together.
+ * ignored. `user@host` and `ssh-port=2222` set the ssh login, and `priority=10` the priority of a master.
+ * All invalid lines are reported together.
  */
 export function parseHostLines(
   text: string,
@@ -55,9 +57,29 @@ export function parseHostLines(
 
 function readLine(content: string, { suggestedPort }: HostLineOptions) {
   const { address: written, login } = cutLogin(content);
-  const address = splitHostPort(written);
-  if (suggestedPort !== undefined || address.port === undefined) return { written, address, login };
-  throw invalidText(written, "has a port");
+  const address = { ...splitHostPort(written), ...parsePriority(cutOptions(content).options) };
+  if (suggestedPort === undefined) {
+    if (address.port !== undefined) throw invalidText(written, "has a port");
+    if (address.priority !== undefined) {
+      throw invalidText(content, "has a priority, which only masters have");
+    }
+  }
+  return { written, address, login };
+}
+
+const PRIORITY = /^priority=/i;
+const MAX_PRIORITY = 1000;
+
+function parsePriority(options: readonly string[]): { priority?: number } {
+  const [option, second] = options.filter((option) => PRIORITY.test(option));
+  if (option === undefined) return {};
+  if (second !== undefined) throw invalidText(second, "is a second priority; remove one");
+  const digits = option.replace(PRIORITY, "");
+  if (/^\d+$/.test(digits) && Number(digits) <= MAX_PRIORITY) return { priority: Number(digits) };
+  throw invalidText(
+    option,
+    `is not a number from 0 to ${MAX_PRIORITY}; write for example priority=10`,
+  );
 }
 
 function cutLogin(content: string): { address: string; login: Login } {
@@ -66,11 +88,13 @@ function cutLogin(content: string): { address: string; login: Login } {
   if (host === "") {
     throw invalidText(content, "has no host after the rack; write for example /rack1/host1");
   }
-  return parseLogin(host, options);
+  return parseLogin(host, options.filter((option) => !PRIORITY.test(option)));
 }
 
 function cutOptions(content: string): { address: string; options: string[] } {
-  const [address = "", ...options] = content.split(/\s+(?=[\w-]+=\S*(?:\s|$))/);
+  const [address = "", ...options] = content.replace(/\b ?= ?/g, "=").split(
+    /\s+(?=[\w-]+=\S*(?:\s|$))/,
+  );
   return { address, options };
 }
 

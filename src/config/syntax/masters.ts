@@ -8,6 +8,8 @@ export interface MastersEntry extends Login {
   readonly host: string;
   /** Default: `rest.port`. */
   readonly webuiPort?: number;
+  /** Higher is preferred. Default: 0. */
+  readonly priority?: number;
   readonly line: number;
 }
 

@@ -29,7 +29,10 @@ function parseSshPort(options: readonly string[]): number | undefined {
   const ports = options.map((option) => {
     const value = /^ssh-port=(.*)$/.exec(option)?.[1];
     if (value !== undefined) return parsePort(value, { min: 1 });
-    throw invalidText(option, "is not a valid option; the only option is ssh-port=22");
+    throw invalidText(
+      option,
+      "is not a valid option; write ssh-port=22, or priority=10 for a master",
+    );
   });
   if (ports.length > 1) {
     throw invalidValue(options.join(" "), "ssh-port is given more than once");

@@ -112,17 +112,19 @@ function sinceText(iso, { nowMs, isCurrent }) {
  * @param {{ahead: number} & View} view
  */
 function renderMaster(master, { ahead, nowMs, isCurrent }) {
-  const { role, isRegistered, isSelf } = master;
-  const kind = !isCurrent ? "outdated" : isRegistered ? "registered" : "missing";
+  const { role, isRegistered, isSelf, maintenance } = master;
+  const isExpected = isRegistered || maintenance !== undefined;
+  const kind = !isCurrent ? "outdated" : isExpected ? "registered" : "missing";
   return element(
     "li",
     { key: addressText(master), class: `master ${kind}` },
     isCurrent
-      ? heading(isRegistered ? role : "warning", placeText(master, ahead), named(master), isSelf)
+      ? heading(isExpected ? role : "warning", placeText(master, ahead), named(master), isSelf)
       : heading("unknown", "Unknown", named(master), isSelf),
     factList([
       // Masters in the queue are standbys.
       ["Role", !isRegistered || role === "standby" ? null : role],
+      ["Reason", maintenance?.reason ?? null],
       ...factsOf(master, nowMs),
     ]),
   );
@@ -157,7 +159,8 @@ function named(master) {
  * @param {ClusterMaster} master
  * @param {number} ahead
  */
-function placeText({ place, isRegistered }, ahead) {
+function placeText({ place, isRegistered, maintenance }, ahead) {
+  if (maintenance !== undefined && place === null) return "In maintenance";
   if (!isRegistered) return "Missing";
   if (place === null) return "Not in the queue";
   return place <= ahead ? "Next in the queue" : `Number ${place - ahead + 1} in the queue`;
@@ -170,8 +173,9 @@ function placeText({ place, isRegistered }, ahead) {
  */
 function factsOf(master, nowMs) {
   if (master === undefined) return [];
-  const { connection, pid, version, startedAt } = master;
+  const { connection, pid, version, startedAt, priority } = master;
   return [
+    ["Priority", priority === undefined ? null : String(priority)],
     ["ZooKeeper", connection === null ? null : renderConnection(connection)],
     ["Process", pid === null ? null : String(pid)],
     ["masterd", version],

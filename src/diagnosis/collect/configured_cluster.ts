@@ -9,6 +9,7 @@ export interface ConfiguredMaster {
   linePort: number;
   /** Possible ports of its web UI; empty if only its registration contains the port. */
   ports: readonly number[];
+  priority?: number;
 }
 
 /** The masters and workers of the configuration. */
@@ -53,13 +54,18 @@ function singleMaster({ rest, jobmanager }: Configuration): ConfiguredMaster {
 
 async function electedMasters({ confDir, rest }: Configuration): Promise<ConfiguredMaster[]> {
   const entries = await loadMasters(confDir, { defaultPort: rest.port });
-  return entries.map(({ host, webuiPort }) => {
+  return entries.map(({ host, webuiPort, priority }) => {
     const linePort = webuiPort ?? rest.port;
     const range = rest.bindPort ?? (webuiPort === undefined ? rest.portRange : undefined);
     const bound = range === undefined ? [linePort] : firstPorts(range);
     // With several ports, only the registration contains the one in use.
     const ports = bound.length === 1 ? bound : [];
-    return { host, linePort, ports: ports.filter((port) => port !== 0) };
+    return {
+      host,
+      linePort,
+      ports: ports.filter((port) => port !== 0),
+      ...(priority ? { priority } : {}),
+    };
   });
 }
 

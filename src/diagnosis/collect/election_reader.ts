@@ -13,14 +13,17 @@ import { readHistory } from "../../election/history_node.ts";
 import { parseObject } from "../../base/json_document.ts";
 import { latchQueue } from "../../election/latch_order.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
+import { readMaintenance } from "../../election/maintenance.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
 import { shortText } from "../../base/text/printable.ts";
 
 /** The candidates, registrations and past leaders of an election. */
-export type Candidates = Required<
-  Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
->;
+export type Candidates =
+  & Required<
+    Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
+  >
+  & Pick<ElectionFacts, "maintenance">;
 
 /** More nodes than any cluster has; limits the reads if another program creates many nodes there. */
 const MAX_READ = 200;
@@ -65,11 +68,12 @@ export class ElectionReader implements Disposable {
     const { latch, masters, connectionInfo, history: historyPath } = this.#layout;
     const options = { watch: this.#listener.notify, signal };
     const refusals: Refusal[] = [];
-    const [latchNames, masterNames, information, history] = await Promise.all([
+    const [latchNames, masterNames, information, history, maintenance] = await Promise.all([
       this.#children(latch, refusals, options),
       this.#children(masters, refusals, options),
       this.#zk.exists(connectionInfo, options),
       permitted("read", historyPath, refusals, () => readHistory(this.#zk, historyPath, options)),
+      readMaintenance(this.#zk, { layout: this.#layout, ...options }),
     ]);
     const places = latchQueue(latchNames).candidates.slice(0, MAX_READ);
     this.#latchNodes = await this.#readNew(latch, places, this.#latchNodes, refusals, signal);
@@ -93,7 +97,13 @@ export class ElectionReader implements Disposable {
       }];
     });
     const registrations = newestRegistrations([...this.#masterNodes.values()]);
-    return { queue, registrations, history: history ?? [], refusals };
+    return {
+      queue,
+      registrations,
+      history: history ?? [],
+      refusals,
+      ...(maintenance.length > 0 && { maintenance }),
+    };
   }
 
   async #children(

@@ -158,6 +158,9 @@ const Status = v.object({
   virtualIpProblem: orAbsent(Problem),
   cannotLead: orAbsent(Problem),
   rejectedWorkers: orAbsent(Finite),
+  priority: orAbsent(Amount),
+  isStandbyStarting: orAbsent(v.boolean()),
+  failback: orAbsent(v.object({ to: Printable, inMs: v.nullable(Amount) })),
   failsafe: orAbsent(Failsafe),
 });
 

@@ -1,3 +1,4 @@
+import { findMaintenance } from "../../election/maintenance.ts";
 import {
   type AnsweringMaster,
   type Candidate,
@@ -10,7 +11,7 @@ import {
   withEpoch,
   withPath,
 } from "../snapshot.ts";
-import { isSameName } from "../text.ts";
+import { describePause, isSameName } from "../text.ts";
 import { type Finding, printable } from "./finding.ts";
 import { VIRTUAL_IP_ADVICE, virtualIpFailure } from "./master_rules.ts";
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
@@ -21,6 +22,11 @@ export function diagnoseCandidate(snapshot: ClusterSnapshot, name: string): Find
   const master = snapshot.masters.find((each) => isSameName(each.name, name));
   if (master === undefined) return unknownMaster(snapshot, name);
   const { answer, port } = master;
+  const maintenance = findMaintenance(snapshot.election.maintenance, name);
+  if (maintenance !== undefined && master.name !== leaderName(snapshot)) {
+    const sentence = `${name} cannot lead: it is in maintenance ${describePause(maintenance)}`;
+    return no("maintenance", sentence, `Run \`masterd maintenance off ${maintenance.name}\``);
+  }
   if (isAway(master)) return absent(snapshot, master);
   const obstacle = answer.kind === "master" && port !== undefined
     ? ownObstacle(snapshot, { ...master, port, status: answer.status })

@@ -5,6 +5,7 @@ import { FILES_RULES } from "./files_rules.ts";
 import { FAILSAFE_ACTIVE, FAILSAFE_OFF } from "./failsafe_rules.ts";
 import type { Finding, Rule, Severity } from "./finding.ts";
 import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
+import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
@@ -25,6 +26,7 @@ export const RULES: readonly Rule[] = [
   ...HOST_RULES,
   ...FILES_RULES,
   ...MASTER_RULES,
+  ...MAINTENANCE_RULES,
   FAILSAFE_OFF,
   ...WORKER_RULES,
   ...CLOCK_RULES,
@@ -47,8 +49,9 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
   snapshot: Snapshot,
   rules: readonly Rule<Snapshot>[] = RULES,
 ): Diagnosis {
+  const judged = withoutMaintenance(snapshot);
   const found = rules.flatMap((rule) => {
-    const finding = rule.check(snapshot);
+    const finding = rule.check(judged);
     return finding === undefined ? [] : [{ rule, finding }];
   }).sort((a, b) => ORDER.indexOf(a.finding.severity) - ORDER.indexOf(b.finding.severity));
   const explained = new Set(found.flatMap(({ rule }) => rule.explains));

@@ -1,6 +1,7 @@
 import type { FailsafeStatus } from "../../election/leadership.ts";
 import { type ClusterSnapshot, reportedLeaders } from "../snapshot.ts";
 import { type Rule, rule } from "./finding.ts";
+import { isDownForMaintenance } from "./maintenance_rules.ts";
 
 /** The leader whose failsafe mode is in this state. */
 export function failsafeLeader(
@@ -27,7 +28,7 @@ export const FAILSAFE_OFF: Rule = rule({
   severity: "warning",
   isTolerated: true,
   isTransient: true,
-  when: (snapshot) => failsafeLeader(snapshot, "off"),
+  when: (snapshot) => isDownForMaintenance(snapshot) ? undefined : failsafeLeader(snapshot, "off"),
   sentence: ({ name, problem }) =>
     `Failsafe mode is off, so ${name} stops leading if ZooKeeper fails: ${problem}`,
   advice: ({ members }) =>

@@ -9,6 +9,7 @@ import {
 } from "../snapshot.ts";
 import { stateProblem } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { maintenanceLines } from "./maintenance_rules.ts";
 import { blindStandbys, describeBlind, sharingNote } from "./standby_state.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
 
@@ -144,7 +145,8 @@ export const LAST_RULES: readonly Rule[] = [
       const others = count === 0
         ? "there is no standby"
         : `${count === 1 ? "one standby" : `${count} standbys`} can take over`;
-      return `All is well: ${withEpoch(leader)} leads${command}, and ${others}`;
+      const fact = `All is well: ${withEpoch(leader)} leads${command}, and ${others}`;
+      return [fact, ...maintenanceLines(snapshot)].join("; ");
     },
     advice: (snapshot) => runsNoCommand(snapshot) ? ADD_COMMAND : sharingNote(snapshot),
   }),

@@ -1,4 +1,5 @@
 import type { RefusalKind } from "zookeeper";
+import { findMaintenance } from "../../election/maintenance.ts";
 import { isAtLimit, modeOf } from "../ensemble/server_state.ts";
 import {
   answering,
@@ -167,7 +168,10 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     severity: "warning",
     when: ({ servers = [], election }) =>
       election.kind === "unreachable" ? undefined : some(
-        servers.filter(({ state }) => !["serving", "not-asked", "at-limit"].includes(state.kind)),
+        servers.filter(({ name, state }) =>
+          !["serving", "not-asked", "at-limit"].includes(state.kind) &&
+          !findMaintenance(election.maintenance, name)
+        ),
       ),
     sentence: (missing, { servers = [] }) =>
       `${missing.length} of ` +

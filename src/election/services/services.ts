@@ -53,6 +53,8 @@ export interface OpenOptions {
   observer?: SessionObserver;
   /** What a master needs for failsafe mode. */
   master?: { participant: string; peers: Peers; masterCount: number };
+  /** Lets a master follow its priority and maintenance. */
+  eligibility?: CampaignOptions["eligibility"];
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */
   openSocket?: ClientOptions["openSocket"];
   /** The start time that this process reports; now by default. */

@@ -106,6 +106,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       onQueued: options.onQueued,
       member: this.member,
       memberId: this.member?.memberId,
+      eligibility: this.#options.eligibility,
       continued,
       version: VERSION,
       acl: nodeAcl(this.#configuration),

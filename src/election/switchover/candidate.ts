@@ -12,6 +12,8 @@ import { monotonicNow } from "../../os/clock.ts";
 import type { Heartbeat } from "../heartbeat.ts";
 import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
+import { MaintenanceError } from "../maintenance.ts";
+import { type Eligibility, type LeaveReason, watchPlace } from "../queue_place.ts";
 import { decideAction, mustStepAside, type SwitchoverState } from "./action.ts";
 import { encodeReady, type SwitchoverRequest } from "./documents.ts";
 import type { SwitchoverReader } from "./state_reader.ts";
@@ -24,12 +26,15 @@ export interface SwitchoverCandidateOptions {
   reader: SwitchoverReader;
   /** A candidate is only ready to lead while its session has a lease. */
   heartbeat: Pick<Heartbeat, "confirm">;
+  eligibility?: Eligibility;
+  /** Whether it still leads in failsafe mode, although it has a new latch node. */
+  isContinued?: boolean;
   logger: Logger;
 }
 
 /**
- * Takes part in planned switchovers on behalf of one candidate, from joining the queue to the end
- * of its leadership. Errors here never end a candidacy or a leadership.
+ * Follows switchovers, priorities and maintenance on behalf of one candidate, from joining the queue
+ * to the end of its leadership. Errors here never end a candidacy or a leadership.
  */
 export class SwitchoverCandidate implements AsyncDisposable {
   readonly #zk: ZooKeeper;
@@ -38,7 +43,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   readonly #stepAside = new AbortController();
   readonly #handover = new AbortController();
   readonly #changes: ChangeListener;
-  readonly #following: Promise<void>;
+  readonly #following: Promise<unknown>;
   #stage: "waiting" | "leading" | "published" = "waiting";
   #confirmed: { timeoutMs: number; deadline: number } | undefined;
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
@@ -48,10 +53,15 @@ export class SwitchoverCandidate implements AsyncDisposable {
     this.#zk = zk;
     this.#options = options;
     this.#changes = new ChangeListener(zk);
-    this.#following = this.#follow(this.#stop.signal);
+    const { eligibility } = options;
+    const onLeave = (reason: LeaveReason) => this.#leave(reason);
+    this.#following = Promise.all([
+      this.#follow(this.#stop.signal),
+      eligibility && watchPlace(zk, { ...options, eligibility, onLeave }, this.#stop.signal),
+    ]);
   }
 
-  /** Aborts when a standby has to leave the queue for another one. */
+  /** Aborts when a standby has to leave the queue. */
   get stepAside(): AbortSignal {
     return this.#stepAside.signal;
   }
@@ -113,6 +123,15 @@ export class SwitchoverCandidate implements AsyncDisposable {
     if (controller.signal.aborted) return;
     this.#options.logger.info(event, { target: target.participant, switchover: id });
     controller.abort(new Error(`A switchover to ${target.participant} was requested`));
+  }
+
+  #leave(reason: LeaveReason): void {
+    if (this.#stage !== "waiting" || this.#options.isContinued) {
+      if (reason === "maintenance") this.#handover.abort(new MaintenanceError());
+    } else if (!this.stepAside.aborted) {
+      this.#options.logger.info("leaving the place in the queue", { reason });
+      this.#stepAside.abort(new Error(`The place in the queue was given up: ${reason}`));
+    }
   }
 
   /** Confirms that this candidate is ready, once its session has a lease. */

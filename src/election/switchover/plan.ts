@@ -1,3 +1,4 @@
+import { rankOf } from "../latch_order.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { type Candidate, isLeader } from "../candidates.ts";
 
@@ -23,6 +24,7 @@ export type SwitchoverRefusal =
    */
   | { kind: "foreign-between"; participant: string; target: string }
   | { kind: "files"; problem: string }
+  | { kind: "unable"; target: string; problem: string }
   | { kind: "paused" }
   | { kind: "under-way"; target: string }
   | { kind: "foreign-request"; path: string };
@@ -49,7 +51,7 @@ export function planSwitchover(
   if (to === from.participant) return { kind: "leads-already", leader };
   const standbys = others.filter(({ isMaster }) => isMaster);
   const target = to === undefined
-    ? standbys[0]
+    ? bestOf(standbys)
     : standbys.find(({ participant }) => participant === to);
   if (target === undefined) return refused(noTarget(to, standbys));
   const foreign = others.slice(0, others.indexOf(target)).find(({ isMaster }) => !isMaster);
@@ -58,6 +60,11 @@ export function planSwitchover(
     return refused({ kind: "foreign-between", participant, target: wanted });
   }
   return { kind: "plan", plan: { from, target, leader } };
+}
+
+/** The first of those with the highest rank. The queue has this order, too, but only after a moment. */
+export function bestOf(standbys: readonly Candidate[]): Candidate | undefined {
+  return standbys.toSorted((left, right) => rankOf(right.name) - rankOf(left.name))[0];
 }
 
 function noTarget(to: string | undefined, standbys: readonly Candidate[]): SwitchoverRefusal {

@@ -10,9 +10,11 @@ import {
   configuredMasters,
   configuredServers,
   configuredWorkers,
+  type Host,
   type ServerDaemon,
 } from "../../../hosts/host.ts";
 import type { Operation } from "../../../hosts/installation.ts";
+import { isInMaintenance, loadMaintenance } from "../../../hosts/maintenance.ts";
 import { findOtherUsers } from "../../../hosts/zookeeper_users.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
@@ -39,13 +41,24 @@ export async function startCluster(context: CommandContext): Promise<number> {
     const workers = await configuredWorkers(configuration);
     const servers = await managedServers(configuration, operation);
     await reportConfiguration(context);
+    let maintenance = await loadMaintenance(configuration, operation.signal);
+    const isInService = (daemon: { host: Host }) => !isInMaintenance(daemon, maintenance);
     if (configuration.isManaged) {
-      await installOnNewHosts(await clusterHosts(configuration, operation.installation), operation);
+      const hosts = await clusterHosts(configuration, operation.installation);
+      await installOnNewHosts(hosts.filter((host) => isInService({ host })), operation);
     }
     // The other hosts can form a cluster without those that fail, so each step runs in any case.
-    const serverCode = await startServers(servers, { operation, context });
-    context.print(startMessage(configuration, masters.length));
-    const daemonCode = await controlDaemons("start", [...masters, ...workers], operation);
+    const startQuorum = () => startServers(servers.filter(isInService), { operation, context });
+    let serverCode = await startQuorum();
+    if (maintenance === undefined && servers.length > 0) {
+      maintenance = await loadMaintenance(configuration, operation.signal);
+      // Only now is it known whether the host that has failed may be down.
+      if (serverCode !== EXIT_OK && !servers.every(isInService)) serverCode = await startQuorum();
+    }
+    for (const { name } of maintenance ?? []) context.print(`Skipped: ${name} (in maintenance).`);
+    context.print(startMessage(configuration, masters.filter(isInService).length));
+    const daemons = [...masters, ...workers].filter(isInService);
+    const daemonCode = await controlDaemons("start", daemons, operation);
     return serverCode || daemonCode;
   });
   // If a start failed, the cluster cannot become healthy.

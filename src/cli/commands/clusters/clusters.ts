@@ -11,7 +11,7 @@ import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { styleFor } from "../../../base/text/style.ts";
-import { openZooKeeper } from "../../zookeeper_session.ts";
+import { openZooKeeper } from "../../../election/services/command_session.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 

@@ -22,7 +22,7 @@ import type { Options } from "../../options.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
 import { programDirOf } from "../../../os/own_program.ts";
 import { UsageError } from "../../errors.ts";
-import { openZooKeeper } from "../../zookeeper_session.ts";
+import { openZooKeeper, suspendFailback } from "../../../election/services/command_session.ts";
 import { targetOf } from "../switchover/switchover.ts";
 
 const MAX_ROUNDS = 10_000;
@@ -70,6 +70,7 @@ async function run(
   const logger = createLogger("drill", { write: () => {} });
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
   await using cluster = await ClusterCollector.open(configuration, { signal });
+  await using _ = await suspendFailback(configuration, signal);
   const restart = restarter(configuration, context);
   const kill = async (leader: DrilledLeader) => {
     const { zookeeper } = configuration;

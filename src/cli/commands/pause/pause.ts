@@ -20,7 +20,7 @@ import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { describePause } from "../../../diagnosis/text.ts";
-import { openZooKeeper } from "../../zookeeper_session.ts";
+import { openZooKeeper } from "../../../election/services/command_session.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 const NO_FAILOVERS = "there are no failovers to pause";

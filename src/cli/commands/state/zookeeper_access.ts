@@ -19,7 +19,7 @@ import { versionOf } from "../../../state/pointer.ts";
 import { readPointer } from "../../../state/pointers.ts";
 import { brokenEntry, checkName, StateReader } from "../../../state/state_reader.ts";
 import type { Storage } from "../../../state/storage/storage.ts";
-import { openZooKeeper } from "../../zookeeper_session.ts";
+import { openZooKeeper } from "../../../election/services/command_session.ts";
 
 /** Access to the state of a cluster and to its leader. */
 export interface StateAccess extends AsyncDisposable {

@@ -1,5 +1,9 @@
 import type { ClusterStatus } from "../../../diagnosis/cluster_status.ts";
 import type { Failover } from "../../../diagnosis/collect/failovers.ts";
+import {
+  isDownForMaintenance,
+  maintenanceLines,
+} from "../../../diagnosis/rules/maintenance_rules.ts";
 import { protectionLines } from "../../../diagnosis/rules/protection_rules.ts";
 import { sharingNote } from "../../../diagnosis/rules/standby_state.ts";
 import { stateName } from "../../../diagnosis/ensemble/server_state.ts";
@@ -21,6 +25,7 @@ import { formatSize, type Paint, styledTitles, table } from "../../../base/text/
 import { PLAIN, type Style } from "../../../base/text/style.ts";
 import { shortText } from "../../../base/text/printable.ts";
 import { counted } from "../../../base/text/phrases.ts";
+import { findMaintenance } from "../../../election/maintenance.ts";
 
 /** The tables, then the summary. */
 export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN): string {
@@ -35,11 +40,16 @@ export function tables(
   const { masters, workers, servers, failovers = [] } = snapshot;
   const files = actingLeader(snapshot)?.status.state?.files;
   return [
-    table(MASTER_TITLES, masters.map(masterRow), masterPaint(masters, style)),
+    table(
+      MASTER_TITLES,
+      masters.map((master) => masterRow(master, snapshot)),
+      masterPaint(masters, style),
+    ),
     ...(workers === undefined ? [] : [workerTable(workers, style)]),
     ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
     ...serviceLine(snapshot),
+    ...maintenanceLines(snapshot),
     ...protectionLines(snapshot),
     ...(files === undefined ? [] : [filesLine(files)]),
   ];
@@ -84,10 +94,12 @@ export function formatJson(status: ClusterStatus): string {
   return JSON.stringify({
     isWell: isWell(status),
     paused: pause ?? null,
+    maintenance: snapshot.election.maintenance,
+    failback: actingLeader(snapshot)?.status.failback,
     clusterId,
     highAvailability: mode,
     leader: leaderJson(snapshot),
-    masters: masters.map(masterJson),
+    masters: masters.map((master) => masterJson(master, snapshot)),
     workers: workers === undefined ? null : {
       registered: workers.registered,
       hosts: workers.hosts,
@@ -135,7 +147,14 @@ export function notesOf(snapshot: ClusterSnapshot): string[] {
       "a name that cannot be resolved here",
   );
   const sharing = sharingNote(snapshot);
-  return [...idle, ...(sharing === undefined ? [] : [sharing]), ...assumptions];
+  const { failback, failsafe } = actingLeader(snapshot)?.status ?? {};
+  const others = [
+    sharing,
+    failback?.inMs && `failback to ${failback.to} in ${Math.ceil(failback.inMs / 1000)} s`,
+    failsafe?.kind === "off" && isDownForMaintenance(snapshot) &&
+    `failsafe mode is off: ${failsafe.problem}`,
+  ].filter((note) => typeof note === "string");
+  return [...idle, ...others, ...assumptions];
 }
 
 function serviceLine(snapshot: ClusterSnapshot): string[] {
@@ -152,17 +171,17 @@ function serverTable(servers: readonly ServerSnapshot[], style: Style): string {
   return table(["ZOOKEEPER", "STATE"], rows, styledTitles(style));
 }
 
-function masterRow(master: MasterSnapshot): string[] {
+function masterRow(master: MasterSnapshot, snapshot: ClusterSnapshot): string[] {
   const { name, answer } = master;
   if (answer.kind !== "master") {
-    return [name, roleOf(answer), "-", "-", "-", "-", "-", "-", "-", remark(master)];
+    return [name, roleOf(answer), "-", "-", "-", "-", "-", "-", "-", remark(master, snapshot)];
   }
   const { leader, node, role, connection, command } = answer.status;
   const { epoch = null, leaseLeftMs = null } = role === "leader" ? leader ?? {} : {};
   const lease = leaseLeftMs === null ? "-" : `${(leaseLeftMs / 1000).toFixed(1)} s`;
   return [
     ...[name, roleOf(answer), epoch ?? "-", lease, connection.kind, command?.kind ?? "-"],
-    ...[String(node.pid), node.version, memoryText(command?.memoryBytes), remark(master)],
+    ...[String(node.pid), node.version, memoryText(command?.memoryBytes), remark(master, snapshot)],
   ];
 }
 
@@ -171,8 +190,15 @@ function memoryText(bytes: number | undefined): string {
   return bytes === undefined ? "-" : `${Math.round(bytes / 2 ** 20)} MiB`;
 }
 
-function remark({ expected, host, port, answer }: MasterSnapshot): string {
+function remark(
+  { name, expected, host, port, answer }: MasterSnapshot,
+  { election }: ClusterSnapshot,
+): string {
   const remarks: string[] = [];
+  if (findMaintenance(election.maintenance, name)) remarks.push("in maintenance");
+  if (answer.kind === "master" && answer.status.priority) {
+    remarks.push(`priority ${answer.status.priority}`);
+  }
   if (answer.kind === "foreign") remarks.push(answer.fact);
   if (answer.kind === "unreachable") remarks.push(answer.cause);
   if (expected === undefined) remarks.push("not in conf/masters");
@@ -260,10 +286,10 @@ function leaderJson(snapshot: ClusterSnapshot) {
   };
 }
 
-function masterJson(master: MasterSnapshot) {
+function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
   const { host, port, isListed, isRegistered, answer } = master;
   const place = { host, port: port ?? null, role: roleOf(answer) };
-  const facts = { isListed, isRegistered, remark: remark(master) || null };
+  const facts = { isListed, isRegistered, remark: remark(master, snapshot) || null };
   if (answer.kind !== "master") return { ...place, epoch: null, ...facts };
   const { role, leader, node, connection, command } = answer.status;
   const { pid, version, startedAt, rpcPort } = node;
@@ -276,6 +302,7 @@ function masterJson(master: MasterSnapshot) {
     version,
     startedAt,
     rpcPort,
+    priority: answer.status.priority,
     connection: connection.kind,
     command: command?.kind ?? null,
     protection: command?.protection,

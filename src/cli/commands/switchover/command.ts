@@ -24,7 +24,9 @@ export const SWITCHOVER: Declaration = {
       "New leader, as in conf/masters; --to is optional (default: the first standby)",
       "master",
     ),
-    "force": flag("Accepts the loss of files that are not saved"),
+    "force": flag(
+      "Accepts the loss of files that are not saved, and a target that seems unable to lead",
+    ),
     "timeout": text(
       "SECONDS",
       "Timeout (default: 30, plus the stop and ready timeouts of the command)",

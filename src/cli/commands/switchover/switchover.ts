@@ -29,6 +29,7 @@ export async function switchover(context: CommandContext): Promise<number> {
       isForced: options.flag("force"),
       onPlan: ({ from, target }) =>
         context.printError(`switching over from ${from.participant} to ${target.participant}`),
+      onWait: context.printError,
       signal,
     });
     return report(result, timeoutMs, { isJson: options.flag("json"), context });

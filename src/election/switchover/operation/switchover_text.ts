@@ -78,6 +78,8 @@ function refusalMessage(refusal: SwitchoverRefusal): string {
         "and is not masterd: it cannot give up its place";
     case "files":
       return `${refusal.problem}. Fix this first, or accept the loss of files with \`masterd switchover --force\``;
+    case "unable":
+      return `${refusal.target} cannot lead: ${refusal.problem}`;
     case "paused":
       return "Failovers and switchovers are paused: run `masterd resume` first";
     case "under-way":

@@ -95,10 +95,13 @@ const BAD_LINES: [string, string][] = [
   ["h ssh-port=0", "port 0 is out of range; write a number from 1 to 65535"],
   ["h ssh-port=", '"" is not a port; write a number from 1 to 65535'],
   ["h ssh-port=1 ssh-port=2", "ssh-port is given more than once"],
-  ["h sshport=1", '"sshport=1" is not a valid option; the only option is ssh-port=22'],
+  [
+    "h sshport=1",
+    '"sshport=1" is not a valid option; write ssh-port=22, or priority=10 for a master',
+  ],
   [
     "h -oProxyCommand=x",
-    '"-oProxyCommand=x" is not a valid option; the only option is ssh-port=22',
+    '"-oProxyCommand=x" is not a valid option; write ssh-port=22, or priority=10 for a master',
   ],
   ["h $(id)=1", `"h $(id)=1" is not a host; ${HOST}`],
   [

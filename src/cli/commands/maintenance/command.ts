@@ -1,0 +1,34 @@
+import type { Declaration } from "../../command.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
+import { ELECTION_ACCESS } from "../../permissions.ts";
+
+export const MAINTENANCE: Declaration = {
+  name: "maintenance",
+  task: "operate",
+  summary: "Moves leadership away from a host and keeps it out of elections, or ends that",
+  notes: [
+    "HOST is a name in conf/masters or conf/workers; HOST:PORT is one of its masters. Its daemons keep running,",
+    "and may be stopped or rebooted. Maintenance lasts until `masterd maintenance off`.",
+    "",
+    "Exit codes:",
+    "   0  done, possibly before the command",
+    "   1  refused, for example for the last master that can lead; the host is not in maintenance",
+    "  69  ZooKeeper cannot be reached",
+    "  75  not completed; see `masterd status`",
+    "  78  invalid configuration",
+  ],
+  operands: { usage: "on|off HOST", min: 2, max: 2, values: [["on", "off"], "master"] },
+  options: {
+    "reason": text("TEXT", "Reason, shown by `masterd status`"),
+    "force": flag("Continues although no other master leads; that stops the service"),
+    "timeout": text("SECONDS", "Timeout of each step (default: that of a switchover)"),
+    ...REPORTING,
+  },
+  examples: [
+    ['maintenance on host2 --reason "new kernel"', "Prepare host2 for a reboot"],
+    ["maintenance off host2", "Let host2 lead again"],
+  ],
+  // Runs `id` for the audit log.
+  permissions: { ...ELECTION_ACCESS, run: true },
+  load: async () => (await import("./maintenance.ts")).maintenance,
+};

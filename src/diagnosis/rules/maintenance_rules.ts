@@ -1,0 +1,77 @@
+import { listed } from "../../base/text/phrases.ts";
+import { formatHost } from "../../config/values/host_port.ts";
+import { findMaintenance } from "../../election/maintenance.ts";
+import { MAX_FAILBACKS } from "../../election/switchover/failback.ts";
+import { actingLeader, type ClusterSnapshot, leaderName, masterRole } from "../snapshot.ts";
+import { describePause } from "../text.ts";
+import { type Rule, rule, some } from "./finding.ts";
+
+/** The snapshot that rules judge: nothing is expected of a master or worker in maintenance, unless it leads. */
+export function withoutMaintenance<Snapshot extends ClusterSnapshot>(snapshot: Snapshot): Snapshot {
+  const { election: { maintenance = [] }, masters, workers } = snapshot;
+  if (maintenance.length === 0) return snapshot;
+  return {
+    ...snapshot,
+    masters: masters.filter(({ name, answer }) =>
+      !findMaintenance(maintenance, name) || masterRole(answer) === "leader" ||
+      name === leaderName(snapshot)
+    ),
+    workers: workers && {
+      ...workers,
+      hosts: workers.hosts.filter(({ host }) => !findMaintenance(maintenance, formatHost(host))),
+    },
+  };
+}
+
+/** Whether a host in maintenance has no running master, which failsafe mode may miss. */
+export function isDownForMaintenance({ election }: ClusterSnapshot): boolean {
+  const { maintenance = [], registrations = [] } = election;
+  return maintenance.some((entry) =>
+    !registrations.some(({ participant }) => findMaintenance([entry], participant))
+  );
+}
+
+/** One sentence for each host in maintenance. */
+export function maintenanceLines({ election: { maintenance = [] } }: ClusterSnapshot): string[] {
+  return maintenance.map((entry) => `${entry.name} is in maintenance ${describePause(entry)}`);
+}
+
+/** Findings about maintenance and failback. */
+export const MAINTENANCE_RULES: readonly Rule[] = [
+  rule({
+    name: "maintenance-without-leader",
+    kind: "no-leader",
+    severity: "critical",
+    isTransient: true,
+    when: (snapshot) =>
+      snapshot.election.kind === "seen" && snapshot.election.queue?.length === 0
+        ? some(maintenanceLines(snapshot))
+        : undefined,
+    sentence: (lines) => `No master takes part in the election: ${lines.join("; ")}`,
+    advice: () => "Run `masterd maintenance off HOST`, or start another master",
+    explains: ["no-leader", "no-lines"],
+  }),
+  rule({
+    name: "maintenance-ignored",
+    severity: "warning",
+    isTransient: true,
+    when: ({ election: { queue = [], maintenance } }) =>
+      some(queue.filter(({ participant }) => findMaintenance(maintenance, participant))),
+    sentence: (found) =>
+      `In maintenance, but still in the election: ${
+        listed(found.map(({ participant }) => participant))
+      }`,
+    advice: () => "That master is frozen, or its version does not support maintenance: stop it",
+  }),
+  rule({
+    name: "failback-suspended",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => {
+      const failback = actingLeader(snapshot)?.status.failback;
+      return failback?.inMs === null ? failback.to : undefined;
+    },
+    sentence: (to) => `There is no more failback to ${to}: ${MAX_FAILBACKS} attempts did not last`,
+    advice: (to) => `Read its log and fix the cause; then run \`masterd switchover ${to}\``,
+  }),
+];

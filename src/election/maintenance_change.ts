@@ -1,0 +1,190 @@
+import {
+  type Acl,
+  isZkError,
+  joinPath,
+  orGone,
+  parentPath,
+  retryOnConnectionLoss,
+  type TransactionStep,
+  type ZooKeeper,
+} from "zookeeper";
+import { withLimit } from "../base/async/abortable.ts";
+import { delay } from "../base/async/delay.ts";
+import { monotonicNow } from "../os/clock.ts";
+import { type Candidate, readCandidates } from "./candidates.ts";
+import type { ElectionLayout } from "./layout.ts";
+import {
+  decodeMaintenance,
+  encodeMaintenance,
+  findMaintenance,
+  type Maintenance,
+} from "./maintenance.ts";
+import { readRegistrations } from "./registration.ts";
+import { bestOf } from "./switchover/plan.ts";
+
+export interface MaintenanceOptions {
+  layout: ElectionLayout;
+  acl: readonly Acl[];
+  /** The limit of each step. If ZooKeeper exceeds it, a TimeoutError is thrown, and the outcome is unknown. */
+  timeoutMs: number;
+  signal: AbortSignal;
+}
+
+export interface EnterOptions extends MaintenanceOptions {
+  /** Continues although no other master leads. */
+  isForced: boolean;
+  /** Returns the reason if it fails. */
+  switchOver: (to: string) => Promise<string | undefined>;
+}
+
+export interface MaintenanceState {
+  entries: readonly Maintenance[];
+  /** Of their node; undefined if it does not exist. */
+  version: number | undefined;
+  queue: readonly Candidate[];
+  /** The first candidate, if it is published. */
+  leader: Candidate | undefined;
+  /** The names of the running masters. */
+  masters: readonly string[];
+}
+
+export type EnterOutcome =
+  | { kind: "refused"; problem: string }
+  /** `ignored`: the entry exists, but its master is still in the queue. */
+  | { kind: "entered" | "ignored"; state: MaintenanceState };
+
+const INTERVAL_MS = 100;
+const JOIN_LIMIT_MS = 5000;
+
+/**
+ * Moves leadership away, and only then writes the entry: the old leader must be able to return if the new one
+ * fails to start. The write checks that another master still leads, so concurrent commands cannot remove all masters.
+ */
+export async function enterMaintenance(
+  zk: ZooKeeper,
+  entry: Maintenance,
+  options: EnterOptions,
+): Promise<EnterOutcome> {
+  const { isForced, timeoutMs, signal } = options;
+  const isAffected = ({ participant }: Candidate) => findMaintenance([entry], participant);
+  let deadline = monotonicNow() + timeoutMs;
+  let hasSwitched = false;
+  while (true) {
+    const state = await readMaintenanceState(zk, options);
+    const entries = [...without(state.entries, entry.name), entry];
+    const others = state.queue.filter((one) =>
+      one.isMaster && !findMaintenance(entries, one.participant)
+    );
+    const { leader, version } = state;
+    if (leader && isAffected(leader) && others.length > 0 && !hasSwitched) {
+      const problem = await options.switchOver(bestOf(others)!.participant);
+      if (problem !== undefined && !isForced) return { kind: "refused", problem };
+      hasSwitched = true;
+      deadline = monotonicNow() + timeoutMs;
+      continue;
+    }
+    // The entry may be that of an earlier attempt whose reply was lost.
+    if (isForced || findMaintenance(state.entries, entry.name)) {
+      if (await write(zk, entries, { ...options, version })) break;
+    } else if (others.length === 0) {
+      return { kind: "refused", problem: "no other master takes part in the election" };
+    } else if (monotonicNow() >= deadline) {
+      return { kind: "refused", problem: "no other master has become the leader" };
+    } else if (leader && others.includes(leader)) {
+      if (await write(zk, entries, { ...options, version, leader })) break;
+    }
+    await delay(INTERVAL_MS, { signal });
+  }
+  const state = await waitFor(zk, ({ queue }) => !queue.some(isAffected), options);
+  return { kind: state.queue.some(isAffected) ? "ignored" : "entered", state };
+}
+
+/** Removes the entries of a host and its masters, or that of one master, and waits briefly for them to join. */
+export async function leaveMaintenance(
+  zk: ZooKeeper,
+  name: string,
+  options: MaintenanceOptions,
+): Promise<MaintenanceState> {
+  while (true) {
+    const { entries, version } = await readMaintenanceState(zk, options);
+    const rest = without(entries, name);
+    if (rest.length === entries.length || await write(zk, rest, { ...options, version })) break;
+  }
+  const haveJoined = ({ masters, queue }: MaintenanceState) =>
+    masters.filter((master) => findMaintenance([{ name }], master))
+      .every((master) => queue.some(({ participant }) => participant === master));
+  return await waitFor(zk, haveJoined, { ...options, timeoutMs: JOIN_LIMIT_MS });
+}
+
+export function readMaintenanceState(
+  zk: ZooKeeper,
+  { layout, timeoutMs, signal }: MaintenanceOptions,
+): Promise<MaintenanceState> {
+  const read = async (signal: AbortSignal) => {
+    await zk.sync(layout.maintenance, { signal });
+    const [node, queue, published, registrations] = await Promise.all([
+      orGone(zk.getData(layout.maintenance, { signal })),
+      readCandidates(zk, layout, { signal }),
+      zk.exists(layout.connectionInfo, { signal }),
+      readRegistrations(zk, layout.masters, { signal }),
+    ]);
+    return {
+      entries: decodeMaintenance(node?.data),
+      version: node?.stat.version,
+      queue,
+      leader: published?.ephemeralOwner === queue[0]?.owner ? queue[0] : undefined,
+      masters: registrations.map(({ participant }) => participant),
+    };
+  };
+  const limit = { act: "Reading the election", timeoutMs, signal };
+  return withLimit((signal) => retryOnConnectionLoss(() => read(signal), { signal }), limit);
+}
+
+/** The state that meets the condition, or the last one before the timeout. */
+async function waitFor(
+  zk: ZooKeeper,
+  condition: (state: MaintenanceState) => boolean,
+  options: MaintenanceOptions,
+): Promise<MaintenanceState> {
+  const deadline = monotonicNow() + options.timeoutMs;
+  while (true) {
+    const state = await readMaintenanceState(zk, options);
+    if (condition(state) || monotonicNow() >= deadline) return state;
+    await delay(INTERVAL_MS, { signal: options.signal });
+  }
+}
+
+function without(entries: readonly Maintenance[], name: string): Maintenance[] {
+  return entries.filter((entry) => !findMaintenance([{ name }], entry.name));
+}
+
+/** Returns false if the state has to be read again: it has changed, or the outcome is unknown. */
+async function write(
+  zk: ZooKeeper,
+  entries: readonly Maintenance[],
+  { layout, acl, version, leader, timeoutMs, signal }:
+    & MaintenanceOptions
+    & { version: number | undefined; leader?: Candidate },
+): Promise<boolean> {
+  const { maintenance: path, switchover: { request } } = layout;
+  const data = encodeMaintenance(entries);
+  // Creating and deleting the request checks that no switchover is about to replace the leader.
+  const checks: TransactionStep[] = leader === undefined ? [] : [
+    { kind: "check", path: joinPath(layout.latch, leader.name) },
+    { kind: "create", path: request, acl },
+    { kind: "delete", path: request },
+  ];
+  const step: TransactionStep = version === undefined
+    ? { kind: "create", path, data, acl }
+    : { kind: "setData", path, data, version };
+  try {
+    await withLimit(async (signal) => {
+      await zk.createPath(parentPath(request), { acl, signal });
+      await zk.multi([...checks, step], { signal });
+    }, { act: "Writing to ZooKeeper", timeoutMs, signal });
+    return true;
+  } catch (error) {
+    if (isZkError(error, "ConnectionLoss", "NoNode", "NodeExists", "BadVersion")) return false;
+    throw error;
+  }
+}

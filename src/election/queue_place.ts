@@ -1,0 +1,88 @@
+import { ChangeListener, isFinal, type Watcher, type ZooKeeper } from "zookeeper";
+import { delay } from "../base/async/delay.ts";
+import { readChildren } from "./candidates.ts";
+import type { LatchNode } from "./latch.ts";
+import { latchQueue, rankOf } from "./latch_order.ts";
+import type { ElectionLayout } from "./layout.ts";
+import { findMaintenance, type Maintenance, readMaintenance } from "./maintenance.ts";
+
+/** What decides whether and where a master stands in the queue. */
+export interface Eligibility {
+  /** Its current priority, or `UNFIT`. */
+  rank: () => number;
+  /** Called before it joins the queue, and while it stays out. */
+  onMaintenance: (own: Maintenance | undefined) => void;
+}
+
+export type LeaveReason = "maintenance" | "priority";
+
+export interface PlaceOptions {
+  layout: ElectionLayout;
+  node: LatchNode;
+  participant: string;
+  eligibility: Eligibility;
+  /** May be called repeatedly, and when the candidate has been elected meanwhile. */
+  onLeave: (reason: LeaveReason) => void;
+}
+
+/** ZooKeeper answers a session in order, so the requests of a failover go first. */
+const CHECK_DELAY_MS = 100;
+const RANK_INTERVAL_MS = 1000;
+
+/**
+ * Tells a candidate when to leave the queue. Standbys sort themselves in advance: one that has a better one behind
+ * it goes to the end. So an election needs no comparison, and priorities do not affect its safety. Never rejects.
+ */
+export async function watchPlace(
+  zk: ZooKeeper,
+  options: PlaceOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const { eligibility, node, onLeave } = options;
+  using changes = new ChangeListener(zk);
+  let rank = rankOf(node.name);
+  const timer = setInterval(
+    () => rank === eligibility.rank() || changes.notify(),
+    RANK_INTERVAL_MS,
+  );
+  while (!signal.aborted && !isFinal(zk.state)) {
+    try {
+      await delay(CHECK_DELAY_MS, { signal });
+      changes.reset();
+      rank = eligibility.rank();
+      const reason = await reasonToLeave(zk, { ...options, rank }, {
+        watch: changes.notify,
+        signal,
+      });
+      if (reason !== undefined) onLeave(reason);
+      await changes.next(signal);
+    } catch {
+      // The campaign reads the same nodes, and reports what is wrong with them.
+      await delay(RANK_INTERVAL_MS, { signal }).catch(() => {});
+    }
+  }
+  clearInterval(timer);
+}
+
+async function reasonToLeave(
+  zk: ZooKeeper,
+  { layout, node, participant, rank }: PlaceOptions & { rank: number },
+  watching: { watch: Watcher; signal: AbortSignal },
+): Promise<LeaveReason | undefined> {
+  const [entries, children] = await Promise.all([
+    readMaintenance(zk, { layout, ...watching }),
+    readChildren(zk, layout.latch, watching),
+  ]);
+  if (findMaintenance(entries, participant)) return "maintenance";
+  const { candidates } = latchQueue(children);
+  const place = candidates.indexOf(node.name);
+  const isInPlace = rank === rankOf(node.name) &&
+    candidates.slice(place).every((name) => rankOf(name) <= rank);
+  if (place <= 0 || isInPlace) return undefined;
+  // A switchover needs another order, and so do a pause and failsafe mode while there is no leader.
+  const [leader, request] = await Promise.all([
+    zk.exists(layout.connectionInfo, watching),
+    zk.exists(layout.switchover.request, watching),
+  ]);
+  return leader && !request?.ephemeralOwner ? "priority" : undefined;
+}
