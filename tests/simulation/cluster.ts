@@ -2,8 +2,15 @@ import { connect, OPEN_ACL, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../../src/base/async/abortable.ts";
 import type { Peers } from "../../src/election/failsafe/messages.ts";
 import { resetRecord } from "../../src/election/failsafe/record.ts";
+import { UNFIT } from "../../src/election/latch_order.ts";
 import { electionLayout } from "../../src/election/layout.ts";
 import type { LeaseTerms } from "../../src/election/lease.ts";
+import {
+  enterMaintenance,
+  leaveMaintenance,
+  type MaintenanceOptions,
+  readMaintenanceState,
+} from "../../src/election/maintenance_change.ts";
 import { pauseFailovers, resumeFailovers } from "../../src/election/pause_failovers.ts";
 import { prepareSwitchover, switchOver } from "../../src/election/switchover/switch_over.ts";
 import { MemoryStorage } from "../support/memory_storage.ts";
@@ -15,6 +22,8 @@ export interface Settings extends LeaseTerms {
   isFailsafe: boolean;
   hasTokens: boolean;
   masterCount: number;
+  priorities?: Readonly<Record<string, number>>;
+  failbackDelayMs?: number;
 }
 
 export const HOSTS: readonly string[] = ["a", "b", "c", "d", "e", "f"];
@@ -37,14 +46,28 @@ export class Cluster {
   /** The only master that may lead, from the acknowledgement of a pause until the attempt to end it. */
   #pausedWith: string | undefined;
   #isOperating = false;
+  /** As after a reload. */
+  readonly priorities: Record<string, number>;
+  /** Until when each host knows that it could not run the command. */
+  readonly unfitUntil: Record<string, number> = {};
+  /** From the acknowledgement of a maintenance until the attempt to end it. */
+  readonly inMaintenance = new Set<string>();
+  /** The target of each failback. */
+  readonly failbacks: string[] = [];
+  #commandStartedAt = 0;
 
   constructor(readonly world: World, readonly settings: Settings) {
+    this.priorities = { ...settings.priorities };
     this.network = new Network(world);
     this.ensemble = new Ensemble(this.network, settings.tickTimeMs);
   }
 
   get leader(): Master | undefined {
     return this.masters.values().find(({ isLeading }) => isLeading);
+  }
+
+  rankOf(name: string): number {
+    return this.world.now < (this.unfitUntil[name] ?? 0) ? UNFIT : this.priorities[name] ?? 0;
   }
 
   /** Starts a master unless it runs. */
@@ -64,7 +87,7 @@ export class Cluster {
     }
   }
 
-  commandStarted({ name, command }: Master): void {
+  commandStarted({ name, command, isOld }: Master): void {
     const { world } = this;
     const rival = this.masters.values().find((one) => one.name !== name && one.command?.isActive);
     if (rival) world.violate(`two commands are active, on ${rival.name} and ${name}`);
@@ -72,6 +95,8 @@ export class Cluster {
       world.violate(`epoch ${command!.epoch} follows ${this.#epoch}`);
     }
     if ((this.#pausedWith ?? name) !== name) world.violate(`${name} took over during a pause`);
+    if (this.inMaintenance.has(name) && !isOld) world.violate(`${name} leads in maintenance`);
+    this.#commandStartedAt = world.now;
     this.#epoch = command!.epoch;
     this.commandCount++;
   }
@@ -125,21 +150,61 @@ export class Cluster {
   }
 
   switchOver(to?: string): void {
-    this.operate("switchover", async (zk, signal) => {
-      const check = await prepareSwitchover(zk, { layout, to, signal });
-      if (check.kind !== "plan") return check.kind;
-      const timeoutMs = this.settings.sessionTimeoutMs;
-      const failureTimeouts = { handoverMs: timeoutMs, leaderMs: timeoutMs };
-      const options = {
-        layout,
-        acl: OPEN_ACL,
-        isForced: false,
-        timeoutMs,
-        failureTimeouts,
-        signal,
-      };
-      return (await switchOver(zk, check.plan, options)).kind;
+    this.operate("switchover", (zk, signal) => this.#switchOver(zk, to, { signal }));
+  }
+
+  /** Runs in the process of the leader, with a session of its own. */
+  async failBack(
+    { actor, isLeading }: Master,
+    to: string,
+    { onPlan, signal }: { onPlan: () => Promise<void>; signal: AbortSignal },
+  ): Promise<string> {
+    const ledMs = this.world.now - this.#commandStartedAt;
+    if (isLeading && ledMs < this.settings.failbackDelayMs! * (1 - MAX_DRIFT)) {
+      this.world.violate(`leadership flaps: a failback after ${ledMs} ms`);
+    }
+    await using zk = await this.#connect(actor, signal);
+    const counted = () => onPlan().then(() => this.failbacks.push(to));
+    return await this.#switchOver(zk, to, { onPlan: counted, signal });
+  }
+
+  maintenanceOn(name: string, { isForced = false, isConcurrent = false } = {}): void {
+    if (isConcurrent) this.#isOperating = false;
+    this.operate(`maintenance on ${name}`, async (zk, signal) => {
+      const { kind } = await enterMaintenance(zk, { name, since: "", by: "", reason: null }, {
+        ...this.#options(signal),
+        isForced,
+        switchOver: async (to) => {
+          const result = await this.#switchOver(zk, to, { signal });
+          return result === "switched" ? undefined : result;
+        },
+      });
+      if (kind !== "entered") return kind;
+      this.inMaintenance.add(name);
+      const { command, isOld } = this.masters.get(name)!;
+      if (command?.isActive && !isOld) this.world.violate(`${name} leads in maintenance`);
+      return kind;
     });
+  }
+
+  maintenanceOff(name: string): void {
+    this.operate(`maintenance off ${name}`, async (zk, signal) => {
+      this.inMaintenance.delete(name);
+      await leaveMaintenance(zk, name, this.#options(signal));
+      return "done";
+    });
+  }
+
+  /** The hosts in the order in which they will lead; undefined if the operator is busy. */
+  async readQueue(): Promise<string[] | undefined> {
+    let hosts: string[] | undefined;
+    this.operate("queue", async (zk, signal) => {
+      const { queue } = await readMaintenanceState(zk, this.#options(signal));
+      hosts = queue.map(({ participant }) => participant.split(":")[0]!);
+      return hosts.join();
+    });
+    await this.world.run(2 * this.settings.sessionTimeoutMs, () => !this.#isOperating);
+    return hosts;
   }
 
   resetFailsafe({ isForced = false } = {}): void {
@@ -155,9 +220,8 @@ export class Cluster {
     this.#isOperating = true;
     const actor = new Actor(this.world, "operator");
     const { sessionTimeoutMs } = this.settings;
-    const openSocket = this.ensemble.socketsFor(actor);
     const inSession = async (signal: AbortSignal) => {
-      await using zk = await connect(SERVERS.join(), { sessionTimeoutMs, openSocket, signal });
+      await using zk = await this.#connect(actor, signal);
       return await command(zk, signal);
     };
     actor.after(0, async () => {
@@ -166,6 +230,29 @@ export class Cluster {
       actor.isDead = true;
       this.#isOperating = false;
     });
+  }
+
+  #connect(actor: Actor, signal: AbortSignal): Promise<ZooKeeper> {
+    const { sessionTimeoutMs } = this.settings;
+    const openSocket = this.ensemble.socketsFor(actor);
+    return connect(SERVERS.join(), { sessionTimeoutMs, openSocket, signal });
+  }
+
+  #options(signal: AbortSignal): MaintenanceOptions {
+    return { layout, acl: OPEN_ACL, timeoutMs: this.settings.sessionTimeoutMs, signal };
+  }
+
+  async #switchOver(
+    zk: ZooKeeper,
+    to: string | undefined,
+    { onPlan, signal }: { onPlan?: () => Promise<unknown>; signal: AbortSignal },
+  ): Promise<string> {
+    const check = await prepareSwitchover(zk, { layout, to, signal });
+    if (check.kind !== "plan") return check.kind;
+    await onPlan?.();
+    const options = this.#options(signal);
+    const failureTimeouts = { handoverMs: options.timeoutMs, leaderMs: options.timeoutMs };
+    return (await switchOver(zk, check.plan, { ...options, failureTimeouts })).kind;
   }
 
   /** A message reaches whichever process runs on the host when it arrives. */

@@ -1,10 +1,13 @@
 import { Buffer } from "node:buffer";
+import { OPEN_ACL } from "zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import type { Configuration } from "../../src/config/configuration.ts";
+import { electionLayout } from "../../src/election/layout.ts";
 import type { Leadership, LeadershipEnd } from "../../src/election/leadership.ts";
 import type { HighAvailabilityServices } from "../../src/election/services/services.ts";
 import { openZooKeeperServices } from "../../src/election/services/zookeeper.ts";
 import { createLogger, type Logger } from "../../src/base/log/logger.ts";
+import { Failback } from "../../src/election/switchover/failback.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
 import { MasterRole } from "../../src/master/role.ts";
@@ -59,12 +62,13 @@ export class Master {
   /** The latest ones. */
   leadership: Leadership | undefined;
   command: Command | undefined;
+  failback: Failback | undefined;
   readonly #role = new MasterRole(() => {});
   readonly #stopping = new AbortController();
   readonly #logger: Logger;
   #sessionId = 0n;
 
-  /** An old master knows nothing of failsafe mode. */
+  /** An old master knows nothing of failsafe mode, priorities and maintenance. */
   constructor(
     readonly cluster: Cluster,
     readonly name: string,
@@ -101,6 +105,10 @@ export class Master {
     const { signal } = this.#stopping;
     this.actor.log(this.isOld ? "started with an older version" : "started");
     const services = this.services = this.#openServices();
+    if (!this.isOld && this.cluster.settings.failbackDelayMs) {
+      this.failback = this.#openFailback();
+      this.failback.run(signal).catch((error) => signal.aborted || this.#failed(error));
+    }
     await takePartInElections({
       services,
       address: { host: this.name, webuiPort: PORT, rpcPort: 1 },
@@ -117,6 +125,20 @@ export class Master {
     }, signal).catch((error) => error === signal.reason || this.#failed(error));
     await services[Symbol.asyncDispose]();
     this.actor.isDead = true;
+  }
+
+  #openFailback(): Failback {
+    const { cluster, name } = this;
+    const delayMs = cluster.settings.failbackDelayMs;
+    return new Failback({
+      layout: electionLayout(NAMESPACE),
+      acl: OPEN_ACL,
+      participant: `${name}:${PORT}`,
+      leadership: () => this.#role.state.kind === "leading" ? this.leadership : undefined,
+      settings: () => ({ priority: cluster.priorities[name] ?? 0, delayMs }),
+      switchOver: (to, options) => cluster.failBack(this, to, options),
+      logger: this.#logger,
+    });
   }
 
   #openServices(): HighAvailabilityServices {
@@ -140,6 +162,9 @@ export class Master {
       startedAt: new Date(0),
       openSocket: ensemble.socketsFor(this.actor),
       onSession: ({ id }) => this.#sessionId = id,
+      eligibility: this.isOld
+        ? undefined
+        : { rank: () => this.cluster.rankOf(this.name), onMaintenance() {} },
       master: this.isOld ? undefined : { participant, peers, masterCount: settings.masterCount },
     });
   }

@@ -1,3 +1,4 @@
+import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/switchover/failback.ts";
 import { Cluster, HOSTS, type Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import type { Master } from "./master.ts";
@@ -7,6 +8,7 @@ import { World } from "./world.ts";
 type Fault = (cluster: Cluster, victim: Master, ms: number) => unknown;
 
 const TIMINGS = [[2000, 200], [4000, 250], [4000, 2000], [10_000, 2000], [40_000, 2000]] as const;
+const PRIORITIES = [0, 0, 5, 10];
 const EPISODES = 8;
 /** In session timeouts: the expiry of a dead session, a promise, and a command that is stopping. */
 const RECOVERY_LIMIT = 4;
@@ -76,6 +78,14 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     ensemble.losesRepliesUntil = world.now + ms,
   "switchover to HOST": (cluster, { name }) => cluster.switchOver(`${name}:8081`),
   "pause": (cluster) => cluster.pause(),
+  "maintenance of HOST": (cluster, { name }) => cluster.maintenanceOn(name),
+  "maintenance of the leader": (cluster, { name }) =>
+    cluster.maintenanceOn(cluster.leader?.name ?? name),
+  "maintenance ends": (cluster, { name }) =>
+    cluster.maintenanceOff([...cluster.inMaintenance][0] ?? name),
+  "HOST gets another priority": ({ priorities, world }, { name }) =>
+    priorities[name] = world.pick(PRIORITIES),
+  "HOST is unfit": ({ unfitUntil, world }, { name }, ms) => unfitUntil[name] = world.now + ms,
 };
 
 export interface Run {
@@ -96,6 +106,8 @@ export async function simulate(seed: number): Promise<Run> {
     isFailsafe: world.chance(0.85),
     hasTokens: world.chance(0.7),
     masterCount: world.pick([1, 2, 2, 3, 3, 3, 5]),
+    priorities: Object.fromEntries(HOSTS.map((host) => [host, world.pick(PRIORITIES)])),
+    failbackDelayMs: world.pick([undefined, 1000, 2 * sessionTimeoutMs]),
   };
   world.actor.log(JSON.stringify(settings));
   const cluster = new Cluster(world, settings);
@@ -108,6 +120,7 @@ export async function simulate(seed: number): Promise<Run> {
     for (let episode = 0; episode < EPISODES; episode++) {
       await injectFaults(cluster);
       await expectRecovery(cluster);
+      await expectOrder(cluster);
     }
   } catch (error) {
     violation = (error as Error).message;
@@ -147,4 +160,21 @@ async function expectRecovery(cluster: Cluster): Promise<void> {
   if (!await world.run(limitMs, isWell)) world.violate(`no working leader after ${limitMs} ms`);
   cluster.resume();
   await world.run(sessionTimeoutMs / 2);
+}
+
+/** The standbys must sort themselves, and no master may get more failbacks than the limit within its probation. */
+async function expectOrder(cluster: Cluster): Promise<void> {
+  const { world, masters, failbacks, settings: { sessionTimeoutMs } } = cluster;
+  const counts = Map.groupBy(failbacks, String).values().map(({ length }) => length);
+  if (world.now < PROBATION_MS && counts.some((count) => count > MAX_FAILBACKS)) {
+    throw new Error(`leadership flaps: failbacks to ${failbacks.join()}`);
+  }
+  if (masters.values().some(({ isOld }) => isOld)) return;
+  for (let attempt = 0; attempt < RECOVERY_LIMIT; attempt++) {
+    const standbys = (await cluster.readQueue())?.slice(1);
+    const ranks = standbys?.map((name) => cluster.rankOf(name));
+    if (ranks?.every((rank, index) => rank >= (ranks[index + 1] ?? rank))) return;
+    await world.run(sessionTimeoutMs);
+  }
+  throw new Error("the standbys are not in the order of their priorities");
 }

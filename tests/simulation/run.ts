@@ -19,7 +19,16 @@ async function replay(seed: number): Promise<boolean> {
 }
 
 async function search(from: number, hours: number): Promise<boolean> {
-  const totals = { seeds: 0, hours: 0, faults: 0, leaders: 0, failsafePeriods: 0, rejoins: 0 };
+  const totals = {
+    seeds: 0,
+    hours: 0,
+    faults: 0,
+    leaders: 0,
+    failsafePeriods: 0,
+    rejoins: 0,
+    failbacks: 0,
+    maintenances: 0,
+  };
   const hoursBySessionMs: Record<number, number> = {};
   for (let seed = from; totals.hours < hours; seed++) {
     const { settings: { sessionTimeoutMs }, trace, violation, ...run } = await simulate(seed);
@@ -34,6 +43,8 @@ async function search(from: number, hours: number): Promise<boolean> {
     totals.leaders += run.commandCount;
     totals.failsafePeriods += count("failsafe mode is active");
     totals.rejoins += count("again in failsafe mode");
+    totals.failbacks += count("failing back");
+    totals.maintenances += count(": entered");
     hoursBySessionMs[sessionTimeoutMs] = (hoursBySessionMs[sessionTimeoutMs] ?? 0) +
       run.simulatedMs / HOUR_MS;
     // The runtime frees memory only between the turns of its event loop.

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
+import { OPEN_ACL } from "zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import { REMOVAL_DELAY_MS } from "../../src/election/failsafe/record_keeper.ts";
+import {
+  holdFailback,
+  MAX_FAILBACKS,
+  PROBATION_MS,
+  resetFailback,
+} from "../../src/election/switchover/failback.ts";
 import { shortOrFull } from "../support/full_run.ts";
 import { Cluster, HOSTS, layout, type Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
@@ -181,6 +188,141 @@ for (const isFailsafe of [false, true]) {
     { isFailsafe },
   );
 }
+
+const FAILBACK_MS = 10_000;
+const PREFERRING_C = { priorities: { b: 5, c: 10 } };
+const FAILING_BACK = { priorities: { c: 10 }, failbackDelayMs: FAILBACK_MS };
+
+scenario(
+  "the best healthy standby is next, and the leader stays",
+  async (cluster, world, { a, c }) => {
+    assert.deepEqual(await cluster.readQueue(), ["a", "c", "b"]);
+    cluster.unfitUntil.c = world.now + SESSION_MS;
+    await world.run(2000);
+    assert.deepEqual(await cluster.readQueue(), ["a", "b", "c"]);
+    await world.run(LONG_MS);
+    assert.equal(cluster.commandCount, 1);
+    a.kill();
+    assert.ok(await world.run(50, () => c.isLeading));
+  },
+  PREFERRING_C,
+);
+
+scenario("a switchover and a pause override priorities", async (cluster, world, { b }) => {
+  cluster.switchOver("b:8081");
+  await world.run(SESSION_MS);
+  assert.deepEqual(await cluster.readQueue(), ["b", "c", "a"]);
+  cluster.pause();
+  await world.run(1000);
+  b.kill();
+  const restarted = cluster.start("b");
+  assert.ok(await world.run(1000, () => restarted.isLeading));
+}, PREFERRING_C);
+
+scenario("failback waits until the preferred master is stable", async (cluster, world, { a }) => {
+  const disturbances = [
+    () => (cluster.masters.get("c")!.kill(), cluster.start("c")),
+    () => cluster.unfitUntil.c = world.now + 1500,
+    () => cluster.pause(),
+    () => {},
+    () => cluster.resume(),
+    () => cluster.maintenanceOn("c"),
+    () => {},
+    () => cluster.maintenanceOff("c"),
+    () =>
+      cluster.operate("hold", async (zk, signal) => {
+        await holdFailback(zk, { layout, acl: OPEN_ACL, signal });
+        return await delay(SESSION_MS, { signal }).then(String);
+      }),
+  ];
+  for (const disturb of disturbances) {
+    disturb();
+    await world.run(0.7 * FAILBACK_MS);
+    assert.ok(a.isLeading);
+  }
+  await world.run(LONG_MS);
+  assert.deepEqual([cluster.leader?.name, cluster.commandCount], ["c", 2]);
+}, FAILING_BACK);
+
+scenario("failback does not disturb failsafe mode", async (cluster, world, { a, c }) => {
+  cluster.ensemble.isolate(SERVERS, LONG_MS);
+  assert.ok(!await world.run(LONG_MS, () => !a.isLeading));
+  assert.ok(await world.run(LONG_MS, () => c.isLeading));
+}, FAILING_BACK);
+
+scenario("failback gives up on a master that fails whenever it leads", async (cluster, world) => {
+  while (await world.run(70_000, () => cluster.leader?.name === "c")) {
+    assert.ok(cluster.failbacks.length <= MAX_FAILBACKS, "leadership flaps");
+    cluster.leader!.kill();
+    cluster.start("c");
+  }
+  assert.equal(cluster.failbacks.length, MAX_FAILBACKS);
+  assert.deepEqual(cluster.leader!.failback!.status, { to: "c:8081", inMs: null });
+  cluster.operate("reset", (zk, signal) => resetFailback(zk, { layout, signal }).then(String));
+  assert.ok(await world.run(SESSION_MS, () => cluster.leader?.name === "c"));
+}, { ...FAILING_BACK, failbackDelayMs: 1000 });
+
+scenario("a failback that has lasted does not delay the next", async (cluster, world, { c }) => {
+  await world.run(PROBATION_MS + 3 * FAILBACK_MS);
+  assert.ok(c.isLeading);
+  c.kill();
+  const restarted = cluster.start("c");
+  assert.ok(await world.run(3 * FAILBACK_MS, () => restarted.isLeading));
+}, { ...FAILING_BACK, sessionTimeoutMs: 40_000, isFailsafe: false });
+
+scenario(
+  "maintenance lasts across restarts, and keeps failsafe mode",
+  async (cluster, world, { a, c }) => {
+    cluster.maintenanceOn("a");
+    await world.run(SESSION_MS);
+    a.kill();
+    cluster.start("a");
+    await world.run(SESSION_MS);
+    assert.deepEqual(await cluster.readQueue(), ["c", "b"]);
+    cluster.ensemble.isolate(SERVERS, LONG_MS);
+    assert.ok(!await world.run(2 * LONG_MS, () => !c.isLeading));
+    cluster.maintenanceOff("a");
+    await world.run(1000);
+    assert.deepEqual(await cluster.readQueue(), ["c", "b", "a"]);
+  },
+  PREFERRING_C,
+);
+
+scenario(
+  "a standby that has not seen its maintenance does not take over",
+  async (cluster, world, { a, b, c }) => {
+    b.actor.freeze(1000);
+    cluster.maintenanceOn("b");
+    await world.run(500);
+    // The command still waits for b, but has written the entry.
+    cluster.inMaintenance.add("b");
+    a.kill();
+    assert.ok(await world.run(1000, () => c.isLeading));
+  },
+);
+
+scenario("only force puts the last master into maintenance", async (cluster, world) => {
+  for (let round = 0; round < 3; round++) {
+    for (const host of ["a", "b", "c"]) cluster.maintenanceOn(host, { isConcurrent: true });
+    await world.run(3 * SESSION_MS);
+  }
+  assert.equal(cluster.inMaintenance.size, 2);
+  cluster.maintenanceOn(cluster.leader!.name, { isForced: true });
+  await world.run(SESSION_MS);
+  assert.deepEqual([cluster.inMaintenance.size, await cluster.readQueue()], [3, []]);
+  cluster.maintenanceOff("c");
+  assert.ok(await world.run(1000, () => cluster.leader?.name === "c"));
+});
+
+scenario("a pause allows maintenance of standbys only", async (cluster, world, { a }) => {
+  cluster.pause();
+  for (const host of ["a", "b"]) {
+    await world.run(1000);
+    cluster.maintenanceOn(host);
+  }
+  await world.run(1000);
+  assert.deepEqual([a.isLeading, [...cluster.inMaintenance]], [true, ["b"]]);
+});
 
 Deno.test("random faults violate no guarantee, and a seed repeats its trace", async () => {
   assert.deepEqual((await simulate(1)).trace, (await simulate(1)).trace);

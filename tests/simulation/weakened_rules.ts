@@ -27,7 +27,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["this.#givenPromise(record) ?? ", ""],
     scenario: "alone has lost ZooKeeper",
   },
-  "a master that is no member may lead": {
+  "a master that is not a member may lead": {
     file: "failsafe/member.ts",
     replace: ["!names.includes(this.participant)", "false"],
     scenario: "joins during an outage",
@@ -47,9 +47,20 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["pause.leader === participant", "true"],
     scenario: "the leader of a pause",
   },
+  "a takeover need not check for maintenance": {
+    file: "takeover.ts",
+    replace: ["findMaintenance(maintenance, participant)", "false"],
+    scenario: "has not seen its maintenance",
+  },
+  "failbacks are not counted": {
+    file: "switchover/failback.ts",
+    replace: ["[...attempts, to]", "attempts"],
+    scenario: "fails whenever it leads",
+  },
 };
 
-export const VIOLATION = /(two commands are active|took over during a pause).*/;
+export const VIOLATION =
+  /(two commands are active|took over during a pause|leads in maintenance|leadership flaps).*/;
 
 /** Runs Deno in this directory with an import map that replaces one module; returns its output. */
 export async function runWeakened(

@@ -81,6 +81,20 @@ export class World implements Disposable {
         this.#current.after(Math.max(1, ms) / this.#current.clock.rate + this.between(0, 1), act),
     );
     this.#replace(globalThis, "clearTimeout", (task?: Task) => task && (task.act = undefined));
+    this.#replace(globalThis, "setInterval", (act: () => void, ms: number) => {
+      const interval = {
+        timer: setTimeout(function repeat() {
+          interval.timer = setTimeout(repeat, ms);
+          act();
+        }, ms),
+      };
+      return interval;
+    });
+    this.#replace(
+      globalThis,
+      "clearInterval",
+      ({ timer }: { timer: number }) => clearTimeout(timer),
+    );
   }
 
   between(low: number, high: number): number {

@@ -23,6 +23,8 @@ class SimulatedCluster implements ClusterMonitor, Restarter {
   readonly steps: string[] = [];
   readonly hostFailures = new Map<string, HostFailure>();
   readonly serverStates = ["follower", "leader", "follower"];
+  inMaintenance: string[] = [];
+  isFailbackSuspended = false;
   onRestart: (name: string) => HostFailure | void = () => {};
 
   constructor(public masterRoles: MasterRole[] = ["leader", "standby", "standby"]) {}
@@ -35,6 +37,19 @@ class SimulatedCluster implements ClusterMonitor, Restarter {
     return Promise.resolve(
       this.masterRoles.includes("unreachable") ? ["a master is unreachable"] : [],
     );
+  }
+
+  maintenance(): ReturnType<ClusterMonitor["maintenance"]> {
+    return Promise.resolve(
+      this.inMaintenance.map((name) => ({ name, since: "", by: "", reason: null })),
+    );
+  }
+
+  suspendFailback(): Promise<AsyncDisposable> {
+    const stack = new AsyncDisposableStack();
+    this.isFailbackSuspended = true;
+    stack.defer(() => void (this.isFailbackSuspended = false));
+    return Promise.resolve(stack);
   }
 
   ensemble(): Promise<EnsembleState> {
@@ -96,6 +111,20 @@ Deno.test("RollingRestart restarts standbys, then the leader after a switchover,
     "Restarting worker 1 on w1.",
     "Restarted: 4 daemons.",
   ]);
+});
+
+Deno.test("RollingRestart leaves hosts in maintenance alone, and suspends failback", async () => {
+  const cluster = new SimulatedCluster();
+  cluster.inMaintenance = ["M3", "w1"];
+  cluster.hostFailures.set("m3", { reason: "is off", exitCode: 255, isUnreachable: true });
+  cluster.onRestart = () => assert.ok(cluster.isFailbackSuspended);
+  await cluster.restartAll();
+  assert.deepEqual([cluster.steps, cluster.isFailbackSuspended], [
+    ["m2", "switchover", "m1"],
+    false,
+  ]);
+  cluster.inMaintenance.push("m1:8081");
+  await assert.rejects(cluster.restartAll(), /only one master that is not in maintenance/);
 });
 
 Deno.test("RollingRestart follows a failover that happens meanwhile", async () => {
