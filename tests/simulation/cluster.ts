@@ -40,6 +40,7 @@ export class Cluster {
   readonly masters = new Map<string, Master>();
   /** Until then, messages between masters are delayed and repeated, and old answers are replayed. */
   confusedUntil = 0;
+  replayChance = 0.2;
   commandCount = 0;
   counter = 0;
   #epoch = 0n;
@@ -114,7 +115,7 @@ export class Cluster {
       send: (participant, request) =>
         new Promise((resolve, reject) => {
           const name = participant.split(":")[0]!;
-          if (world.now < this.confusedUntil && world.chance(0.2)) {
+          if (world.now < this.confusedUntil && world.chance(this.replayChance)) {
             sender.after(1, () => resolve(lastAnswers.get(name)));
           }
           this.#transmit(sender.name, name, ({ services }) => {

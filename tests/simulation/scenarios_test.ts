@@ -127,6 +127,7 @@ scenario("a master that joins during an outage does not lead", async (cluster, w
 
 scenario("a replayed answer is no promise", async (cluster, world, { b }) => {
   cluster.confusedUntil = Infinity;
+  cluster.replayChance = 1;
   cluster.separate("a", [...SERVERS, "b"], LONG_MS);
   assert.ok(await world.run(SESSION_MS + 1000, () => b.isLeading));
 }, { masterCount: 2 });

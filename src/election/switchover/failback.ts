@@ -156,7 +156,11 @@ export async function resetFailback(
 }
 
 /** The target of each failback that has not proved to last. */
-export function decodeAttempts(data: Uint8Array | undefined): string[] {
+export function encodeAttempts(attempts: readonly string[]): Uint8Array {
+  return encodeJson({ format: FORMAT, attempts: attempts.slice(-MAX_ATTEMPTS) });
+}
+
+function decodeAttempts(data: Uint8Array | undefined): string[] {
   const { format, attempts } = parseObject(data ?? new Uint8Array());
   return format === FORMAT && tryParse(validItems(v.string(), MAX_ATTEMPTS), attempts) || [];
 }
@@ -169,6 +173,5 @@ async function updateAttempts(
 ): Promise<void> {
   await zk.createPath(path, { acl, signal });
   const { data, stat: { version } } = await zk.getData(path, { signal });
-  const attempts = change(decodeAttempts(data)).slice(-MAX_ATTEMPTS);
-  await zk.setData(path, encodeJson({ format: FORMAT, attempts }), { version, signal });
+  await zk.setData(path, encodeAttempts(change(decodeAttempts(data))), { version, signal });
 }

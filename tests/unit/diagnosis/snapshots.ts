@@ -31,6 +31,7 @@ export interface Reported {
   stateAccess?: StateAccess;
   virtualIpProblem?: string;
   cannotLead?: string;
+  failback?: MasterStatus["failback"];
   rejectedWorkers?: number;
   version?: string;
   pid?: number;
@@ -81,6 +82,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
       lastError: stateProblem,
     },
     ...(virtualIpProblem === undefined ? {} : { virtualIpProblem }),
+    ...(more.failback && { failback: more.failback }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { candidatePrefix, latchQueue } from "../../../src/election/latch_order.ts";
+import { candidatePrefix, latchQueue, rankOf, UNFIT } from "../../../src/election/latch_order.ts";
 import { randomSource } from "./random_source.ts";
 
 /** Returns a candidate's node name like Curator. */
@@ -87,4 +87,14 @@ Deno.test("latchQueue() returns an empty queue without children, and does not ch
   assert.deepEqual(latchQueue([]), { candidates: [], foreign: [] });
   const children = Object.freeze([candidate("0000000002"), candidate("0000000001")]);
   assert.equal(latchQueue(children).candidates.length, 2);
+});
+
+Deno.test("the rank in a name does not change the order of the queue", () => {
+  const names = [UNFIT, 1000, 0].map((rank, at) => `${candidatePrefix("id", rank)}000000000${at}`);
+  assert.deepEqual(names, [
+    "_c_id-unfit-latch-0000000000",
+    "_c_id-priority1000-latch-0000000001",
+    "_c_id-latch-0000000002",
+  ]);
+  assert.deepEqual(latchQueue(names.toReversed()).candidates.map(rankOf), [UNFIT, 1000, 0]);
 });

@@ -12,6 +12,8 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
       ready: "/flink/cluster_one/masterd/switchover/ready",
     },
     pause: "/flink/cluster_one/masterd/pause",
+    maintenance: "/flink/cluster_one/masterd/maintenance",
+    failback: "/flink/cluster_one/masterd/failback",
     failsafe: "/flink/cluster_one/masterd/failsafe",
     history: "/flink/cluster_one/masterd/history",
     audit: "/flink/cluster_one/masterd/audit",

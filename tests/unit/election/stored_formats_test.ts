@@ -2,9 +2,11 @@
 import assert from "node:assert/strict";
 import { encodeHistory } from "../../../src/election/history.ts";
 import { encodeDetails } from "../../../src/election/leader_format.ts";
+import { encodeMaintenance } from "../../../src/election/maintenance.ts";
 import { encodePause } from "../../../src/election/pause.ts";
 import { encodeRegistration } from "../../../src/election/registration.ts";
 import { encodeReady, encodeRequest } from "../../../src/election/switchover/documents.ts";
+import { encodeAttempts } from "../../../src/election/switchover/failback.ts";
 
 const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>> = {
   registration: [
@@ -52,6 +54,11 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     encodePause({ since: "s", by: "u@h", reason: null, id: "i" }),
     '{"format":1,"since":"s","by":"u@h","reason":null,"id":"i"}',
   ],
+  maintenance: [
+    encodeMaintenance([{ name: "a", since: "s", by: "u@h", reason: null }]),
+    '{"format":1,"hosts":[{"name":"a","since":"s","by":"u@h","reason":null}]}',
+  ],
+  "record of failbacks": [encodeAttempts(["a:8081"]), '{"format":1,"attempts":["a:8081"]}'],
   history: [
     encodeHistory([{
       epoch: "7",

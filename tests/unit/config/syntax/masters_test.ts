@@ -8,6 +8,8 @@ const FILE = "conf/masters";
 const LINES: [string, Omit<MastersEntry, "line">][] = [
   ["localhost:8081", { host: "localhost", webuiPort: 8081 }],
   ["localhost", { host: "localhost" }],
+  ["h:8081 priority=10", { host: "h", webuiPort: 8081, priority: 10 }],
+  ["h\tPriority = 7 ssh-port=22\r", { host: "h", priority: 7, sshPort: 22 }],
   ["h:8081 # c", { host: "h", webuiPort: 8081 }],
   ["h:8081#c", { host: "h", webuiPort: 8081 }],
   ["  h:8081  ", { host: "h", webuiPort: 8081 }],
@@ -92,6 +94,8 @@ const BAD_LINES: [string, string][] = [
   ],
   ["$(id)@h", '"$(id)" is not a user; write a name of letters, digits, ".", "-" and "_"'],
   ["-oProxyCommand=x", `"-oProxyCommand=x" is not a host; ${HOST}`],
+  ["h priority=-1", '"priority=-1" is not a number from 0 to 1000; write for example priority=10'],
+  ["h priority=1 priority=2", '"priority=2" is a second priority; remove one'],
   ["h ssh-port=0", "port 0 is out of range; write a number from 1 to 65535"],
   ["h ssh-port=", '"" is not a port; write a number from 1 to 65535'],
   ["h ssh-port=1 ssh-port=2", "ssh-port is given more than once"],

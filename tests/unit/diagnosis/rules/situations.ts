@@ -283,6 +283,38 @@ export const SITUATIONS: readonly [
     /^There is no leader, and no standby takes over: failovers are paused since 2025-.* by root@host \(disk\)$/,
   ],
   [
+    "well",
+    {
+      election: election({ maintenance: [{ name: "C", ...PAUSE }] }),
+      masters: [
+        inFailsafe({ kind: "off", members: [], problem: "c:8081 gives no promise" }),
+        master("b:8081"),
+        master("c:8081", silent()),
+      ],
+      servers: [{ name: "c:2181", state: { kind: "unreachable", reason: "it is off" } }],
+      workers: countWorkers(["c"], [], () => ({ isLocal: false, addresses: [] })),
+    },
+    /one standby can take over; C is in maintenance since \S+ by root@host \(disk\)$/,
+  ],
+  [
+    "maintenance-ignored",
+    { election: election({ maintenance: [{ name: "b", ...PAUSE }] }) },
+    /^In maintenance, but still in the election: b:8081$/,
+  ],
+  [
+    "maintenance-without-leader",
+    {
+      election: election({ leader: undefined, queue: [], maintenance: [{ name: "a", ...PAUSE }] }),
+      masters: [master("a:8081")],
+    },
+    /^No master takes part in the election: a is in maintenance/,
+  ],
+  [
+    "failback-suspended",
+    { masters: [leading("a:8081", { failback: { to: "b:8081", inMs: null } }), master("b:8081")] },
+    /^There is no more failback to b:8081: 3 attempts did not last$/,
+  ],
+  [
     "paused",
     { election: election({ pause: { ...PAUSE, reason: null } }) },
     /^Failovers are paused since 2025-\S+ by root@host: no standby takes over if a:8081 fails$/,
