@@ -12,11 +12,15 @@ import { warnOfProcessOne } from "../os/process_one.ts";
 import { ServiceManager } from "../os/systemd/service_manager.ts";
 import { VERSION } from "../base/version.ts";
 import { createLogger, type Fields, type Logger } from "../base/log/logger.ts";
-import { findDirectories, loadFor } from "./configuration_files.ts";
+import { findDirectories, loadFor, sourceFor } from "./configuration_files.ts";
 import type { CommandContext } from "./command_context.ts";
+import { LatestValue } from "../base/async/latest_value.ts";
+import { LiveConfiguration, type Reloads } from "../reload/live_configuration.ts";
+import { serveReloads } from "../reload/reload_service.ts";
 
 export interface DaemonContext {
   configuration: Configuration;
+  reloads?: Reloads;
   logger: Logger;
   /** Notifies the script that started the process, if there is one. */
   ready: (line: string) => Promise<void>;
@@ -40,6 +44,10 @@ export async function runDaemon(
       ...checkProtection(loaded),
       ...(isMaster ? missingCommand(loaded) : []),
     ],
+    live: await LiveConfiguration.open(loaded, {
+      role: isMaster ? "master" : "worker",
+      source: sourceFor(context),
+    }),
     facts: { mode: mode.kind, clusterId },
   };
   return await runDaemonProcess(name, start, context, async (daemonContext) => {
@@ -60,6 +68,8 @@ export interface DaemonStart {
   warnings: readonly Problem[];
   /** Fields for the first line of the log. */
   facts?: Fields;
+  /** Set if the daemon reloads its configuration on SIGHUP. */
+  live?: LiveConfiguration;
 }
 
 /** Runs a daemon until it stops; returns the exit code. */
@@ -69,28 +79,40 @@ export async function runDaemonProcess(
   context: CommandContext,
   daemon: (context: DaemonContext) => Service | Promise<Service>,
 ): Promise<number> {
-  const { configuration } = start;
+  const { configuration, live } = start;
+  const current = () => live?.applied.value.configuration ?? configuration;
   const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
   using log = new DaemonLog(logFile);
-  const logger = createLogger(name, { level: configuration.env.logLevel, write: log.write });
+  const logger = createLogger(name, { level: () => current().env.logLevel, write: log.write });
   await using serviceManager = new ServiceManager(context.environment, logger);
+  const isReady = new LatestValue(false);
   const service = await daemon({
     configuration,
+    reloads: live,
     logger,
     ready: async (line) => {
+      isReady.set(true);
       if (readyFile) await Promise.try(() => replaceFile(readyFile, `${line}\n`));
     },
     serviceManager,
   });
   logStart(start, logger);
-  const { shutdownTimeoutMs } = configuration;
+  const shutdownTimeoutMs = () => current().shutdownTimeoutMs;
+  const requests = new LatestValue(0);
   const services = [service];
+  if (live) {
+    services.push(async (signal) => {
+      await isReady.until(Boolean, { signal });
+      await serveReloads(live, { requests, logger }, signal);
+    });
+  }
   if (logFile) services.push((signal) => log.follow(signal));
   return await runUntilStopped((signal) => runTogether(services, signal), {
     shutdownTimeoutMs,
     logger,
     exit: (code) => context.exit(code),
-    onStopping: () => serviceManager.stopping({ withinMs: shutdownTimeoutMs }),
+    onStopping: () => serviceManager.stopping({ withinMs: shutdownTimeoutMs() }),
+    onHangup: live && (() => requests.set(requests.value + 1)),
   });
 }
 

@@ -2,11 +2,13 @@ import { posix } from "node:path";
 import { ConfigError, type Place, type Problem, ProblemList } from "./config_error.ts";
 import { type Configuration, resolveConfiguration } from "./configuration.ts";
 import { mergeSources } from "./precedence.ts";
-import { type Setting, SettingResolver } from "./setting_resolver.ts";
+import { type GivenSettings, type Setting, SettingResolver } from "./setting_resolver.ts";
 import { type ConfigurationSource, readMainFile } from "./sources.ts";
+import type { ParseContext } from "./key.ts";
 
 export interface LoadedConfiguration {
   readonly configuration: Configuration;
+  readonly given: GivenSettings;
   readonly settings: readonly Setting[];
   /** The places of all settings that are not defaults, by key. */
   readonly places: ReadonlyMap<string, Place>;
@@ -37,10 +39,7 @@ export async function readConfiguration(
   const mainFile = await problems.attemptAsync(() => readMainFile(confDir));
   mainFile?.problems.forEach((problem) => problems.add(problem));
   mainFile?.warnings.forEach(warn);
-  const context = {
-    homeDir: posix.resolve(source.homeDir),
-    userHome: source.environment.HOME || undefined,
-  };
+  const context = contextOf(source);
   const given = await mergeSources(source, mainFile, { problems, warn, context });
   const resolver = new SettingResolver(given, context, {
     problems,
@@ -50,9 +49,27 @@ export async function readConfiguration(
   const configuration = resolveConfiguration(resolver, confDir);
   return {
     configuration,
+    given,
     settings: resolver.settings(),
     places: resolver.places(),
     warnings,
     problems: problems.sorted(),
   };
+}
+
+/** Resolves settings that were read before; throws a ConfigError if they are invalid together. */
+export function resolveSettings(given: GivenSettings, source: ConfigurationSource): Configuration {
+  const confDir = posix.resolve(source.confDir);
+  const problems = new ProblemList();
+  const report = { problems, warn: () => {}, mainFile: confDir };
+  const configuration = resolveConfiguration(
+    new SettingResolver(given, contextOf(source), report),
+    confDir,
+  );
+  problems.throwIfAny();
+  return configuration;
+}
+
+function contextOf({ homeDir, environment }: ConfigurationSource): ParseContext {
+  return { homeDir: posix.resolve(homeDir), userHome: environment.HOME || undefined };
 }

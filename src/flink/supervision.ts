@@ -138,7 +138,7 @@ class FlinkProcess implements AsyncDisposable {
     // Flink has its own election, so no lease limits the run.
     const context = { environment, deadline: () => Infinity, onRenewal: () => () => {} };
     await runWithRestarts(this.#supervisor, context, {
-      restart: RESTART,
+      restart: () => RESTART,
       coolDown: new CoolDown(RESTART.maxDelayMs),
       onState: (state) => this.#stateChanged(state),
       logger,

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
@@ -21,10 +22,10 @@ import type { CommandState } from "../supervisor/command_state.ts";
 import { type Confinement, guardOptions } from "../supervisor/launch/confinement.ts";
 import { CoolDown } from "../supervisor/cool_down.ts";
 import { type GuardSystem, HOST } from "../supervisor/guard/guard_system.ts";
-import { findForeignListeners } from "../supervisor/health/health_checks.ts";
+import { findForeignListeners, type HealthOptions } from "../supervisor/health/health_checks.ts";
 import { HotStandby } from "../supervisor/hot_standby.ts";
 import type { Listener } from "../net/listeners.ts";
-import { describeProbe } from "../supervisor/health/probe.ts";
+import { describeProbe, probe } from "../supervisor/health/probe.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
@@ -80,7 +81,10 @@ const CLOSE_LIMIT_MS = 5000;
 /** The command that is active only while this master leads. */
 export class LeaderCommand implements AsyncDisposable {
   readonly state: LatestValue<CommandState> = new LatestValue<CommandState>({ kind: "idle" });
-  readonly #options: LeaderCommandOptions;
+  #options: LeaderCommandOptions;
+  readonly #health = new LatestValue<HealthOptions | undefined>(undefined);
+  /** The variables of the last leadership. */
+  #environment: Readonly<Record<string, string>> = {};
   readonly #supervisor: Supervisor;
   readonly #coolDown: CoolDown;
   #hotStandby: HotStandby | undefined;
@@ -123,6 +127,31 @@ export class LeaderCommand implements AsyncDisposable {
       onSessions: (sessions) => this.#sessionsChanged(sessions),
       beforeStart: (signal) => this.#beforeStart(signal),
     });
+    this.reconfigure(options.command);
+  }
+
+  /** Applies health checks, timeouts and restart rules, also to a running command. */
+  reconfigure(command: JobmanagerCommand): void {
+    const { ready: target, readyTimeoutMs, coolDownMs } = command;
+    this.#options = { ...this.#options, command };
+    this.#coolDown.initialMs = coolDownMs;
+    this.#supervisor.reconfigure(command);
+    const foreignListeners = this.#health.value?.foreignListeners ?? (() => this.#foreignListeners);
+    const health = target && { target, readyTimeoutMs, ...command.health, foreignListeners };
+    if (!isDeepStrictEqual(health, this.#health.value)) this.#health.set(health);
+  }
+
+  /** Rejects if a new or stricter check fails on a command that is ready: a typing error must not stop the service. */
+  async tryHealthCheck(
+    { ready, health: { timeoutMs } }: JobmanagerCommand,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const [state, old] = [this.state.value, this.#options.command];
+    if (ready === undefined || state.kind !== "running" || !state.isReady) return;
+    if (isDeepStrictEqual(ready, old.ready) && timeoutMs >= old.health.timeoutMs) return;
+    await probe(ready, { environment: this.#environment, timeoutMs, signal }).catch((cause) => {
+      throw new Error("The new health check would stop the running command", { cause });
+    });
   }
 
   /** The state, as the HTTP API shows it. */
@@ -140,11 +169,11 @@ export class LeaderCommand implements AsyncDisposable {
 
   /** With hot standbys, keeps one running until the result is disposed of. The signal is that of the master. */
   standBy(address: LeaderAddress, signal: AbortSignal): AsyncDisposable | undefined {
-    const { command: { standby, restart }, confDir, logger } = this.#options;
+    const { command: { standby }, confDir, logger } = this.#options;
     if (standby !== "hot") return undefined;
     this.#hotStandby ??= new HotStandby(this.#supervisor, {
       environment: { MASTERD_ROLE: "standby", ...masterEnvironment(address, confDir) },
-      restart,
+      restart: () => this.#options.command.restart,
       onState: (state) => this.#show(state),
       logger,
       signal,
@@ -159,15 +188,16 @@ export class LeaderCommand implements AsyncDisposable {
 
   /** Starts or activates the command for this leadership, and restarts it until the signal aborts or it gives up. */
   start(leadership: Leadership, options: StartOptions): StartedCommand {
-    const { command: { restart, ready: target, readyTimeoutMs, health }, logger } = this.#options;
+    const { logger } = this.#options;
+    const context = this.#contextOf(leadership, options);
+    this.#environment = context.environment;
     const disposed = new AbortController();
     const ended = new AnySignal([options.signal, disposed.signal]);
     const ready = Promise.withResolvers<boolean>();
     const starter = this.#hotStandby ?? this.#supervisor;
-    const end = runWithRestarts(starter, this.#contextOf(leadership, options), {
-      restart,
-      health: target &&
-        { target, readyTimeoutMs, ...health, foreignListeners: () => this.#foreignListeners },
+    const end = runWithRestarts(starter, context, {
+      restart: () => this.#options.command.restart,
+      health: this.#health,
       coolDown: this.#coolDown,
       onState: (state) => {
         this.#show(state);
@@ -321,18 +351,13 @@ export async function openLeaderCommand(
     & Pick<LeaderCommandOptions, "onWorkload" | "onSessions" | "onRestart" | "unfinished">,
 ): Promise<LeaderCommand | undefined> {
   const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;
-  const { jobmanager: { command }, zookeeper: { quorum, tickTimeMs } } = configuration;
+  const { quorum, tickTimeMs } = configuration.zookeeper;
+  const command = effectiveCommand(configuration, confinement);
   if (command === undefined) return undefined;
   await createDirectory(logDir);
-  // Without high availability, no other master can take over, so this one never stops restarting the command.
-  const attempts = mode.kind === "none" ? Infinity : command.restart.attempts;
-  const virtualIps = configuration.service.virtualIps?.map(({ address }) => address);
-  let { ready } = command;
-  if (ready?.kind === "command") ready = { ...ready, confinement };
-  if (ready?.kind === "tcp" && ready.host === "localhost") ready = { ...ready, virtualIps };
   return new LeaderCommand({
     ...callbacks,
-    command: { ...command, ready, restart: { ...command.restart, attempts } },
+    command,
     quorum: mode.kind === "zookeeper" ? quorum : undefined,
     access: configuration.zookeeper,
     confDir,
@@ -348,6 +373,21 @@ export async function openLeaderCommand(
     logKept: logMax,
     logger: logger.named("command"),
   });
+}
+
+/** The configured command, completed with what follows from other settings. */
+export function effectiveCommand(
+  { jobmanager: { command }, highAvailability: { mode }, service }: Configuration,
+  confinement: Confinement,
+): JobmanagerCommand | undefined {
+  if (command === undefined) return undefined;
+  // Without high availability, no other master can take over, so this one never stops restarting the command.
+  const attempts = mode.kind === "none" ? Infinity : command.restart.attempts;
+  const virtualIps = service.virtualIps?.map(({ address }) => address);
+  let { ready } = command;
+  if (ready?.kind === "command") ready = { ...ready, confinement };
+  if (ready?.kind === "tcp" && ready.host === "localhost") ready = { ...ready, virtualIps };
+  return { ...command, ready, restart: { ...command.restart, attempts } };
 }
 
 /** Uses the hook of the current configuration, in which the operator may have corrected or removed it. */

@@ -2,7 +2,7 @@ import { aborted } from "../base/async/abortable.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { MAX_WORKERS } from "../diagnosis/cluster_document.ts";
-import { reloadConfiguredCluster } from "../diagnosis/collect/configured_cluster.ts";
+import { type Reloads, withoutReloads } from "../reload/live_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import { serviceAddressOn } from "../config/sections/service.ts";
@@ -31,7 +31,7 @@ import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
 import { failsafePeers } from "./failsafe_calls.ts";
 import type { LeaderHeartbeat } from "./history/leader_heartbeat.ts";
-import { type LeaderCommand, openLeaderCommand } from "./leader_command.ts";
+import { effectiveCommand, type LeaderCommand, openLeaderCommand } from "./leader_command.ts";
 import { type Candidate, takePartInElections } from "./leader_lifecycle.ts";
 import { type MasterObserver, observeTogether } from "./master_observer.ts";
 import type { CommandMemory } from "./metrics/command_memory.ts";
@@ -58,7 +58,9 @@ import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 
 export interface MasterOptions {
+  /** As it was at the start. */
   configuration: Configuration;
+  reloads?: Reloads;
   /** The possible addresses of the web UI, in order of preference; at least one. */
   addresses: readonly NodeAddress[];
   logger: Logger;
@@ -87,7 +89,8 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     isReadProtected ? "read" : undefined,
   );
   const confinement = await leaderConfinement(configuration);
-  const { masters } = await reloadConfiguredCluster(configuration);
+  const { applied, checks } = options.reloads ?? withoutReloads(configuration);
+  const masterCount = new LatestValue(applied.value.masters.length);
   const switchovers = openSwitchoverService(options);
   const webClient = new WebClient(
     configuration,
@@ -99,6 +102,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));
   const watch = await openClusterWatch({
     ...options,
+    applied,
     web: webClient,
     acceptsSwitchovers: switchovers !== undefined,
     own: () => master.measure({ maxWorkers: MAX_WORKERS }),
@@ -149,7 +153,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     observer,
     workers,
     confinement,
-    settings: () => ({ configuration, masters }),
+    settings: () => applied.value,
     commandMemory: metrics.commandMemory,
   });
   logger.info("master bound", { ...address });
@@ -158,6 +162,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const components = await openComponents(options, {
     openServices,
     peers: failsafePeers(webClient, tokenFile),
+    masterCount,
     confinement,
     commandPort,
     master,
@@ -167,7 +172,18 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     signal,
   });
   const onChange = isReadProtected ? watch.endStreams : undefined;
+  const { command } = components;
+  const commandOf = (configuration: Configuration) => effectiveCommand(configuration, confinement)!;
+  if (command) checks.push((next, signal) => command.tryHealthCheck(commandOf(next), signal));
+  const followReloads = async (signal: AbortSignal) => {
+    for await (const { configuration, masters } of applied.changes({ signal })) {
+      masterCount.set(masters.length);
+      command?.reconfigure(commandOf(configuration));
+      switchovers?.reconfigure(configuration);
+    }
+  };
   await runTogether([
+    followReloads,
     (signal) => master.serve(components, signal),
     (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
     (signal) => watch.audit.run(signal),
@@ -189,9 +205,21 @@ interface Components {
 
 async function openComponents(
   options: MasterOptions,
-  { openServices, peers, confinement, commandPort, master, metrics, watch, stack, signal }: {
+  {
+    openServices,
+    peers,
+    masterCount,
+    confinement,
+    commandPort,
+    master,
+    metrics,
+    watch,
+    stack,
+    signal,
+  }: {
     openServices: Awaited<ReturnType<typeof loadHighAvailability>>;
     peers: Peers;
+    masterCount: LatestValue<number>;
     commandPort: number | undefined;
     confinement: Confinement;
     master: Master;
@@ -203,9 +231,6 @@ async function openComponents(
 ): Promise<Components> {
   const { configuration, logger } = options;
   const { address: { host, webuiPort }, startedAt } = master;
-  const masterCount = configuration.zookeeper.isFailsafe
-    ? (await reloadConfiguredCluster(configuration)).masters.length
-    : 0;
   // Only ZooKeeper has sessions that outlive the process that opened them.
   const recorder = configuration.highAvailability.mode.kind === "zookeeper"
     ? stack.use(await openSessionRecorder(options, { webuiPort, signal }))

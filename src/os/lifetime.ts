@@ -4,12 +4,14 @@ import { asError, type Logger } from "../base/log/logger.ts";
 
 export interface LifetimeOptions {
   /** Timeout of a graceful shutdown. */
-  shutdownTimeoutMs: number;
+  shutdownTimeoutMs: () => number;
   logger: Logger;
   /** Exits immediately. */
   exit: (code: number) => void;
   /** Called when the shutdown begins. */
   onStopping?: () => void;
+  /** Called for SIGHUP, which is ignored by default. */
+  onHangup?: () => void;
 }
 
 /** The exit code after an unexpected error. */
@@ -50,7 +52,8 @@ class Shutdown implements Disposable {
     this.#options = options;
     for (const [name, code] of SIGNALS) this.#handle(name, () => this.#onSignal(name, code));
     for (const signal of IGNORED_SIGNALS) {
-      this.#handle(signal, () => options.logger.info("ignoring a signal", { signal }));
+      const ignore = () => options.logger.info("ignoring a signal", { signal });
+      this.#handle(signal, signal === "SIGHUP" && options.onHangup || ignore);
     }
     this.#listen("unhandledrejection", (event) => event.reason);
     this.#listen("error", (event) => event.error);
@@ -102,7 +105,8 @@ class Shutdown implements Disposable {
   #start(exitCode: number): void {
     this.#exitCode = Math.max(this.#exitCode, exitCode);
     if (this.signal.aborted) return;
-    const { shutdownTimeoutMs, logger, exit, onStopping } = this.#options;
+    const { logger, exit, onStopping } = this.#options;
+    const shutdownTimeoutMs = this.#options.shutdownTimeoutMs();
     onStopping?.();
     this.#forceTimer = setTimeout(() => {
       logger.error("shutdown timed out: exiting immediately", { shutdownTimeoutMs });

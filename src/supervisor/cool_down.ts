@@ -6,18 +6,18 @@ const LONGEST_FACTOR = 10;
  * One object is used for all leaderships of a master.
  */
 export class CoolDown {
-  readonly #initialMs: number;
+  initialMs: number;
   #giveUps = 0;
 
   constructor(initialMs: number) {
-    this.#initialMs = initialMs;
+    this.initialMs = initialMs;
   }
 
   /** The length of the cool-down that starts now: doubled each time, up to ten times the first. */
   giveUp(): number {
     const factor = Math.min(2 ** this.#giveUps, LONGEST_FACTOR);
     this.#giveUps++;
-    return this.#initialMs * factor;
+    return this.initialMs * factor;
   }
 
   /** The command was stable: the next failure counts as the first. */

@@ -12,7 +12,7 @@ import type { Supervisor } from "./supervisor.ts";
 export interface HotStandbyOptions {
   /** The variables of the command before its activation. */
   environment: RunContext["environment"];
-  restart: RestartOptions;
+  restart: () => RestartOptions;
   onState: (state: CommandState) => void;
   logger: Logger;
   /** Aborts when the daemon stops. The supervisor then stops the command. */
@@ -83,7 +83,7 @@ export class HotStandby {
       const startedAt = monotonicNow();
       lastEnd = await this.#runOnce({ restarts, lastEnd }, signal);
       const outcome = { kind: "ended", ranMs: monotonicNow() - startedAt } as const;
-      const decision = nextRestart(quickEnds, outcome, { ...restart, attempts: Infinity });
+      const decision = nextRestart(quickEnds, outcome, { ...restart(), attempts: Infinity });
       if (signal.aborted || decision.kind !== "restart") return;
       const { pauseMs } = decision;
       quickEnds = decision.quickEnds;

@@ -1,6 +1,8 @@
 import { aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { RunContext } from "./command_options.ts";
@@ -23,9 +25,9 @@ import type { RunningCommand } from "./running_command.ts";
 import type { Supervisor } from "./supervisor.ts";
 
 export interface RestartLoopOptions {
-  restart: RestartOptions;
+  restart: () => RestartOptions;
   /** Without health checks, a command is ready as soon as it runs, and always healthy. */
-  health?: HealthOptions;
+  health?: LatestValue<HealthOptions | undefined>;
   /** Calculates the cool-down after giving up. */
   coolDown: CoolDown;
   onState: (state: CommandState) => void;
@@ -59,10 +61,10 @@ export async function runWithRestarts(
     if (run === undefined) break;
     const { end, outcome, verdict } = run;
     past = { restarts: past.restarts + 1, lastEnd: end };
-    if (run.ranMs >= restart.stableAfterMs) coolDown.reset();
+    if (run.ranMs >= restart().stableAfterMs) coolDown.reset();
     if (signal.aborted) break;
     if (verdict !== "ended") return giveUp(verdict, end, options);
-    const decision = nextRestart(quickEnds, outcome, restart);
+    const decision = nextRestart(quickEnds, outcome, restart());
     if (decision.kind === "give-up") return giveUp(decision.reason, end, options);
     const { pauseMs } = decision;
     quickEnds = decision.quickEnds;
@@ -154,21 +156,33 @@ async function checkHealth(
   signal: AbortSignal,
 ): Promise<Verdict> {
   // Processes that a probe leaves behind are killed together with those of the command.
-  const probe = health &&
-    { health, environment: { ...environment, MASTERD_WORKLOAD_ID: workloadId }, logger };
+  const probeEnvironment = { ...environment, MASTERD_WORKLOAD_ID: workloadId };
   const startedAt = new Date().toISOString();
-  const show = (isReady: boolean) => onState({ kind: "running", pid, startedAt, isReady, ...past });
-  try {
-    show(false);
-    if (probe && !await becomesReady(probe, signal)) return "not-ready";
-    signal.throwIfAborted();
-    show(true);
+  let isReady = false;
+  let verdict: Verdict | undefined;
+  const show = () => onState({ kind: "running", pid, startedAt, isReady, ...past });
+  const check = async (probe: ProbeContext | undefined, signal: AbortSignal): Promise<Verdict> => {
+    if (!isReady) {
+      if (probe && !await becomesReady(probe, signal)) return "not-ready";
+      signal.throwIfAborted();
+      isReady = true;
+      show();
+    }
     await unhealthyOrAborted(probe, signal);
     return "unhealthy";
-  } catch (error) {
-    if (signal.aborted) return "ended";
-    throw error;
+  };
+  show();
+  // With changed options, the timeout and the count of failures start again.
+  while (verdict === undefined && !signal.aborted) {
+    const used = health?.value;
+    const probe = used && { health: used, environment: probeEnvironment, logger };
+    await runTogether([
+      async (signal) => void (verdict = await check(probe, signal)),
+      async (signal) =>
+        void await (health?.until((now) => now !== used, { signal }) ?? aborted(signal)),
+    ], signal);
   }
+  return verdict ?? "ended";
 }
 
 async function unhealthyOrAborted(

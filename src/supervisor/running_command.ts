@@ -42,7 +42,7 @@ export interface SupervisedCommandOptions {
   context: RunContext;
   /** Without the deadline, which comes from the context. */
   order: Omit<RunOrder, "kind" | "deadline">;
-  stopTimeoutMs?: number;
+  stopTimeoutMs: () => number | undefined;
   logger: Logger;
   /** Called when the workload must be recorded again. */
   onWorkload?: (workload: Workload) => void;
@@ -88,7 +88,7 @@ export class SupervisedCommand implements RunningCommand {
   }
 
   get stopTimeoutMs(): number | undefined {
-    return this.#options.stopTimeoutMs;
+    return this.#options.stopTimeoutMs();
   }
 
   /** Why the command has ended with `isGone: false`. */

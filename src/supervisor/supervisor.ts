@@ -53,7 +53,7 @@ export interface Protection {
 
 /** Runs one command at a time. Each runs under a guard process, which kills it at its deadline. */
 export class Supervisor implements AsyncDisposable {
-  readonly #options: SupervisorOptions;
+  #options: SupervisorOptions;
   readonly #system: GuardSystem;
   readonly #guards: GuardPool;
   readonly #cwd = Deno.cwd();
@@ -98,6 +98,14 @@ export class Supervisor implements AsyncDisposable {
     this.#unfinished = isDone ? undefined : { workload, reason: remains.reason };
     if (isDone) onWorkload?.(undefined);
     return this.#unfinished?.reason;
+  }
+
+  /** The stop timeout also applies to the running command. */
+  reconfigure(
+    { stopTimeoutMs, beforeStart }: Pick<CommandOptions, "stopTimeoutMs" | "beforeStart">,
+  ): void {
+    const command = { ...this.#options.command, stopTimeoutMs, beforeStart };
+    this.#options = { ...this.#options, command };
   }
 
   /** Makes the next `start` faster. */
@@ -151,7 +159,7 @@ export class Supervisor implements AsyncDisposable {
     signal: AbortSignal,
   ): Promise<SupervisedCommand> {
     const { onWorkload = () => {}, onSessions, logger, logFile, logKept } = this.#options;
-    const { argv, stopTimeoutMs, ...settings } = this.#options.command;
+    const { argv, stopTimeoutMs: _, ...settings } = this.#options.command;
     const order = { command: argv, ...settings, logFile, logKept, ...this.#terms(context) };
     const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
     try {
@@ -169,7 +177,7 @@ export class Supervisor implements AsyncDisposable {
       link: guard.link,
       workload,
       onWorkload,
-      stopTimeoutMs,
+      stopTimeoutMs: () => this.#options.command.stopTimeoutMs,
       system: this.#system,
       context,
       order: { ...order, reportsUntracked: true, isStandby: context.isStandby },

@@ -19,9 +19,12 @@ import type { Logger } from "../base/log/logger.ts";
 import { guardOptions } from "../supervisor/launch/confinement.ts";
 import { limitUnregistered, registerWithLeaders, type RegistrationState } from "./registration.ts";
 import { type FollowedLeader, runWorkerCommand } from "./worker_command.ts";
+import type { Reloads } from "../reload/live_configuration.ts";
 
 export interface WorkerOptions {
+  /** As it was at the start. */
   configuration: Configuration;
+  reloads?: Reloads;
   /** The name of this host, unless the configuration sets one. */
   hostname: string;
   logger: Logger;
@@ -94,7 +97,7 @@ async function forward(
 }
 
 async function runCommand(
-  { configuration, hostname, host, logger }: WorkerOptions & { host: string },
+  { configuration, reloads, hostname, host, logger }: WorkerOptions & { host: string },
   followed: FollowedLeader,
   signal: AbortSignal,
 ): Promise<void> {
@@ -105,6 +108,7 @@ async function runCommand(
   await runWorkerCommand(
     {
       command,
+      applied: reloads?.applied,
       host,
       confDir,
       addressPath: join(pidDir, `masterd-${hostname}-${Deno.pid}.address`),

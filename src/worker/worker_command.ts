@@ -9,9 +9,13 @@ import { runWithRestarts } from "../supervisor/restart_loop.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
 import type { RegistrationState } from "./registration.ts";
 import { ServiceAddressFile } from "./service_address_file.ts";
+import { aborted } from "../base/async/abortable.ts";
+import type { AppliedConfiguration } from "../reload/live_configuration.ts";
 
 export interface WorkerCommandOptions {
   command: TaskmanagerCommand;
+  /** Replaces the timeouts of `command` after a reload. */
+  applied?: LatestValue<AppliedConfiguration>;
   host: string;
   confDir: string;
   /** The path in MASTERD_SERVICE_ADDRESS_FILE. */
@@ -58,10 +62,22 @@ export async function runWorkerCommand(
     const known = new LatestValue(await nextLeader(followed, undefined, signal));
     await addressFile.write(known.value.details?.serviceAddress);
     await runTogether([
+      (signal) => followReloads(supervisor, options, signal),
       (signal) => run(supervisor, known, options, signal),
       (signal) =>
         handleLeaderChanges(supervisor, { ...options, followed, known, addressFile }, signal),
     ], signal);
+  }
+}
+
+async function followReloads(
+  supervisor: Supervisor,
+  { applied }: WorkerCommandOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  if (applied === undefined) return await aborted(signal);
+  for await (const { configuration } of applied.changes({ signal })) {
+    supervisor.reconfigure(configuration.taskmanager.command!);
   }
 }
 
@@ -82,7 +98,7 @@ async function run(
     onRenewal: () => () => {},
   };
   await runWithRestarts(supervisor, context, {
-    restart: command.restart,
+    restart: () => (options.applied?.value.configuration.taskmanager.command ?? command).restart,
     coolDown: new CoolDown(command.restart.maxDelayMs),
     onState: () => {},
     logger,

@@ -22,6 +22,7 @@ import { StateStore } from "../../src/state/state_store.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { Actor, type Clock } from "./world.ts";
+import { LatestValue } from "../../src/base/async/latest_value.ts";
 
 export const NAMESPACE = "/flink/simulated";
 export const PORT = 8081;
@@ -165,7 +166,9 @@ export class Master {
       eligibility: this.isOld
         ? undefined
         : { rank: () => this.cluster.rankOf(this.name), onMaintenance() {} },
-      master: this.isOld ? undefined : { participant, peers, masterCount: settings.masterCount },
+      master: this.isOld
+        ? undefined
+        : { participant, peers, masterCount: new LatestValue(settings.masterCount) },
     });
   }
 

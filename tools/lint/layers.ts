@@ -26,7 +26,7 @@ const LAYERS: readonly (readonly string[])[] = [
     "zookeeper/server/startup",
   ],
   ["diagnosis"],
-  ["election/switchover/operation", "state/files", "state/service"],
+  ["election/switchover/operation", "reload", "state/files", "state/service"],
   ["master", "worker", "hosts"],
   ["flink"],
   ["cli"],

@@ -19,16 +19,16 @@ export type Threshold = Level | "off";
 const LEVELS: readonly Threshold[] = ["debug", "info", "warn", "error", "off"];
 
 export interface LoggerOptions {
-  level?: Threshold;
+  level?: Threshold | (() => Threshold);
   write?: (line: string) => void;
   now?: () => Date;
 }
 
 export function createLogger(name: string, options: LoggerOptions = {}): Logger {
   const { level = "info", write = writeToStderr, now = () => new Date() } = options;
-  const threshold = LEVELS.indexOf(level);
   const at = (eventLevel: Level) => (event: string, fields: Fields = {}) => {
-    if (LEVELS.indexOf(eventLevel) < threshold) return;
+    const threshold = typeof level === "function" ? level() : level;
+    if (LEVELS.indexOf(eventLevel) < LEVELS.indexOf(threshold)) return;
     write(formatLine(now(), eventLevel, name, event, fields));
   };
   return {

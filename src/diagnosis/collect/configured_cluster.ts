@@ -1,4 +1,4 @@
-import { loadMasters, loadWorkers } from "../../config/syntax/conf_file.ts";
+import { hasConfFile, loadMasters, loadWorkers } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { PortRange } from "../../config/values/port_range.ts";
 
@@ -35,13 +35,23 @@ export async function loadConfiguredCluster(
   return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
 }
 
-/** For a running master, which needs neither file: one that cannot be read lists nothing. */
+/**
+ * For a master, which needs neither file: at its start, one that cannot be read lists nothing. With the `previous`
+ * lists, this rejects if a file is invalid or has disappeared.
+ */
 export async function reloadConfiguredCluster(
   configuration: Configuration,
+  previous?: Pick<ConfiguredCluster, "masters" | "workerHosts">,
 ): Promise<ConfiguredCluster> {
   const { confDir, highAvailability: { mode, clusterId } } = configuration;
-  const masters = mode.kind === "none" ? [] : await electedMasters(configuration).catch(() => []);
-  const workers = await loadWorkers(confDir).catch(() => []);
+  const orNothing = (name: string, listed?: readonly unknown[]) => async (error: unknown) => {
+    if (listed && (listed.length > 0 || await hasConfFile(confDir, name))) throw error;
+    return [];
+  };
+  const masters = mode.kind === "none"
+    ? []
+    : await electedMasters(configuration).catch(orNothing("masters", previous?.masters));
+  const workers = await loadWorkers(confDir).catch(orNothing("workers", previous?.workerHosts));
   return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
 }
 

@@ -9,14 +9,16 @@ import { readRegistrations } from "../registration.ts";
 import { notifyAt } from "../switchover/candidate.ts";
 import type { Promises } from "./promises.ts";
 import { encodeRecord, type Membership, planMembership, readRecord } from "./record.ts";
+import type { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether } from "../../base/async/run_together.ts";
 
 export interface RecordKeeperOptions {
   layout: ElectionLayout;
   acl: readonly Acl[];
   /** If false, only the members that a former leader has left are removed. */
   isEnabled: boolean;
-  /** The number of configured masters; 0 if it is unknown. */
-  masterCount: number;
+  /** The number of configured masters; 0 if it is unknown. A change is one more reason for a write under the same rules. */
+  masterCount: LatestValue<number>;
   promises: Promises;
   /** Stops relying on promises if the lease of the session allows it; returns whether it does. */
   dropPromises: () => boolean;
@@ -60,6 +62,24 @@ export class RecordKeeper {
       await delay(START_DELAY_MS, { signal }).catch(() => {});
     }
     using changes = this.#changes = new ChangeListener(fence.zk);
+    await runTogether([
+      (signal) => this.#keepUpdated(fence, changes, signal),
+      async (signal) => {
+        const { masterCount } = this.#options;
+        while (true) {
+          const known = masterCount.value;
+          await masterCount.until((count) => count !== known, { signal });
+          changes.notify();
+        }
+      },
+    ], signal);
+  }
+
+  async #keepUpdated(
+    fence: LeadershipFence,
+    changes: ChangeListener,
+    signal: AbortSignal,
+  ): Promise<void> {
     while (!signal.aborted && !isFinal(fence.zk.state)) {
       changes.reset();
       const nextAt = await this.#update(fence, { watch: changes.notify, signal }).catch((error) => {
@@ -108,7 +128,7 @@ export class RecordKeeper {
     { members, incompatible, known }: Membership,
     options: { watch: () => void; signal: AbortSignal },
   ): Promise<Membership & { problem?: string }> {
-    const { layout, isEnabled, masterCount } = this.#options;
+    const { layout, isEnabled, masterCount: { value: masterCount } } = this.#options;
     if (!isEnabled) return { members: [], incompatible, known };
     const [queue, masters] = await Promise.all([
       readCandidates(zk, layout, options),

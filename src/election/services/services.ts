@@ -52,7 +52,7 @@ export interface OpenOptions {
   onSession?: (credentials: SessionCredentials) => void;
   observer?: SessionObserver;
   /** What a master needs for failsafe mode. */
-  master?: { participant: string; peers: Peers; masterCount: number };
+  master?: { participant: string; peers: Peers; masterCount: LatestValue<number> };
   /** Lets a master follow its priority and maintenance. */
   eligibility?: CampaignOptions["eligibility"];
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */

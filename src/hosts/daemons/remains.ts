@@ -1,15 +1,16 @@
 import { rm } from "node:fs/promises";
 import { withLimit } from "../../base/async/abortable.ts";
 import { filesIn, type Instance } from "./pid_file.ts";
-import { awaitExit, sendSignal } from "./process_table.ts";
+import { awaitExit, readProcesses, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
 import { ignoreMissing } from "../../os/files.ts";
+import { reloadFile } from "../../reload/reload_file.ts";
 
 export const KILL_TIMEOUT_MS = 5000;
 
-/** Removes what remains of a daemon that is not running: its watch, its session and its ready file. */
+/** Removes what remains of a daemon that is not running: its watch, its session and its files. */
 export async function cleanUpAfter(
-  instance: Pick<Instance, "name" | "pidFile" | "watch">,
+  instance: Pick<Instance, "name" | "pidFile" | "watch"> & { pid?: number },
   settings: DaemonSettings,
 ): Promise<void> {
   const { watch } = instance;
@@ -19,6 +20,11 @@ export async function cleanUpAfter(
   }
   // The watch may have been killed together with its daemon.
   await releaseSession(instance, settings);
+  const { pid } = instance;
+  // After a reboot, another daemon can have this PID.
+  if (pid !== undefined && (await readProcesses([pid])).length === 0) {
+    await rm(reloadFile(settings.pidDir, pid), { force: true });
+  }
   // Includes the temporary file that is renamed to the ready file.
   for (const file of await filesIn(settings.pidDir)) {
     if (file.startsWith(instanceFile(instance, "ready"))) await rm(file, { force: true });

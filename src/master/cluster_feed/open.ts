@@ -14,10 +14,12 @@ import { Journal } from "../journal/journal.ts";
 import { type MasterObserver, observeTogether } from "../master_observer.ts";
 import { ClusterFeed, type ClusterFeedOptions } from "./cluster_feed.ts";
 import { Viewers } from "./viewers.ts";
+import type { AppliedConfiguration } from "../../reload/live_configuration.ts";
 
 export interface ClusterWatchOptions
   extends Pick<ClusterFeedOptions, "own" | "web" | "acceptsSwitchovers"> {
   configuration: Configuration;
+  applied: LatestValue<AppliedConfiguration>;
   role: () => Role;
   logger: Logger;
 }
@@ -79,13 +81,18 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
   };
 }
 
-/** Reads conf/masters and conf/workers each time, because hosts are added without a restart of the others. */
-function surveyor({ configuration, web }: ClusterWatchOptions): ClusterFeedOptions["collect"] {
+/** Reads conf/masters and conf/workers each time, as `masterd status` does, so that all views agree before a reload. */
+function surveyor(
+  { configuration, applied, web }: ClusterWatchOptions,
+): ClusterFeedOptions["collect"] {
   let survey: NodeSurvey | undefined;
   return async (election, options) => {
     const { NodeSurvey } = await import("../../diagnosis/collect/node_survey.ts");
     survey ??= new NodeSurvey(configuration, web);
-    return await survey.collect(election, await reloadConfiguredCluster(configuration), options);
+    const { masters, workerHosts } = applied.value;
+    const expected = await reloadConfiguredCluster(configuration, applied.value)
+      .catch(() => ({ clusterId: configuration.highAvailability.clusterId, masters, workerHosts }));
+    return await survey.collect(election, expected, options);
   };
 }
 

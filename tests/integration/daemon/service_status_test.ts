@@ -12,7 +12,7 @@ Deno.test("a leader survives a hang-up, names its program, and the history inclu
   // SIGUSR1 opens the debugger of `deno run`; the test of the launcher sends it.
   for (const signal of ["SIGHUP", "SIGUSR2"] as const) {
     leader.signal(signal);
-    await leader.waitForLine(`ignoring a signal signal=${signal}`);
+    await leader.waitForLine(`signal=${signal}`);
   }
   const { out } = await cluster.status("--wait", "60");
   assert.ok(out.at(-1)!.includes(`${cluster.names[0]} leads`));

@@ -6,6 +6,12 @@ import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { FakeRunContext } from "../../unit/supervisor/fake_guard.ts";
 import { alive } from "./processes.ts";
 import { SupervisedHost } from "./supervised_host.ts";
+import { LatestValue } from "../../../src/base/async/latest_value.ts";
+
+type Options = Omit<RestartLoopOptions, "restart" | "health"> & {
+  restart: typeof RESTART;
+  health: HealthOptions;
+};
 
 const RESTART = { initialDelayMs: 10, maxDelayMs: 40, attempts: 3, stableAfterMs: 60_000 };
 
@@ -20,10 +26,14 @@ function wellWhile(file: string): HealthOptions {
   };
 }
 
-function keep(host: SupervisedHost, options: Partial<RestartLoopOptions> = {}) {
+function keep(
+  host: SupervisedHost,
+  { restart = RESTART, health, ...options }: Partial<Options> = {},
+) {
   const states: CommandState[] = [];
   const end = runWithRestarts(host.supervisor, new FakeRunContext(), {
-    restart: RESTART,
+    restart: () => restart,
+    health: new LatestValue(health),
     coolDown: new CoolDown(1000),
     onState: (state) => void states.push(state),
     logger: host.logger,

@@ -9,6 +9,13 @@ import {
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { endCommand, FakeRunContext, LIMIT, obey } from "./fake_guard.ts";
 import { supervised } from "./supervised.ts";
+import { LatestValue } from "../../../src/base/async/latest_value.ts";
+import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
+
+type Options = Omit<RestartLoopOptions, "restart" | "health"> & {
+  restart: typeof RESTART;
+  health: HealthOptions;
+};
 
 const RESTART = { initialDelayMs: 1, maxDelayMs: 4, attempts: 3, stableAfterMs: 60_000 };
 const HEALTH = {
@@ -19,14 +26,15 @@ const HEALTH = {
 };
 
 /** Runs a command with fake guards, and records its states. */
-function kept(options: Partial<RestartLoopOptions> = {}) {
+function kept({ restart = RESTART, health, ...options }: Partial<Options> = {}) {
   const own = supervised();
   const stop = new AbortController();
   const states: CommandState[] = [];
   let onState: (state: CommandState) => unknown = () => {};
   const start = () =>
     runWithRestarts(own.supervisor, new FakeRunContext(), {
-      restart: RESTART,
+      restart: () => restart,
+      health: new LatestValue(health),
       coolDown: new CoolDown(1000),
       onState: (state) => {
         states.push(state);

@@ -30,12 +30,17 @@ export function openSwitchoverService(
  * this master may be the leader that has to stop.
  */
 export class SwitchoverService implements AsyncDisposable {
-  readonly #options: SwitchoverServiceOptions;
+  #options: SwitchoverServiceOptions;
   readonly #stop = new AbortController();
   #running: Promise<SwitchoverAnswer> | undefined;
 
   constructor(options: SwitchoverServiceOptions) {
     this.#options = options;
+  }
+
+  /** The next switchover uses the timeouts of this configuration. */
+  reconfigure(configuration: Configuration): void {
+    this.#options = { ...this.#options, configuration };
   }
 
   async switchOver(to: string | undefined, actor: Actor): Promise<SwitchoverAnswer> {

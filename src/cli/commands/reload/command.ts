@@ -1,0 +1,22 @@
+import type { Declaration } from "../../command.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+export const RELOAD: Declaration = {
+  name: "reload",
+  task: "operate",
+  summary: "Applies a changed configuration without restarting the command",
+  notes: [
+    "Each master and worker reads the files of its own host, so deploy them first. Other hosts are called over SSH.",
+    "Prints what each daemon has applied, and which changes need a restart. Daemons keep their own -D and -z.",
+    "Exits with 78 if a configuration was rejected, and with 1 if a daemon was not reached.",
+  ],
+  options: {
+    "local": flag("Reloads only the daemons of this host"),
+    "pid": text("PID", "Reloads only this daemon of this host"),
+    ...REPORTING,
+  },
+  examples: [["reload", "Apply a changed configuration on all hosts"]],
+  permissions: HOST_ACCESS,
+  load: async () => (await import("./reload.ts")).reload,
+};

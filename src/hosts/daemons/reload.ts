@@ -1,0 +1,97 @@
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import * as v from "valibot";
+import { delay } from "../../base/async/delay.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import {
+  pidOfReloadFile,
+  readReloadFile,
+  ReloadRecord,
+  ReloadResult,
+} from "../../reload/reload_file.ts";
+import { DAEMON_COMMANDS } from "./discovery.ts";
+import { findProcesses, isSameProcess, POLL_INTERVAL_MS, sendSignal } from "./process_table.ts";
+import { canonicalConfDir } from "./settings.ts";
+
+export type ReloadedDaemon = v.InferOutput<typeof ReloadedDaemon>;
+export const ReloadedDaemon = v.object({
+  ...v.pick(ReloadRecord, ["role", "pid"]).entries,
+  result: ReloadResult,
+});
+
+interface Selection {
+  homeDir: string;
+  confDir: string;
+  pidDir: string;
+  /** By default, all daemons of the configuration directory. */
+  pid?: number;
+}
+
+const TIMEOUT_MS = 60_000;
+
+/** Reloads daemons of this host, whoever has started them. Those of other users are found only by root. */
+export async function reloadDaemons(
+  { homeDir, confDir, pidDir, pid }: Selection,
+  signal: AbortSignal,
+): Promise<{ daemons: ReloadedDaemon[]; hasOtherUsers: boolean }> {
+  const processes = await findProcesses([
+    DAEMON_COMMANDS.standalonesession,
+    DAEMON_COMMANDS.taskexecutor,
+  ]);
+  const isSelected = (record: ReloadRecord) =>
+    pid === undefined
+      ? canonicalConfDir(record.confDir, homeDir) === canonicalConfDir(confDir, homeDir)
+      : record.pid === pid;
+  const found = new Map<number, ReloadRecord & { path: string }>();
+  for (const path of await findReloadFiles(pidDir)) {
+    const record = await readReloadFile(path);
+    if (record === undefined || !isSelected(record)) continue;
+    if (processes.some((process) => isSameProcess(process, record))) {
+      found.set(record.pid, { ...record, path });
+    }
+  }
+  const records = [...found.values()].sort((one, other) =>
+    one.role.localeCompare(other.role) || one.pid - other.pid
+  );
+  return {
+    daemons: await Promise.all(records.map(async (record) => (
+      { role: record.role, pid: record.pid, result: await requestReload(record, signal) }
+    ))),
+    hasOtherUsers: Deno.uid() !== 0 && processes.some(({ uid }) => uid !== Deno.uid()),
+  };
+}
+
+/** Each systemd unit has its own PID directory. */
+async function findReloadFiles(pidDir: string): Promise<string[]> {
+  const list = async (directories: string[], matches: (name: string) => boolean) =>
+    (await Promise.all(
+      directories.map(async (directory) =>
+        (await readdir(directory).catch(() => [])).filter(matches).map((name) =>
+          join(directory, name)
+        )
+      ),
+    )).flat();
+  const ofUnits = await list(
+    ["/run", `/run/user/${Deno.uid()}`],
+    (name) => name.startsWith("masterd"),
+  );
+  return await list([pidDir, ...ofUnits], (name) => pidOfReloadFile(name) !== undefined);
+}
+
+async function requestReload(
+  before: ReloadRecord & { path: string },
+  signal: AbortSignal,
+): Promise<ReloadResult> {
+  const failed = (problem: string): ReloadResult => ({ kind: "failed", problems: [problem] });
+  if (!await sendSignal(before, "SIGHUP")) return failed("this user may not signal the daemon");
+  for (const deadline = monotonicNow() + TIMEOUT_MS; monotonicNow() < deadline;) {
+    await delay(POLL_INTERVAL_MS, { signal });
+    const record = await readReloadFile(before.path);
+    if (record === undefined) return failed("the daemon is stopping");
+    // A reload that had already begun may have read the old files.
+    if (record.serial > before.serial && record.result) return record.result;
+  }
+  return failed(
+    `no answer within ${TIMEOUT_MS / 1000} s, so the outcome is unknown; see masterd logs`,
+  );
+}

@@ -1,0 +1,75 @@
+import { isDeepStrictEqual } from "node:util";
+import { ALL_KEYS, KEYS } from "../config/keys.ts";
+import type { GivenSettings } from "../config/setting_resolver.ts";
+
+export type DaemonRole = "master" | "worker";
+
+/** The leader's stop-grace and after-stop-timeout are missing, because its guard has reserved them in the lease. */
+const RELOADABLE = new Set([
+  KEYS.logLevel,
+  KEYS.failbackDelay,
+  KEYS.shutdownTimeout,
+  KEYS.jobmanagerReady,
+  KEYS.jobmanagerReadyCaFile,
+  KEYS.jobmanagerReadyTimeout,
+  KEYS.jobmanagerHealthInterval,
+  KEYS.jobmanagerHealthTimeout,
+  KEYS.jobmanagerHealthFailures,
+  KEYS.jobmanagerStopTimeout,
+  KEYS.jobmanagerBeforeStartTimeout,
+  KEYS.jobmanagerRestartDelay,
+  KEYS.jobmanagerRestartDelayMax,
+  KEYS.jobmanagerRestartAttempts,
+  KEYS.jobmanagerStableAfter,
+  KEYS.jobmanagerCoolDown,
+  KEYS.taskmanagerStopGrace,
+  KEYS.taskmanagerStopTimeout,
+  KEYS.taskmanagerRestartDelay,
+  KEYS.taskmanagerRestartDelayMax,
+  KEYS.taskmanagerStableAfter,
+].map(({ name }) => name));
+
+/** A check that was written for a new command could fail on the old one, and stop it. */
+const HEALTH_CHECK = [KEYS.jobmanagerReady.name, KEYS.jobmanagerReadyCaFile.name];
+
+const ONLY_FOR_CLI = [KEYS.sshOpts.name, KEYS.managed.name, KEYS.drillAllowed.name];
+/** Prefixes of the keys that a daemon does not use. */
+const UNUSED: Readonly<Record<DaemonRole, readonly string[]>> = {
+  master: [...ONLY_FOR_CLI, "masterd.taskmanager.", "taskmanager."],
+  worker: [...ONLY_FOR_CLI, "masterd.jobmanager.", "masterd.state.", KEYS.failbackDelay.name],
+};
+
+export interface Changes {
+  /** The running settings with all changes that need no restart. */
+  given: GivenSettings;
+  applied: string[];
+  needsRestart: string[];
+}
+
+/** Compares the settings as they were written, so that a default never follows a value that is not in effect. */
+export function planChanges(
+  running: GivenSettings,
+  wanted: GivenSettings,
+  role: DaemonRole,
+): Changes {
+  const changed = [...new Set([...wanted.known.keys(), ...running.known.keys()])]
+    .filter((name) => !UNUSED[role].some((prefix) => name.startsWith(prefix)))
+    .filter((name) => !isDeepStrictEqual(valueOf(running, name), valueOf(wanted, name)));
+  const withheld = changed.includes(KEYS.jobmanagerCommand.name) ? HEALTH_CHECK : [];
+  const { applied = [], needsRestart = [] } = Object.groupBy(
+    changed,
+    (name) => RELOADABLE.has(name) && !withheld.includes(name) ? "applied" : "needsRestart",
+  );
+  const known = new Map([
+    ...running.known.entries().filter(([name]) => !applied.includes(name)),
+    ...wanted.known.entries().filter(([name]) => applied.includes(name)),
+  ]);
+  return { given: { ...running, known }, applied, needsRestart };
+}
+
+function valueOf({ known }: GivenSettings, name: string): string | readonly string[] | undefined {
+  const { items, value } = known.get(name) ?? {};
+  // Setting this key to its default has an effect: the stop timeout is no longer added.
+  const key = ALL_KEYS.find((key) => key.name === name && key !== KEYS.shutdownTimeout);
+  return items ?? (value?.trim() || key?.default);
+}

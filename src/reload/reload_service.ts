@@ -1,0 +1,75 @@
+import { rmSync } from "node:fs";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import { asError, describeError, type Logger } from "../base/log/logger.ts";
+import { replaceFile } from "../os/files.ts";
+import { isForbidden, readProcess } from "../os/processes.ts";
+import type { LiveConfiguration } from "./live_configuration.ts";
+import {
+  pidOfReloadFile,
+  reloadFile,
+  type ReloadRecord,
+  type ReloadResult,
+} from "./reload_file.ts";
+
+/** Reloads whenever the number of requests grows, until the signal aborts. Requests during a reload cause one more. */
+export async function serveReloads(
+  live: LiveConfiguration,
+  { requests, logger }: { requests: LatestValue<number>; logger: Logger },
+  signal: AbortSignal,
+): Promise<void> {
+  const { confDir, env: { pidDir } } = live.applied.value.configuration;
+  const { pid } = Deno;
+  const daemon = { role: live.origin.role, pid, startTime: readProcess(pid)?.startTime, confDir };
+  const write = (progress: Pick<ReloadRecord, "serial" | "result">) => {
+    try {
+      Deno.mkdirSync(pidDir, { recursive: true });
+      replaceFile(reloadFile(pidDir, pid), JSON.stringify({ ...daemon, ...progress }), {
+        mode: 0o600,
+      });
+    } catch (error) {
+      logger.warn("masterd reload cannot find this daemon; SIGHUP works", {
+        error: asError(error),
+      });
+    }
+  };
+  removeUnusedFiles(pidDir);
+  for await (const serial of requests.changes({ signal })) {
+    write({ serial });
+    if (serial > 0) write({ serial, result: await reload(live, { logger, signal }) });
+  }
+  removeUnusedFiles(pidDir);
+}
+
+async function reload(
+  live: LiveConfiguration,
+  { logger, signal }: { logger: Logger; signal: AbortSignal },
+): Promise<ReloadResult> {
+  logger.info("reloading the configuration", { signal: "SIGHUP" });
+  try {
+    const { applied, needsRestart } = await live.reload(signal);
+    logger.info("configuration reloaded", { applied: applied.join() || "nothing" });
+    if (needsRestart.length > 0) {
+      logger.warn("changes need a restart", { keys: needsRestart.join() });
+    }
+    return { kind: "reloaded", applied, needsRestart };
+  } catch (error) {
+    const problems = describeError(error).split("\n");
+    for (const problem of problems) {
+      logger.error("reload rejected: nothing has changed", { problem });
+    }
+    return { kind: "rejected", problems };
+  }
+}
+
+/** Removes the file of this process, and those that killed daemons of this host have left. */
+function removeUnusedFiles(pidDir: string): void {
+  try {
+    for (const { name } of Deno.readDirSync(pidDir)) {
+      const pid = pidOfReloadFile(name);
+      if (pid === undefined || pid !== Deno.pid && (readProcess(pid) || isForbidden(pid))) continue;
+      rmSync(reloadFile(pidDir, pid), { force: true });
+    }
+  } catch {
+    // Readers ignore the files of dead processes.
+  }
+}
