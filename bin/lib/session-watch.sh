@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Waits until its parent process, a master, dies, and then runs `masterd release` if the session file still exists. Do
-# not call it directly: it needs the SIGUSR1 that the kernel sends when the parent dies (setpriv --pdeathsig).
+# not call it directly: it needs the SIGUSR1 that the kernel sends when the parent dies (setpriv --pdeathsig),
+# or an interval at which it checks its parent.
 set -euo pipefail
 
 release() {
@@ -12,15 +13,19 @@ release() {
   exec "${MASTERD_BIN}" release --session-file "${session_file}" >/dev/null
 }
 
-main() { # PID SESSION_FILE
-  local idle_pipe
+main() { # PID SESSION_FILE [SECONDS]
+  local idle_pipe stat
   readonly session_file="$2"
   trap release USR1
   # The master may have died before the signal was set up.
   [[ ${PPID} == "$1" ]] || release
   # Nothing is ever written to this pipe, so that `read` blocks until a signal arrives.
   exec {idle_pipe}<> <(:)
-  while :; do read -r -u "${idle_pipe}" || true; done
+  while :; do
+    read -r -u "${idle_pipe}" ${3:+-t "$3"} || true
+    read -r stat </proc/self/stat
+    [[ ${stat##*) } == ?" $1 "* ]] || release
+  done
 }
 
 main "$@"

@@ -15,7 +15,7 @@ const CONF = {
 high-availability.zookeeper.quorum: 10.77.0.3:2181
 high-availability.zookeeper.client.session-timeout: 10 s
 high-availability.storageDir: state
-masterd.jobmanager.virtual-ip: ${IPS[0]}/24 on eth0, ${IPS[1]}/64 on eth0
+masterd.jobmanager.virtual-ip: ${IPS[0]}/24, ${IPS[1]}/64
 masterd.jobmanager.command: sh -c 'grep CapPrm /proc/self/status >/opt/command; exec sleep 1000'
 masterd.jobmanager.ready: "exec: sh -c 'grep CapPrm /proc/self/status >>/opt/check'"
 `,
@@ -24,8 +24,26 @@ masterd.jobmanager.ready: "exec: sh -c 'grep CapPrm /proc/self/status >>/opt/che
   "zoo.cfg": "tickTime=2000\nclientPort=2181\nclientPortAddress=10.77.0.3\n",
 };
 
+/** As on RHEL 8. Its `ip` is slow on request, so that the daemon can die during a renewal. */
+const OLD_PROGRAMS = {
+  setpriv: '[ "$1" != --pdeathsig ] && exec /usr/bin/setpriv "$@"',
+  ip: `commands=$(cat)
+case $commands in *replace*) if rm /opt/slow 2>/dev/null; then sleep 0.5; fi ;; esac
+echo "$commands" | PATH=/usr/sbin:/sbin:/bin ip "$@"`,
+};
+
 function start(host: Host, ...words: string[]): TestProcess {
-  return host.start("env", `MASTERD_HOME=${HOME}`, `${HOME}/masterd`, ...words);
+  const path = "PATH=/opt/bin:/usr/bin:/bin";
+  return host.start("env", path, `MASTERD_HOME=${HOME}`, `${HOME}/masterd`, ...words);
+}
+
+async function replacePrograms(host: Host, scripts: Record<string, string>): Promise<void> {
+  await Deno.mkdir(host.path("/opt/bin"), { recursive: true });
+  for (const [name, script] of Object.entries(scripts)) {
+    await Deno.writeTextFile(host.path(`/opt/bin/${name}`), `#!/bin/sh\n${script}\n`, {
+      mode: 0o755,
+    });
+  }
 }
 
 function logs(process: TestProcess, text: string): Promise<string> {
@@ -60,6 +78,7 @@ Deno.test({
     await using network = await Network.start({ hosts: 3 });
     const [one, two, client] = network.hosts as [Host, Host, Host];
     for (const host of network.hosts) await install(host, HOME, { conf: CONF });
+    await replacePrograms(two, { ...OLD_PROGRAMS, arping: "false", ndptool: "false" });
     const startMaster = (host: Host, ...words: string[]) =>
       processes.use(start(host, "jobmanager", ...words));
     processes.use(start(client, "zookeeper"));
@@ -96,15 +115,63 @@ Deno.test({
     });
 
     await test.step("after kill -9, they are removed before the session is closed", async () => {
+      await two.run("touch /opt/slow; while [ -e /opt/slow ]; do sleep 0.01; done");
       signalDaemon(second, "SIGKILL");
       await assertMove(two, one);
       await logs(second, "session released");
+      await until(
+        () => two.processes().values().some((words) => words.includes("-batch")),
+        (runs) => !runs,
+      );
+      assert.deepEqual(await heldBy(two), []);
     });
 
-    await test.step("a master that stops removes them", async () => {
+    await test.step("after a flush, the host's own address becomes the first one and the source again", async () => {
+      await one.root(
+        "sh",
+        "-ec",
+        `for name in all eth0; do echo 0 >/proc/sys/net/ipv4/conf/$name/promote_secondaries; done
+        ip -4 address flush dev eth0
+        until ip address | grep -q ${IPS[0]}; do sleep 0.05; done
+        ip address add 10.77.0.1/24 dev eth0`,
+      );
+      assert.match(await ip(one, "route get 10.77.0.3"), /src 10.77.0.1 /);
+      await until(
+        () => ip(one, "-4 -brief address"),
+        (text) => text.includes(`10.77.0.1/24 ${IPS[0]}/32`),
+      );
+    });
+
+    await test.step("a master that stops removes them, and nothing else", async () => {
       signalDaemon(first, "SIGTERM");
       assert.equal((await first.ends()).code, 0);
       assert.deepEqual(await heldBy(one), []);
+      assert.match(await ip(one, "address"), /10.77.0.1\/24/);
+    });
+
+    await test.step("without CAP_NET_RAW, a master leads, uses arping, and shows its failures", async () => {
+      await replacePrograms(one, { arping: 'echo iputils; [ "$1" != -U ]' });
+      const master = processes.use(one.start(
+        ..."setpriv --bounding-set=-net_raw --inh-caps=-net_raw env PATH=/opt/bin:/usr/bin:/bin"
+          .split(" "),
+        ...[
+          `MASTERD_HOME=${HOME}`,
+          `${HOME}/masterd`,
+          "jobmanager",
+          "-D",
+          `masterd.jobmanager.virtual-ip=${IPS[0]}/24`,
+        ],
+      ));
+      const status = async () =>
+        (await client.run("curl -s host1:8081/api/v1/status; echo")).lines.join();
+      await until(status, (text) => /"virtualIpProblem": ?"Cannot announce/.test(text));
+      await replacePrograms(one, { arping: "echo iputils" });
+      await until(
+        status,
+        (text) => /"role": ?"leader"/.test(text) && !text.includes("virtualIpProblem"),
+      );
+      signalDaemon(master, "SIGTERM");
+      await master.ends();
     });
 
     await test.step("a leader gives up without a link, and never takes an address of its host", async () => {
@@ -116,8 +183,10 @@ Deno.test({
       const key = ["-D", "masterd.jobmanager.virtual-ip=10.78.0.99/24 on front"];
       const master = startMaster(one, ...key);
       await logs(master, "leader address published");
+      assert.match(await ip(one, "route get 10.78.0.5"), /dev front src 10.78.0.99/);
       await one.root("ip", "link", "set", "back", "down");
       await logs(master, "cannot hold the virtual IP address: The link of front is down");
+      await until(() => ip(one, "route"), (routes) => !routes.includes("10.78."));
       await one.root("sh", "-c", "ip address add 10.78.0.99/24 dev front && ip link set back up");
       await logs(master, "This host already has 10.78.0.99");
       assert.match(await ip(one, "address show to 10.78.0.99"), /valid_lft forever/);

@@ -170,7 +170,7 @@ Deno.test("a release is not interrupted by the death signals of the master's thr
   Deno.kill(watch, "SIGKILL");
 });
 
-Deno.test("a master runs without a watcher if setpriv does not support death signals", async () => {
+Deno.test("the watcher also notices the death of its master if setpriv does not support death signals", async () => {
   await using installation = await Installation.create();
   const old = installation.path("old");
   await mkdir(old);
@@ -180,9 +180,12 @@ Deno.test("a master runs without a watcher if setpriv does not support death sig
   const environment = { PATH: `${old}:${Deno.env.get("PATH")}` };
   const outcome = await installation.run("jobmanager.sh", ["start", ...MASTER], { environment });
   assert.equal(outcome.code, 0);
-  assert.ok((await logOf(installation)).includes("unrecognized"));
-  const { lines } = await installation.run("jobmanager.sh", ["stop"]);
-  assert.equal(lines.length, 1);
+  const [master] = await installation.instances("standalonesession");
+  assert.ok(await isAlive(master!.watch!));
+  Deno.kill(master!.pid, "SIGKILL");
+  await untilGone(master!.watch!);
+  await assert.rejects(readFile(await sessionFile(installation)), /ENOENT/);
+  await installation.run("jobmanager.sh", ["stop"]);
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 

@@ -3,7 +3,7 @@ import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../config/values/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../config/values/locality.ts";
-import { mayChangeAddresses, requireUsable } from "../../supervisor/virtual_ip/addresses.ts";
+import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import type { Findings, Installation } from "./installation.ts";
 
@@ -90,11 +90,14 @@ async function checkVirtualIps(
   );
   if (virtualIps.length === 0 || !hosts.some(isLocal)) return { problems, warnings: [] };
   for (const ip of virtualIps) {
-    await requireUsable(ip).catch((error: Error) => problems.add(error.message));
+    await placeAddresses([ip]).catch((error: Error) => problems.add(error.message));
   }
   // Only a warning, because the daemon may run as another user than this check.
+  const missing = problems.size > 0 ? [] : await missingCapabilities();
   const warning =
-    "this user lacks CAP_NET_ADMIN or CAP_NET_RAW, without which a master cannot lead; " +
-    "start masters as root, or under systemd with conf/systemd/virtual-ip.conf";
-  return { problems, warnings: problems.size > 0 || await mayChangeAddresses() ? [] : [warning] };
+    `this user lacks ${
+      missing.join(" and ")
+    }, which masters need to add and announce the address; ` +
+    "run `masterd install-units`, or start masters as root";
+  return { problems, warnings: missing.length > 0 ? [warning] : [] };
 }

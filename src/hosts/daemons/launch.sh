@@ -18,7 +18,12 @@ cd -- "$MASTERD_HOME" || exit
 [[ -z $log_file ]] || exec 3>&1 >>"$log_file" 2>&1 || exit
 if [[ -n $session_file ]]; then
   export MASTERD_SESSION_FILE=$session_file
-  MASTERD_LOG_FILE=$log_file setsid setpriv --pdeathsig USR1 -- "$program_dir/bin/lib/session-watch.sh" $$ "$session_file" </dev/null 3>&- &
+  {
+    set -- "$program_dir/bin/lib/session-watch.sh" $$ "$session_file"
+    # setpriv before util-linux 2.33 lacks this option, so the watch must poll.
+    setpriv --pdeathsig USR1 -- true 2>/dev/null || MASTERD_LOG_FILE=$log_file exec setsid "$@" 0.2
+    MASTERD_LOG_FILE=$log_file exec setsid setpriv --pdeathsig USR1 -- "$@"
+  } </dev/null 3>&- &
 fi
 if [[ -n $log_file ]]; then
   export MASTERD_READY_FILE=$ready_file MASTERD_LOG_FILE=$log_file

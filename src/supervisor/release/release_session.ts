@@ -12,7 +12,7 @@ import {
   prefetchTickets,
 } from "../../zookeeper/access/options.ts";
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
-import { removeAddresses } from "../virtual_ip/addresses.ts";
+import { removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "../../base/start_error.ts";
@@ -184,7 +184,7 @@ async function releaseLocked(
     }
     try {
       // After the kill, so that clients still receive the end of their connections.
-      await removeAddresses(record.virtualIps ?? []);
+      await removeOrphanedAddresses(record.virtualIps ?? []);
     } catch (error) {
       return { kind: "address-left", error: error as Error };
     }

@@ -1,17 +1,35 @@
 /**
- * Adds, announces and removes virtual IP addresses with the programs of the host; Deno has no netlink or raw sockets.
+ * Adds and removes virtual IP addresses with `ip`.
  * @module
  */
 import { withLimit } from "../../base/async/abortable.ts";
 import { isIPv6 } from "../../config/values/ip_address.ts";
-import { normalHost } from "../../config/values/locality.ts";
 import type { VirtualIp } from "../../config/values/virtual_ip.ts";
 import { monotonicNow } from "../../os/clock.ts";
-import type { Argv } from "../command_options.ts";
-import { withoutComments } from "../launch/shell.ts";
+import {
+  dyingWithParent,
+  findHostTools,
+  type HostTools,
+  withoutComments,
+} from "../launch/shell.ts";
 import lifetimeScript from "./lifetime.sh" with { type: "text" };
 import batchScript from "./ip_batch.sh" with { type: "text" };
-import { signalChild } from "../../os/processes.ts";
+import {
+  listProcesses,
+  readLockLimit,
+  readProcess,
+  setLockLimit,
+  signalChild,
+} from "../../os/processes.ts";
+import { delay } from "../../base/async/delay.ts";
+import { addressBytes } from "../../net/ip_ranges.ts";
+import {
+  asAdded,
+  MAX_LIFETIME_S,
+  parseAddresses,
+  placeAddress,
+  type PlacedIp,
+} from "./placement.ts";
 
 /**
  * How long an address can outlast its lifetime. After any change of an address, the kernel does not look for expired
@@ -20,29 +38,27 @@ import { signalChild } from "../../os/processes.ts";
 export const EXPIRY_SLACK_MS = 1300;
 /** The part of a lease that an address cannot use, because lifetimes are whole seconds. */
 export const UNUSABLE_LEASE_MS: number = EXPIRY_SLACK_MS + 1000;
-/** Longer kernel timers are less exact. An address with a longer lifetime was not added by masterd. */
-export const MAX_LIFETIME_S = 10;
 
 const RUN_LIMIT_MS = 5000;
 const REMOVE_ATTEMPTS = 3;
 /** Users other than root often lack these directories in their PATH. */
 const WITH_SBIN = "PATH=$PATH:/usr/sbin:/sbin";
+/** The RLIMIT_LOCKS of a script that adds addresses and could outlive its daemon; see workload.ts for such marks. */
+const ADDING_MARK = 1009;
+const LOWEST_ROUTE_METRIC = 2 ** 30;
+const CAPABILITIES = { CAP_NET_ADMIN: 12n, CAP_NET_RAW: 13n };
+
+let hostTools: HostTools | undefined;
 
 /**
  * Adds or renews addresses, so that the kernel removes them before the deadline, a time of `monotonicNow()`. Returns
  * their lifetime in milliseconds, or 0 if the deadline is too close and nothing was changed.
  */
 export async function addAddresses(
-  ips: readonly VirtualIp[],
+  ips: readonly PlacedIp[],
   deadline: () => number,
 ): Promise<number> {
-  // IPv6: without `nodad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
-  // its own connections. Without `noprefixroute`, the route to the host's network could expire with it.
-  const commands = ips.map((ip) => {
-    const flags = isIPv6(ip.address) ? "nodad noprefixroute preferred_lft 0" : "preferred_lft";
-    return `address replace ${words(ip)} ${flags}`;
-  });
-  const seconds = await runScript(lifetimeScript + batchScript, commands, {
+  const seconds = await runScript(lifetimeScript + batchScript, ips.flatMap(commandsToAdd), {
     answer: () => {
       const leftMs = Math.max(0, deadline() - monotonicNow() - EXPIRY_SLACK_MS);
       return `${Math.floor(Math.min(leftMs, MAX_LIFETIME_S * 1000) / 10)}\n`;
@@ -51,12 +67,45 @@ export async function addAddresses(
   return Number(seconds) * 1000;
 }
 
+function commandsToAdd(ip: PlacedIp): string[] {
+  const address = words(asAdded(ip));
+  // Without `nodad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
+  // its own connections. Without `noprefixroute`, the route to the host's network could expire with it.
+  if (isIPv6(ip.address)) return [`address replace ${address} nodad noprefixroute preferred_lft 0`];
+  return [
+    // This moves it to the end of the list. Connections stay open.
+    ...ip.isAhead ? [`address delete ${address}`] : [],
+    `address replace ${address} preferred_lft`,
+    ...ip.needsRoute ? [routeCommand(ip)] : [],
+  ];
+}
+
+/** The kernel removes a route with its source. The metric differs for each address, and lets routes of the host win. */
+function routeCommand({ address, prefixLength, device }: PlacedIp): string {
+  const number = addressBytes(address)!.reduce((number, byte) => 256 * number + byte);
+  const hostPart = number % 2 ** (32 - prefixLength);
+  const subnet = [24, 16, 8, 0].map((shift) => (number - hostPart) >>> shift & 255).join(".");
+  return `route replace ${subnet}/${prefixLength} dev ${device} src ${address} metric ${
+    LOWEST_ROUTE_METRIC + hostPart
+  }`;
+}
+
+/** Like `removeAddresses`, for a dead daemon: first waits for a script of it that could add them again. */
+export async function removeOrphanedAddresses(ips: readonly VirtualIp[]): Promise<void> {
+  if (ips.length === 0) return;
+  const scripts = listProcesses().filter((pid) => readLockLimit(pid) === ADDING_MARK);
+  await withLimit(async (signal) => {
+    while (scripts.some((pid) => readProcess(pid)?.isAlive)) await delay(1, { signal });
+  }, { act: "The last renewal", timeoutMs: RUN_LIMIT_MS });
+  await removeAddresses(ips);
+}
+
 /** Removes those of the addresses that masterd has added; rejects if one may still exist. */
 export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> {
   for (let attempt = 1;; attempt++) {
     try {
       const shown = await runIp(ips.map(({ address }) => `address show to ${address}`));
-      const own = ips.filter((ip) => ownerOf(ip, shown) === "masterd");
+      const own = parseAddresses(shown).filter(({ isVirtual }) => isVirtual);
       await runIp(own.map((ip) => `address delete ${words(ip)}`));
       return;
     } catch (error) {
@@ -66,58 +115,27 @@ export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> 
   }
 }
 
-/** Rejects if an interface has no link, or if the host has an address for another purpose: it would lose it. */
-export async function requireAvailable(ips: readonly VirtualIp[]): Promise<void> {
-  const shown = await runIp(
-    ips.flatMap(({ address, device }) => [`link show dev ${device}`, `address show to ${address}`]),
+/** Calling this early makes the first `addAddresses` faster. */
+export async function prepareAdding(): Promise<HostTools> {
+  return hostTools ??= await findHostTools();
+}
+
+/** Finds the interface of each address; rejects if this host cannot have one of them. */
+export async function placeAddresses(ips: readonly VirtualIp[]): Promise<PlacedIp[]> {
+  const links = new Set(ips.map(({ device }) => device ? `link show dev ${device}` : "link show"));
+  const shown = await runIp([...links, "address show"]);
+  return ips.map((ip) => placeAddress(ip, shown));
+}
+
+/** The capabilities for adding and announcing that the programs of this process lack. */
+export async function missingCapabilities(): Promise<string[]> {
+  const [, mask] = (await runScript("exec grep ^CapEff: /proc/self/status", [])).split(/\s+/);
+  return Object.entries(CAPABILITIES).flatMap(([name, bit]) =>
+    BigInt(`0x${mask}`) >> bit & 1n ? [] : [name]
   );
-  const taken = ips.find((ip) => ownerOf(ip, shown) === "host");
-  if (taken !== undefined) {
-    throw new Error(
-      `This host already has ${taken.address}; remove it there, or write an unused address`,
-    );
-  }
-  for (const [, device, flags] of shown.matchAll(/^\d+: ([^\s:@]+)\S* <(\S*)>/gm)) {
-    if (!flags!.includes("LOWER_UP")) throw new Error(`The link of ${device} is down`);
-  }
 }
 
-/** Who has added an address, according to the output of `ip address show`; undefined if no interface has it. */
-function ownerOf({ address }: VirtualIp, shown: string): "masterd" | "host" | undefined {
-  const lifetimes = [...shown.matchAll(/ inet6? ([^\s/]+).* valid_lft (\w+)/g)]
-    .filter(([, found]) => normalHost(found!) === normalHost(address))
-    .map(([, , lifetime]) => lifetime === "forever" ? Infinity : parseInt(lifetime!));
-  if (lifetimes.length === 0) return undefined;
-  return Math.max(...lifetimes) <= MAX_LIFETIME_S ? "masterd" : "host";
-}
-
-/** Updates the neighbor caches of other hosts, which the kernel does not do. */
-export async function announceAddress(
-  { address, device }: VirtualIp,
-  signal: AbortSignal,
-): Promise<void> {
-  const argv: Argv = isIPv6(address)
-    ? ["ndptool", "-t", "na", "-U", "-i", device, "-T", address, "send"]
-    : ["arping", "-U", "-c", "1", "-I", device, address];
-  await run(argv, signal);
-}
-
-/** Rejects if a program or the link for this address is missing, or if the address is in use. */
-export async function requireUsable(ip: VirtualIp): Promise<void> {
-  const announcer = isIPv6(ip.address) ? ["ndptool", "libndp-tools"] : ["arping", "iputils-arping"];
-  const script = 'command -v "$1" || { echo "$1 is missing; install the package $2" >&2; exit 1; }';
-  for (const names of [["ip", "iproute2"], announcer]) await runScript(script, names);
-  await requireAvailable([ip]);
-}
-
-/** Whether the programs that this process starts have CAP_NET_ADMIN and CAP_NET_RAW. */
-export async function mayChangeAddresses(): Promise<boolean> {
-  const both = 0x3000n;
-  const [, mask] = (await run(["grep", "^CapEff:", "/proc/self/status"])).split(/\s+/);
-  return (BigInt(`0x${mask}`) & both) === both;
-}
-
-function words({ address, prefixLength, device }: VirtualIp): string {
+function words({ address, prefixLength, device }: Required<VirtualIp>): string {
   return `${address}/${prefixLength} dev ${device}`;
 }
 
@@ -125,20 +143,18 @@ async function runIp(commands: readonly string[]): Promise<string> {
   return commands.length === 0 ? "" : await runScript(batchScript, commands);
 }
 
-function run(argv: Argv, signal?: AbortSignal): Promise<string> {
-  return runScript('exec "$@"', argv, { signal });
-}
-
 /** Returns the output of a script. If there is an `answer`, the script gets it after its first line. */
-async function runScript(
+export async function runScript(
   script: string,
   args: readonly string[],
   { answer, signal }: { answer?: () => string; signal?: AbortSignal } = {},
 ): Promise<string> {
-  const program = `${WITH_SBIN}\n${withoutComments(script)}`;
-  // It dies with this process, so that it cannot add an address that was removed after a crash.
-  const child = new Deno.Command("setpriv", {
-    args: ["--pdeathsig", "KILL", "--", "sh", "-c", program, "sh", ...args],
+  const text = `${WITH_SBIN}\n${withoutComments(script)}`;
+  const tools = answer ? await prepareAdding() : { hasParentDeathSignal: false };
+  // It dies with this process or is marked, so that it cannot add an address that was removed after a crash.
+  const [program, ...rest] = dyingWithParent(tools, ["sh", "-c", text, "sh", ...args]);
+  const child = new Deno.Command(program, {
+    args: rest,
     detached: true,
     stdin: answer ? "piped" : "null",
     stdout: "piped",
@@ -147,6 +163,9 @@ async function runScript(
   const act = `"${args.join(" ")}"`;
   const { success, code, stdout, stderr } = await withLimit(async (signal) => {
     signal.throwIfAborted();
+    if (answer && !tools.hasParentDeathSignal && !setLockLimit(child.pid, ADDING_MARK)) {
+      throw new Error(`Cannot set the limit of file locks to ${ADDING_MARK}; raise ulimit -x`);
+    }
     if (answer) await reply(child, answer);
     return await child.output();
   }, { act, timeoutMs: RUN_LIMIT_MS, signal }).catch((error) => {

@@ -4,18 +4,18 @@ import { formatVirtualIp, type VirtualIp } from "../../config/values/virtual_ip.
 import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import {
   addAddresses,
-  announceAddress,
   EXPIRY_SLACK_MS,
-  MAX_LIFETIME_S,
-  mayChangeAddresses,
+  missingCapabilities,
+  placeAddresses,
+  prepareAdding,
   removeAddresses,
-  requireAvailable,
-  requireUsable,
   UNUSABLE_LEASE_MS,
 } from "./addresses.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { CoolDown } from "../cool_down.ts";
+import { announceAddress, requireAnnouncer } from "./announcement.ts";
+import { asAdded, MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
 
 export interface VirtualIpsOptions {
   ips: readonly VirtualIp[];
@@ -51,14 +51,17 @@ export class VirtualIps {
   #goneAt = -Infinity;
   #problem: string | undefined;
   #canAdd = true;
+  /** Set while they are held: the interfaces stay the same, even if the host loses its own addresses. */
+  #placed: readonly PlacedIp[] = [];
+  #announcementProblem: string | undefined;
 
   constructor(options: VirtualIpsOptions) {
     this.#options = options;
   }
 
-  /** Why this host could not add or announce the addresses, according to the last check. */
+  /** Why this host could not add or announce the addresses, according to the last check or attempt. */
   get problem(): string | undefined {
-    return this.#problem;
+    return this.#problem ?? this.#announcementProblem;
   }
 
   /** The problem, unless it affects only the announcements, without which a master can still lead. */
@@ -69,16 +72,22 @@ export class VirtualIps {
   /** Checks the host regularly, so that operators learn of a problem before a failover. */
   async watch(signal: AbortSignal): Promise<void> {
     while (true) {
+      let canAdd = false;
       try {
-        for (const ip of this.#options.ips) await requireUsable(ip);
-        this.#problem = await mayChangeAddresses()
-          ? undefined
-          : "It lacks CAP_NET_ADMIN or CAP_NET_RAW";
+        await prepareAdding();
+        const placed = await placeAddresses(
+          this.#placed.length > 0 ? this.#placed : this.#options.ips,
+        );
+        if ((await missingCapabilities()).includes("CAP_NET_ADMIN")) {
+          throw new Error("It lacks CAP_NET_ADMIN");
+        }
+        canAdd = true;
+        for (const ip of placed) await requireAnnouncer(ip, signal);
+        this.#problem = undefined;
       } catch (error) {
-        this.#problem = describeError(asError(error));
+        this.#problem = describeError(error);
       }
-      this.#canAdd = this.#problem === undefined ||
-        await requireAvailable(this.#options.ips).then(mayChangeAddresses).catch(() => false);
+      this.#canAdd = canAdd;
       await delay(CHECK_INTERVAL_MS, { signal });
     }
   }
@@ -109,15 +118,17 @@ export class VirtualIps {
 
   async #acquire(lease: Lease, signal: AbortSignal): Promise<void> {
     const { ips, onHeld, logger } = this.#options;
-    await requireAvailable(ips);
-    onHeld?.(ips);
+    this.#placed = await placeAddresses(ips);
+    onHeld?.(this.#placed.map(asAdded));
     await this.#renew(lease, signal);
-    logger.info("virtual IP address added", { addresses: ips.map(formatVirtualIp).join(", ") });
+    logger.info("virtual IP address added", {
+      addresses: this.#placed.map(formatVirtualIp).join(", "),
+    });
   }
 
   /** Rejects after too many failures in a row, or with the signal's reason. */
   async #keep(lease: Lease, signal: AbortSignal): Promise<never> {
-    const { ips, logger } = this.#options;
+    const { logger } = this.#options;
     // The shortest lifetime.
     let lifetimeMs = 1000;
     let failures = 0;
@@ -125,7 +136,10 @@ export class VirtualIps {
       await delay(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), { signal });
       try {
         lifetimeMs = await this.#renew(lease, signal);
-        await requireAvailable(ips);
+        this.#placed = await placeAddresses(this.#placed);
+        if (this.#placed.some(({ isAhead }) => isAhead)) {
+          lifetimeMs = await this.#renew(lease, signal);
+        }
         failures = 0;
         this.#coolDown.reset();
       } catch (error) {
@@ -157,19 +171,25 @@ export class VirtualIps {
       this.#goneAt = Math.max(this.#goneAt, time);
       return time;
     };
-    return await addAddresses(this.#options.ips, deadline);
+    const placed = this.#placed;
+    // Deleting an address that has expired would fail again and again.
+    this.#placed = placed.map((ip) => ({ ...ip, isAhead: false }));
+    return await addAddresses(placed, deadline);
   }
 
   async #announce(signal: AbortSignal): Promise<never> {
-    const { ips, logger } = this.#options;
+    const { logger } = this.#options;
     for (let round = 0;; round++) {
-      await Promise.all(ips.map((ip) =>
-        announceAddress(ip, signal).catch((error) => {
-          if (!signal.aborted) {
-            logger.warn("cannot announce the virtual IP address", { ...ip, error });
-          }
-        })
-      ));
+      const results = await Promise.allSettled(
+        this.#placed.map((ip) => announceAddress(ip, signal)),
+      );
+      signal.throwIfAborted();
+      const failure = results.find((result) => result.status === "rejected");
+      const problem = failure && describeError(failure.reason);
+      if (problem && problem !== this.#announcementProblem) {
+        logger.warn("cannot announce the virtual IP address", { error: problem });
+      }
+      this.#announcementProblem = problem;
       await delay(ANNOUNCEMENT_PAUSES_MS[round] ?? ANNOUNCEMENT_INTERVAL_MS, { signal });
     }
   }
@@ -190,6 +210,8 @@ export class VirtualIps {
       await delay(this.#goneAt - monotonicNow(), { signal: new AbortController().signal });
     }
     this.#goneAt = -Infinity;
+    this.#placed = [];
+    this.#announcementProblem = undefined;
     onHeld?.([]);
   }
 }

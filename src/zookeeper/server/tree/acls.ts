@@ -1,6 +1,6 @@
 import { ErrorCode, Permission } from "../../wire/constants.ts";
 import type { Acl, Id, RequestedAcl } from "../../wire/records.ts";
-import { isInIpRange, isIpRange } from "./ip_ranges.ts";
+import { isInIpRange, isIpRange } from "../../../net/ip_ranges.ts";
 
 // `auth` is replaced by all identities of the client: many such entries in one request must not
 // fill the memory or the disk.

@@ -18,7 +18,7 @@ export function isIpRange(text: string): boolean {
  */
 export function isInIpRange(address: string, range: string): boolean {
   const wanted = parseRange(range);
-  const bytes = parseAddress(address);
+  const bytes = addressBytes(address);
   if (wanted === undefined || bytes?.length !== wanted.address.length) return false;
   return bytes.every((byte, at) => {
     const bits = Math.min(8, Math.max(0, wanted.bits - at * 8));
@@ -28,7 +28,7 @@ export function isInIpRange(address: string, range: string): boolean {
 
 function parseRange(text: string): IpRange | undefined {
   const slash = text.indexOf("/");
-  const address = parseAddress(slash < 0 ? text : text.slice(0, slash));
+  const address = addressBytes(slash < 0 ? text : text.slice(0, slash));
   if (address === undefined) return undefined;
   const length = address.length * 8;
   if (slash < 0) return { address, bits: length };
@@ -38,7 +38,7 @@ function parseRange(text: string): IpRange | undefined {
 }
 
 /** Four bytes or sixteen; an IPv4 address that IPv6 carries is that IPv4 address. */
-function parseAddress(text: string): readonly number[] | undefined {
+export function addressBytes(text: string): readonly number[] | undefined {
   const v4 = V4.exec(V4_IN_V6.exec(text)?.[1] ?? text);
   if (v4 === null) return parseV6(text);
   const bytes = v4.slice(1).map(Number);

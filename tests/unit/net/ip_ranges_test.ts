@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isInIpRange, isIpRange } from "../../../../../src/zookeeper/server/tree/ip_ranges.ts";
+import { isInIpRange, isIpRange } from "../../../src/net/ip_ranges.ts";
 
 Deno.test("isIpRange() accepts the same ranges as ZooKeeper 3.8.0, and IPv6", () => {
   const v4 = ["127.0.0.1", "127.0.0.1/8", "127.0.0.001", "127.0.0.+1", "0.0.0.0/0", "1.2.3.4/32"];
