@@ -69,6 +69,12 @@ export function withoutOwnLoopback(
   return { ...zooCfg, servers };
 }
 
+/** Returns a function that gives the address of a name in /etc/hosts, or else the name itself. */
+export function etcHostsResolver(text: string): (name: string) => string {
+  const lines = parseLines(text);
+  return (name) => addressOf(name, lines);
+}
+
 /** The name of a host with its domain, if /etc/hosts lists it next to the short one. */
 export function fullHostname(text: string, hostname: string): string {
   const names = lineOf(hostname, parseLines(text))?.names ?? [];

@@ -18,6 +18,7 @@ import { checkLease, checkServerTicks } from "./lease_check.ts";
 import { localHostTest, localIdentity, readEtcHosts } from "../../config/local_host.ts";
 import { chooseServer, type ServerKind } from "../../zookeeper/server/startup/server_choice.ts";
 import { checkSecurityFiles } from "../../zookeeper/server/startup/security.ts";
+import { checkEnsemble } from "./ensemble.ts";
 import { checkFiles } from "./files.ts";
 import { checkHosts } from "./hosts.ts";
 import { checkHttps } from "./https.ts";
@@ -126,6 +127,7 @@ async function checkZooCfg(
       ],
     },
     checkServer(zooCfg, server),
+    checkEnsemble(zooCfg, { ...loaded.configuration.service, etcHosts: readEtcHosts() }),
   ]);
 }
 

@@ -1,4 +1,4 @@
-import type { X509Certificate } from "node:crypto";
+import type { KeyObject, X509Certificate } from "node:crypto";
 import process from "node:process";
 import { readUserFileSync, regularFile } from "../../base/text/text_file.ts";
 import { TlsError } from "./errors.ts";
@@ -96,13 +96,18 @@ function readPair({ certFile, keyFile }: TlsFiles): Pick<Credentials, "cert" | "
   let isPair: boolean;
   try {
     const { createPrivateKey, createPublicKey } = process.getBuiltinModule("node:crypto");
-    isPair = createPublicKey(createPrivateKey(key)).export(format)
+    const parsed = createPrivateKey(key);
+    requireSupported(parsed);
+    isPair = createPublicKey(parsed).export(format)
       .equals(parseCertificate(chain[0]!).publicKey.export(format));
   } catch (error) {
-    throw new TlsError(
-      "files",
-      `${keyFile} is damaged, or is neither RSA nor ECDSA: ${(error as Error).message}`,
-    );
+    // The errors of the runtime have no codes.
+    const { message } = error as Error;
+    const problem = /unsupported (?:ec|x509|private key oid|key)|too large/.test(message)
+      ? `or its certificate is unsupported by this runtime (${message}): ` +
+        "use RSA with 2048 to 4096 bits, or ECDSA with P-256 or P-384"
+      : `is damaged: ${message}`;
+    throw new TlsError("files", `${keyFile} ${problem}`);
   }
   if (!isPair) {
     throw new TlsError(
@@ -111,6 +116,18 @@ function readPair({ certFile, keyFile }: TlsFiles): Pick<Credentials, "cert" | "
     );
   }
   return { cert: chain.join(""), key };
+}
+
+/** The runtime parses these keys, but cannot use them for TLS. */
+function requireSupported(key: KeyObject): void {
+  const type = key.asymmetricKeyType ?? "";
+  if (!["rsa", "ec", "ed25519"].includes(type)) {
+    throw new Error(`unsupported key ${type.toUpperCase()}`);
+  }
+  const { modulusLength = Infinity, namedCurve = "" } = key.asymmetricKeyDetails ?? {};
+  // Some programs create keys of 2048 bits whose first bit is 0.
+  if (modulusLength < 2047) throw new Error(`unsupported key size ${modulusLength}`);
+  if (/224|k1$/.test(namedCurve)) throw new Error(`unsupported key on ${namedCurve}`);
 }
 
 function readCertificates(path: string): string[] {

@@ -232,6 +232,31 @@ test("PEM files work as editors save them, and other formats are named", async (
   assert.throws(() => readCredentials({ ...files, keyFile: path("ca.key") }), /is not the key/);
 });
 
+test("keys that the runtime cannot use are called unsupported, not damaged", async ({ issue, path }) => {
+  const curves = ["P-224", "brainpoolP256r1", ...CHECKS_CLIENT_CERTIFICATES ? [] : ["P-521"]];
+  const files = { certFile: path("odd.pem"), keyFile: path("odd.key") };
+  for (
+    const kind of [
+      "rsa-pss",
+      "rsa:1024",
+      "ed448",
+      ...curves.map((name) => `ec -pkeyopt ec_paramgen_curve:${name}`),
+    ]
+  ) {
+    await openssl(
+      ...`req -x509 -nodes -subj /CN=a -newkey ${kind}`.split(" "),
+      "-keyout",
+      files.keyFile,
+      "-out",
+      files.certFile,
+    );
+    assert.throws(() => readCredentials(files), /is unsupported by .*: use RSA/, kind);
+  }
+  const { certFile, keyFile } = await issue("cut");
+  await Deno.writeTextFile(keyFile, (await Deno.readTextFile(keyFile)).replace(/\n.{64}/, ""));
+  assert.throws(() => readCredentials({ certFile, keyFile }), /is damaged/);
+});
+
 test("TLS stops a writer whose peer does not read, in both directions", async ({ caFile, issue }) => {
   await using server = startEcho(await issue("server"));
   const address = { address: "127.0.0.1", port: server.port, serverName: "localhost" };
