@@ -19,7 +19,6 @@ needed_tools() {
     groff=groff-base /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1=libfaketime \
     /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus redis-server=redis-server \
     /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
-    arping=iputils-arping ndptool=libndp-tools \
     /usr/sbin/nginx=nginx /usr/share/doc/postgresql=postgresql \
     chromium=chromium || status=1
   "${tools}/zookeeper.sh" ensure || status=1
