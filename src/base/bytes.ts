@@ -4,7 +4,6 @@ export async function writeAll(sink: Pick<Deno.Conn, "write">, bytes: Uint8Array
 }
 
 /** Unlike `Buffer.concat()`, returns an array whose `slice()` copies. */
-/** Joins the pieces. */
 export function concatenate(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
   const all = new Uint8Array(pieces.reduce((sum, piece) => sum + piece.length, 0));
   let offset = 0;

@@ -9,7 +9,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, poll } from "../base/async/delay.ts";
 import { monotonicNow } from "../os/clock.ts";
 import { type Candidate, readCandidates } from "./candidates.ts";
 import type { ElectionLayout } from "./layout.ts";
@@ -146,12 +146,10 @@ async function waitFor(
   condition: (state: MaintenanceState) => boolean,
   options: MaintenanceOptions,
 ): Promise<MaintenanceState> {
-  const deadline = monotonicNow() + options.timeoutMs;
-  while (true) {
-    const state = await readMaintenanceState(zk, options);
-    if (condition(state) || monotonicNow() >= deadline) return state;
-    await delay(INTERVAL_MS, { signal: options.signal });
-  }
+  return await poll(() => readMaintenanceState(zk, options), condition, {
+    ...options,
+    intervalMs: INTERVAL_MS,
+  });
 }
 
 function without(entries: readonly Maintenance[], name: string): Maintenance[] {

@@ -1,5 +1,5 @@
 import { ChangeListener, isFinal, type Watcher, type ZooKeeper } from "zookeeper";
-import { delay } from "../base/async/delay.ts";
+import { delay, sleep } from "../base/async/delay.ts";
 import { readChildren } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";
 import { latchQueue, rankOf } from "./latch_order.ts";
@@ -58,7 +58,7 @@ export async function watchPlace(
       await changes.next(signal);
     } catch {
       // The campaign reads the same nodes, and reports what is wrong with them.
-      await delay(RANK_INTERVAL_MS, { signal }).catch(() => {});
+      await sleep(RANK_INTERVAL_MS, signal);
     }
   }
   clearInterval(timer);

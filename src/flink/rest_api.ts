@@ -1,5 +1,6 @@
 import { call } from "../api/client/call.ts";
 import { withLimit } from "../base/async/abortable.ts";
+import { fields } from "../base/json_document.ts";
 import { KEYS } from "../config/keys.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
 import { textOr } from "../diagnosis/text.ts";
@@ -68,7 +69,7 @@ export class RestApi {
 
   async jobs(): Promise<FlinkJob[]> {
     return listOf((await this.#get("jobs/overview")).jobs).map((job) => {
-      const { running, finished, total } = fieldsOf(job.tasks);
+      const { running, finished, total } = fields(job.tasks);
       return {
         id: textOr("", job.jid),
         name: textOr("", job.name),
@@ -93,7 +94,7 @@ export class RestApi {
     const { latest } = await this.#get(`jobs/${encodeURIComponent(id)}/checkpoints`, {
       isOptional: true,
     });
-    const { completed, restored } = fieldsOf(latest);
+    const { completed, restored } = fields(latest);
     return Boolean(completed ?? restored);
   }
 
@@ -106,18 +107,14 @@ export class RestApi {
       (signal) => call(url, { method: "GET", tls, maxBytes: MAX_BYTES, signal }),
       { act: "The request", timeoutMs: TIMEOUT_MS, signal: this.#signal },
     );
-    if (status === 200 || isOptional && status === 404) return fieldsOf(body);
+    if (status === 200 || isOptional && status === 404) return fields(body);
     throw new Error(`/${path} returns HTTP status ${status}`);
   }
 }
 
-function fieldsOf(value: unknown): Fields {
-  return typeof value === "object" && value !== null ? value as Fields : {};
-}
-
 function listOf(value: unknown): Fields[] {
   if (!Array.isArray(value)) throw new Error(NOT_FLINK);
-  return value.map(fieldsOf);
+  return value.map(fields);
 }
 
 function countOf(value: unknown): number {

@@ -1,6 +1,6 @@
 import { joinPath, orGone, resolveHost, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
-import { delay } from "../base/async/delay.ts";
+import { poll } from "../base/async/delay.ts";
 import { createLogger } from "../base/log/logger.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../config/values/host_port.ts";
 import { isLoopback } from "../config/values/locality.ts";
@@ -12,7 +12,6 @@ import { electionLayout } from "../election/layout.ts";
 import { decodeLeaderInformation, type PublishedLeader } from "../election/leader_format.ts";
 import type { HighAvailabilityServices } from "../election/services/services.ts";
 import { openZooKeeperServices } from "../election/services/zookeeper.ts";
-import { monotonicNow } from "../os/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { type FlinkJob, ping, type RegisteredTaskManager, RestApi } from "./rest_api.ts";
@@ -126,12 +125,11 @@ export class FlinkCollector implements AsyncDisposable {
     accepts: (snapshot: FlinkSnapshot) => boolean,
     { timeoutMs, intervalMs = 500 }: { timeoutMs: number; intervalMs?: number },
   ): Promise<FlinkSnapshot> {
-    const deadline = monotonicNow() + timeoutMs;
-    while (true) {
-      const snapshot = await this.collect();
-      if (accepts(snapshot) || monotonicNow() >= deadline) return snapshot;
-      await delay(intervalMs, { signal: this.#signal });
-    }
+    return await poll(() => this.collect(), accepts, {
+      timeoutMs,
+      intervalMs,
+      signal: this.#signal,
+    });
   }
 
   restApi(address: HostPort): RestApi {

@@ -1,8 +1,7 @@
-import { delay } from "../base/async/delay.ts";
+import { poll } from "../base/async/delay.ts";
 import type { MasterRole } from "../diagnosis/snapshot.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { Maintenance } from "../election/maintenance.ts";
-import { monotonicNow } from "../os/clock.ts";
 import type { ClusterDaemons } from "./cluster_control.ts";
 import type { ClusterMonitor, EnsembleState } from "./cluster_monitor.ts";
 import { OperationError } from "./errors.ts";
@@ -342,15 +341,9 @@ export class RollingRestart {
 
   async #until<T>(failure: string, read: () => Promise<T | false | undefined>): Promise<T> {
     const { timeoutMs, signal } = this.#options;
-    const deadline = monotonicNow() + timeoutMs;
-    while (true) {
-      const value = await read();
-      if (value) return value;
-      if (monotonicNow() >= deadline) {
-        throw new OperationError(`${failure} within ${timeoutMs / 1000} seconds.`);
-      }
-      await delay(POLL_INTERVAL_MS, { signal });
-    }
+    const value = await poll(read, Boolean, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+    if (!value) throw new OperationError(`${failure} within ${timeoutMs / 1000} seconds.`);
+    return value;
   }
 
   #rejectProblems(problems: readonly string[], message: string): void {

@@ -2,13 +2,15 @@ import assert from "node:assert/strict";
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { sourceScript } from "../cluster/installation.ts";
 import { Installation } from "../unit/cli/installation.ts";
 import { TestProcess } from "../support/process.ts";
 
 const MASTERD = `#!/bin/sh
 [ "$1" != masters ] || printf 'one\\t8081\\tlocal\\ntwo\\t8082\\tremote\\n::1\\t8083\\tlocal\\n'
 [ "$1 $2" != "state ls" ] || printf 'NAME  VERSION\\njobs.json  17\\nNext  18\\n'
-`;
+[ "$1" = complete ] || exit
+${sourceScript()}`;
 
 /**
  * A directory with the three completion scripts, some files, and a masterd with a list of masters.

@@ -1,3 +1,5 @@
+import { monotonicNow } from "../../os/clock.ts";
+
 /** Resolves after `ms` milliseconds; rejects with the signal's reason as soon as it aborts. */
 export function delay(ms: number, options: { signal: AbortSignal }): Promise<void> {
   const { signal } = options;
@@ -18,4 +20,18 @@ export function delay(ms: number, options: { signal: AbortSignal }): Promise<voi
 /** Resolves after `ms`, or as soon as the signal aborts. */
 export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return delay(ms, { signal }).catch(() => {});
+}
+
+/** Reads until a value is accepted or the time is over, and returns the last one. */
+export async function poll<T>(
+  read: () => Promise<T>,
+  accepts: (value: T) => boolean,
+  options: { timeoutMs: number; intervalMs: number; signal: AbortSignal },
+): Promise<T> {
+  const deadline = monotonicNow() + options.timeoutMs;
+  while (true) {
+    const value = await read();
+    if (accepts(value) || monotonicNow() >= deadline) return value;
+    await delay(options.intervalMs, options);
+  }
 }

@@ -2,7 +2,7 @@ import { type ResolveHost, resolveHost } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { localHostTest } from "../../config/local_host.ts";
-import { isIPv6 } from "../../config/values/host_port.ts";
+import { normalHost } from "../../config/values/locality.ts";
 import type { HostIdentity } from "./worker_count.ts";
 
 export interface HostNamesOptions {
@@ -38,7 +38,7 @@ export class HostNames {
     const seen = this.#seen.get(host);
     const resolved = [...this.#found.get(host) ?? [], ...(seen === undefined ? [] : [seen])];
     const found = isLocal ? this.#ownAddresses : resolved;
-    return { isLocal, addresses: found.map(normalAddress).filter(isUniqueAddress) };
+    return { isLocal, addresses: found.map(normalHost).filter(isUniqueAddress) };
   }
 
   /** Another node has seen a connection from this host: its name may not be known here. */
@@ -66,10 +66,6 @@ export class HostNames {
       signal.throwIfAborted();
     }
   }
-}
-
-function normalAddress(address: string): string {
-  return isIPv6(address) ? new URL(`http://[${address}]/`).hostname : address;
 }
 
 // Every host has these addresses, so they do not identify one.

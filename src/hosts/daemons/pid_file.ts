@@ -4,7 +4,7 @@ import { withLimit } from "../../base/async/abortable.ts";
 import { OperationError } from "../errors.ts";
 import type { ProcessId } from "./process_table.ts";
 import { type DaemonSettings, instanceName } from "./settings.ts";
-import { ignoreMissing } from "../../os/files.ts";
+import { ignoreMissing, writeDraft } from "../../os/files.ts";
 
 /** A daemon. Its line in the PID file has PID, start time, name, host, and PID and start time of the watch. */
 export interface Instance extends ProcessId {
@@ -79,14 +79,12 @@ export async function updatePidFile(
   change: (instances: readonly Instance[]) => readonly Instance[],
 ): Promise<void> {
   const instances = change((await readPidFile(pidFile)).instances);
-  const copy = `${pidFile}.new`;
-  await rm(copy, { force: true });
   if (instances.length === 0) return await rm(pidFile, { force: true });
-  await Deno.writeTextFile(copy, instances.map(formatLine).join(""), { createNew: true });
+  using draft = writeDraft(pidFile, instances.map(formatLine).join(""), {});
   // If root stops a daemon of another user, that user must keep access to the file.
   const old = await Deno.lstat(pidFile).catch(ignoreMissing);
-  if (old && old.uid !== Deno.uid()) await lchown(copy, old.uid!, old.gid!).catch(() => {});
-  await Deno.rename(copy, pidFile);
+  if (old && old.uid !== Deno.uid()) await lchown(draft.path, old.uid!, old.gid!).catch(() => {});
+  await Deno.rename(draft.path, pidFile);
 }
 
 function formatLine({ pid, startTime, name, host, watch }: Instance): string {

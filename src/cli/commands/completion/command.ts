@@ -22,3 +22,15 @@ export const COMPLETION: Declaration = {
   permissions: {},
   load: async () => (await import("./completion.ts")).completion,
 };
+
+export const COMPLETE: Declaration = {
+  name: "complete",
+  task: "scripts",
+  summary: "Lists the candidates for the last word of a command line",
+  isInternal: true,
+  options: { "": { kind: "rest", placeholder: "WORD...", summary: "The command line" }, ...HELP },
+  examples: [["complete -- masterd sta", "List the commands that start with sta"]],
+  // Runs masterd to list masters and entries.
+  permissions: { run: true },
+  load: async () => (await import("./completion.ts")).complete,
+};

@@ -1,26 +1,36 @@
-import { KEYS } from "../../../config/keys.ts";
+import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { LISTED_COMMANDS } from "../../commands.ts";
-import { bashCompletion } from "./bash.ts";
-import { fishCompletion } from "./fish.ts";
-import { completionWords } from "./words.ts";
-import { zshCompletion } from "./zsh.ts";
+import { UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { suggestion } from "../../suggestion.ts";
-import { UsageError } from "../../errors.ts";
+import bash from "./bash.sh" with { type: "text" };
+import { findCandidates } from "./candidates.ts";
+import fish from "./masterd.fish" with { type: "text" };
+import zsh from "./masterd.zsh" with { type: "text" };
 
-const SHELLS = { bash: bashCompletion, zsh: zshCompletion, fish: fishCompletion };
+const SCRIPTS: Readonly<Record<string, string>> = { bash, zsh, fish };
+const LIST_LIMIT_MS = 5000;
 
 export function completion(context: CommandContext): Promise<number> {
   const shell = context.options.operands[0]!;
-  const names = Object.keys(SHELLS);
-  if (!Object.hasOwn(SHELLS, shell)) {
+  const names = Object.keys(SCRIPTS);
+  if (!names.includes(shell)) {
     const meant = suggestion(shell, names);
     const hint = meant === undefined ? names.join(", ") : `did you mean ${meant}?`;
     throw new UsageError(`no completion for ${shell}: ${hint}`);
   }
-  const script = SHELLS[shell as keyof typeof SHELLS];
-  const settings = Object.values(KEYS).map(({ name }) => name);
-  context.print(script(completionWords(LISTED_COMMANDS), settings).trimEnd());
+  context.print(SCRIPTS[shell]!.trimEnd());
   return Promise.resolve(EXIT_OK);
+}
+
+/** Prints the kind and the prefix of the candidates, and then one per line. Saved scripts rely on this format. */
+export async function complete({ options, print }: CommandContext): Promise<number> {
+  const [program, ...typed] = options.list("");
+  const { kind, prefix, words } = await findCandidates(typed, async (args) => {
+    using limit = new TimeLimit({ ms: LIST_LIMIT_MS });
+    const { stdout } = await new Deno.Command(program!, { args, signal: limit.signal }).output();
+    return new TextDecoder().decode(stdout).split("\n").filter(Boolean);
+  });
+  print([`${kind} ${prefix}`, ...words].join("\n"));
+  return EXIT_OK;
 }
