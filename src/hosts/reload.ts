@@ -14,10 +14,11 @@ import {
   type MasterDaemon,
   type WorkerDaemon,
 } from "./host.ts";
-import { HostCalls } from "./host_calls.ts";
+import { HostCalls, type HostTask } from "./host_calls.ts";
 import { masterdCommand, type Operation } from "./installation.ts";
-import { isInMaintenance, loadMaintenance } from "./maintenance.ts";
-import { quoted, runShell } from "./ssh.ts";
+import { isInMaintenance } from "./maintenance.ts";
+import { type HostFailure, quoted, runShell } from "./ssh.ts";
+import { monitorCluster } from "./cluster_monitor.ts";
 
 /** The output of `masterd reload --local --json`. */
 export type HostReport = v.InferOutput<typeof HostReport>;
@@ -64,7 +65,7 @@ export async function reloadCluster(
   const checksum = await checksumOf(configuration.confDir);
   const reports = new Map<Host, HostReport>();
   const calls = new HostCalls(operation);
-  await calls.forEach(hosts, async (host, output) => {
+  const reloadHost: HostTask = async (host, output) => {
     const { report, failure } = await callHost(host, configuration, operation);
     if (report === undefined) return failure;
     reports.set(host, report);
@@ -72,25 +73,35 @@ export async function reloadCluster(
     output.printError(
       "[WARN] Its configuration files differ from those of this host; bin/deploy-cluster.sh copies them.",
     );
-  });
+  };
+  await using cluster = await monitorCluster(configuration, operation);
+  // Only the leader can try a new health check. Standbys with a wrong one could not take over.
+  const leader =
+    all[(await cluster.roles().catch(() => [])).findIndex((role) => role === "leader")];
+  const { first = [], others = [] } = Object.groupBy(
+    hosts,
+    ({ key }) => key === leader?.host.key ? "first" : "others",
+  );
+  await calls.forEach(first, reloadHost);
+  const isRejected = reports.values().some(({ daemons }) =>
+    daemons.some(({ result }) => result.kind === "rejected")
+  );
+  if (!isRejected) await calls.forEach(others, reloadHost);
   const missingOn = (host: Host) => missing(daemonsOn(host), reports.get(host));
   const maintenance = hosts.some((host) => missingOn(host).length > 0)
-    ? await loadMaintenance(configuration, operation.signal)
+    ? await cluster.maintenance().catch(() => [])
     : [];
   return hosts.flatMap((host) => {
-    const [report, failure] = [reports.get(host), calls.failureOf(host)];
-    const problem = failure?.exitCode === EXIT_USAGE
-      ? "its release has no reload; upgrade it"
-      : failure?.reason ?? (report?.hasOtherUsers ? OTHER_USER : NOT_FOUND);
-    const absent = missingOn(host).map(({ kind: role }) => {
-      const isSkipped = daemonsOn(host).some((one) =>
-        one.kind === role && isInMaintenance(one, maintenance)
-      );
-      const result: ReloadRow["result"] = isSkipped
+    const report = reports.get(host);
+    const resultFor = (role: Daemon["kind"]): ReloadRow["result"] => {
+      if (isRejected && others.includes(host)) {
+        return { kind: "skipped", problems: ["rejected on the leader's host"] };
+      }
+      return daemonsOn(host).some((one) => one.kind === role && isInMaintenance(one, maintenance))
         ? { kind: "skipped", problems: ["in maintenance"] }
-        : { kind: "failed", problems: [problem] };
-      return { role, result };
-    });
+        : { kind: "failed", problems: [whyMissing(report, calls.failureOf(host))] };
+    };
+    const absent = missingOn(host).map(({ kind: role }) => ({ role, result: resultFor(role) }));
     return [...report?.daemons ?? [], ...absent].map((row) => ({ host: host.name, ...row }));
   });
 }
@@ -99,7 +110,7 @@ async function callHost(
   host: Host,
   configuration: Configuration,
   operation: Operation,
-) {
+): Promise<{ report?: HostReport; failure?: HostFailure }> {
   const { installation, signal } = operation;
   const command = masterdCommand(["reload", "--local", "--json"], installation);
   const call = async (script: string) => {
@@ -112,13 +123,17 @@ async function callHost(
   const own = host.isLocal
     ? {
       report: await reloadThisHost(configuration, { ...installation, signal }),
-      failure: undefined,
     }
     : await call(command);
   if (!own.report?.hasOtherUsers || own.report.daemons.length > 0) return own;
   // System units can have their own user.
   const asRoot = await call(`sudo -n bash -c ${quoted(command)}`);
   return asRoot.report ? asRoot : own;
+}
+
+function whyMissing(report: HostReport | undefined, failure: HostFailure | undefined): string {
+  if (failure?.exitCode === EXIT_USAGE) return "its release has no reload; upgrade it";
+  return failure?.reason ?? (report?.hasOtherUsers ? OTHER_USER : NOT_FOUND);
 }
 
 /** The daemons that exceed the number of those that were found. */

@@ -1,11 +1,12 @@
-import { rmSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { asError, describeError, type Logger } from "../base/log/logger.ts";
 import { replaceFile } from "../os/files.ts";
-import { isForbidden, readProcess } from "../os/processes.ts";
+import { readProcess } from "../os/processes.ts";
 import type { LiveConfiguration } from "./live_configuration.ts";
 import {
   pidOfReloadFile,
+  readReloadFile,
   reloadFile,
   type ReloadRecord,
   type ReloadResult,
@@ -32,12 +33,13 @@ export async function serveReloads(
       });
     }
   };
-  removeUnusedFiles(pidDir);
   for await (const serial of requests.changes({ signal })) {
     write({ serial });
     if (serial > 0) write({ serial, result: await reload(live, { logger, signal }) });
+    else await removeStaleFiles(pidDir).catch(() => {});
   }
-  removeUnusedFiles(pidDir);
+  // Readers ignore a file that remains.
+  await rm(reloadFile(pidDir, pid)).catch(() => {});
 }
 
 async function reload(
@@ -61,15 +63,11 @@ async function reload(
   }
 }
 
-/** Removes the file of this process, and those that killed daemons of this host have left. */
-function removeUnusedFiles(pidDir: string): void {
-  try {
-    for (const { name } of Deno.readDirSync(pidDir)) {
-      const pid = pidOfReloadFile(name);
-      if (pid === undefined || pid !== Deno.pid && (readProcess(pid) || isForbidden(pid))) continue;
-      rmSync(reloadFile(pidDir, pid), { force: true });
-    }
-  } catch {
-    // Readers ignore the files of dead processes.
+/** Removes the files that killed daemons of this host have left. */
+async function removeStaleFiles(pidDir: string): Promise<void> {
+  for (const pid of (await readdir(pidDir)).flatMap((name) => pidOfReloadFile(name) ?? [])) {
+    const path = reloadFile(pidDir, pid);
+    const record = await readReloadFile(path);
+    if (record && record.startTime !== readProcess(pid)?.startTime) await rm(path, { force: true });
   }
 }

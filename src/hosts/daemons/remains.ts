@@ -1,16 +1,16 @@
 import { rm } from "node:fs/promises";
 import { withLimit } from "../../base/async/abortable.ts";
 import { filesIn, type Instance } from "./pid_file.ts";
-import { awaitExit, readProcesses, sendSignal } from "./process_table.ts";
+import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
 import { ignoreMissing } from "../../os/files.ts";
-import { reloadFile } from "../../reload/reload_file.ts";
+import { readReloadFile, reloadFile } from "../../reload/reload_file.ts";
 
 export const KILL_TIMEOUT_MS = 5000;
 
 /** Removes what remains of a daemon that is not running: its watch, its session and its files. */
 export async function cleanUpAfter(
-  instance: Pick<Instance, "name" | "pidFile" | "watch"> & { pid?: number },
+  instance: Pick<Instance, "name" | "pidFile" | "watch"> & Partial<Instance>,
   settings: DaemonSettings,
 ): Promise<void> {
   const { watch } = instance;
@@ -20,10 +20,12 @@ export async function cleanUpAfter(
   }
   // The watch may have been killed together with its daemon.
   await releaseSession(instance, settings);
-  const { pid } = instance;
-  // After a reboot, another daemon can have this PID.
-  if (pid !== undefined && (await readProcesses([pid])).length === 0) {
-    await rm(reloadFile(settings.pidDir, pid), { force: true });
+  if (instance.pid !== undefined) {
+    const path = reloadFile(settings.pidDir, instance.pid);
+    // After a reboot, another daemon can have this PID.
+    if ((await readReloadFile(path))?.startTime === instance.startTime) {
+      await rm(path, { force: true });
+    }
   }
   // Includes the temporary file that is renamed to the ready file.
   for (const file of await filesIn(settings.pidDir)) {
