@@ -9,7 +9,7 @@ main() {
   "${tools}/apt.sh" perl=perl-base setpriv=util-linux
   "${tools}/zookeeper.sh" ensure
   if [[ "${1:-}" == service || "${1:-}" == hosts ]]; then
-    "${tools}/apt.sh" curl=curl node=nodejs ip=iproute2 arping=iputils-arping ndptool=libndp-tools \
+    "${tools}/apt.sh" curl=curl node=nodejs ip=iproute2 \
       /usr/sbin/keepalived=keepalived /usr/sbin/sshd=openssh-server ssh=openssh-client
     exec "${tools}/deno.sh" run --no-check --allow-all "${tools}/../tests/cluster/$1/run.ts" "${@:2}"
   fi

@@ -573,6 +573,9 @@ components:
         virtualIpProblem:
           type: string
           description: Why this master cannot add or announce the virtual IP address; absent if it can
+        startsAtBoot:
+          type: boolean
+          description: Whether an enabled systemd unit runs this master; absent under an unknown supervisor
         rejectedWorkers:
           type: integer
           description: Workers that this leader rejects because it has the maximum; absent if it rejects none

@@ -36,6 +36,8 @@ export interface NodeStatus {
   state: StateStatus | null;
   /** Whether this standby can read the state; absent if it is not a standby, or does not know. */
   stateAccess?: StateAccess;
+  /** Whether an enabled systemd unit runs this master; absent under an unknown supervisor. */
+  startsAtBoot?: boolean;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;
   /** Why this master cannot add or announce the virtual IP address; absent if it can. */

@@ -82,7 +82,9 @@ export async function runDaemonProcess(
   const { configuration, live } = start;
   const current = () => live?.applied.value.configuration ?? configuration;
   const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
-  using log = new DaemonLog(logFile);
+  using log = new DaemonLog(logFile, {
+    hasJournal: !readyFile && !!context.environment.MASTERD_UNIT,
+  });
   const logger = createLogger(name, { level: () => current().env.logLevel, write: log.write });
   await using serviceManager = new ServiceManager(context.environment, logger);
   const isReady = new LatestValue(false);

@@ -1,16 +1,8 @@
 import { dirname } from "node:path";
-import { withLimit } from "../base/async/abortable.ts";
 import { distinctHosts, type Host } from "../hosts/host.ts";
 import type { HostCalls, HostCommand } from "../hosts/host_calls.ts";
 import type { Installation, Operation } from "../hosts/installation.ts";
-import {
-  describeFailure,
-  type HostFailure,
-  quoted,
-  runShell,
-  spawnShell,
-  stopShell,
-} from "../hosts/ssh.ts";
+import { type HostFailure, pipeToShell, quoted, runShell } from "../hosts/ssh.ts";
 import { ownProgram } from "../os/own_program.ts";
 import type { FlinkDaemon } from "./daemon.ts";
 import type { FlinkVerb } from "./local_control.ts";
@@ -23,26 +15,27 @@ const UNIT_VERBS: Partial<Record<FlinkVerb, string>> = {
   "stop-all": "stop",
 };
 
-/** The shell command for the host of a daemon. It prefers an enabled or active unit of this distribution. */
+/** The shell command that runs the masterd of a host for this distribution. */
+export function masterdForFlink(
+  args: readonly string[],
+  { homeDir, confDir }: Installation,
+): string {
+  return [...ownProgram(), ...args, "--flink", homeDir, "--config-dir", confDir].map(quoted).join(
+    " ",
+  );
+}
+
+/** The shell command for the host of a daemon. It prefers an enabled or active unit that the user has written. */
 export function flinkCommand(
   verb: FlinkVerb,
   { kind, host, instance }: FlinkDaemon,
   installation: Installation,
 ): HostCommand {
-  const { homeDir, confDir, properties } = installation;
-  const direct = [
-    ...[
-      ...ownProgram(),
-      "flink-daemon",
-      verb,
-      kind,
-      "--host",
-      host.name,
-      "--instance",
-      `${instance}`,
-    ],
-    ...["--flink", homeDir, "--config-dir", confDir, ...properties.flatMap((text) => ["-D", text])],
-  ].map(quoted).join(" ");
+  const { homeDir, properties } = installation;
+  const direct = masterdForFlink([
+    ...["flink-daemon", verb, kind, "--host", host.name, "--instance", `${instance}`],
+    ...properties.flatMap((text) => ["-D", text]),
+  ], installation);
   if (verb === "kill") return { host, command: direct };
   const unit = `masterd-flink-${kind}@${instance}.service`;
   const hasUnit =
@@ -94,20 +87,5 @@ async function copyProgram(
     `mkdir -p ${quoted(dirname(path))} && copy=$(mktemp ${quoted(`${path}.XXXXXX`)}) || exit; ` +
     `trap 'rm -f "$copy"' EXIT; cat >"$copy" && (($(wc -c <"$copy") == ${size})) && ` +
     `chmod 755 "$copy" && mv "$copy" ${quoted(path)}`;
-  const file = await Deno.open(path);
-  const child = spawnShell(host, script, { ssh, stdin: "piped" });
-  // The exit code and the errors of the script explain a broken pipe.
-  const copy = () =>
-    Promise.all([child.output(), file.readable.pipeTo(child.stdin).catch(() => {})]);
-  const [result] =
-    await withLimit(copy, { act: "Copying", timeoutMs: ssh.timeoutMs, signal }).catch(() =>
-      stopShell(child)
-    ) ?? [];
-  signal.throwIfAborted();
-  if (result?.success) return undefined;
-  return describeFailure(host, {
-    code: result?.code,
-    errors: new TextDecoder().decode(result?.stderr).split("\n"),
-    ssh,
-  });
+  return await pipeToShell(host, script, { input: (await Deno.open(path)).readable, ssh, signal });
 }

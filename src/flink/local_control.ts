@@ -3,10 +3,13 @@ import { currentUser } from "../config/local_host.ts";
 import { findProcesses, type ProcessDetails, sendSignal } from "../hosts/daemons/process_table.ts";
 import { canonicalConfDir, type DaemonSettings, readTimeouts } from "../hosts/daemons/settings.ts";
 import { startInBackground } from "../hosts/daemons/start.ts";
-import { stopInstances } from "../hosts/daemons/stop.ts";
 import { OperationError } from "../hosts/errors.ts";
+import { localHost } from "../hosts/host.ts";
+import { installUnits } from "../hosts/units/install.ts";
+import { isOwnHost } from "../hosts/units/needs.ts";
+import { startUnit, stopUnitsAndInstances } from "../hosts/units/unit.ts";
 import { ownProgram } from "../os/own_program.ts";
-import type { FlinkDaemon } from "./daemon.ts";
+import { configuredDaemons, type FlinkDaemon } from "./daemon.ts";
 import { FLINK_DAEMONS, SUPERVISED_IDENT } from "./distribution.ts";
 import { type FlinkInstallation, requireJava } from "./installation.ts";
 
@@ -40,7 +43,7 @@ export async function controlLocally(
   }
   if (verb === "stop-all") {
     if (others.length > 0) await stopWithFlinkScript(daemon, settings);
-    await stopInstances({ isAll: true }, settings);
+    await stopUnitsAndInstances({ isAll: true }, settings);
     requireNone(await findJvms(daemon, settings), {
       daemon,
       advice: "Stop it in the way it was started.",
@@ -53,22 +56,48 @@ export async function controlLocally(
     advice: "Run masterd stop-cluster first; jobs resume from their checkpoints.",
   });
   if (verb === "check") return 0;
-  if (verb === "restart") await stopInstances({ isAll: false, name }, settings);
-  const command = [
-    ...[settings.program, daemon.kind, "--configDir", flink.confDir, "--flink", flink.homeDir],
-    ...[
-      "--host",
-      daemon.host.name,
-      daemon.kind === "jobmanager" ? "--webui-port" : "--instance",
-      name,
-    ],
+  if (verb === "restart") await stopUnitsAndInstances({ isAll: false, name }, settings);
+  if (await startUnit({ name, hasOptions: flink.properties.length > 0 }, settings)) return 0;
+  return await startInBackground({ name, command: supervisorCommand(daemon, flink) }, settings);
+}
+
+/** Writes and enables the units for the daemons of this host. */
+export async function installLocalUnits(
+  options: readonly string[],
+  local: LocalOptions,
+): Promise<void> {
+  const settings = await hostSettings(local);
+  const daemons = (await configuredDaemons(local.flink)).filter(({ host }) =>
+    isOwnHost(host, settings)
+  );
+  for (const daemon of daemons) await controlLocally("check", daemon, local);
+  const needs = daemons.map((daemon) => ({
+    kind: FLINK_DAEMONS[daemon.kind].service,
+    name: `${daemon.instance}`,
+    command: supervisorCommand(daemon, local.flink),
+  }));
+  await installUnits(needs, { ...settings, options });
+}
+
+/** The settings that all daemons of this host have in common. */
+export function hostSettings(options: LocalOptions): Promise<Omit<DaemonSettings, "kind">> {
+  const host = localHost(options.environment.MASTERD_DAEMON_HOST);
+  return settingsFor({ kind: "jobmanager", host }, options);
+}
+
+function supervisorCommand(
+  { kind, host, instance }: FlinkDaemon,
+  flink: FlinkInstallation,
+): string[] {
+  return [
+    ...[...ownProgram(), kind, "--configDir", flink.confDir, "--flink", flink.homeDir],
+    ...["--host", host.name, kind === "jobmanager" ? "--webui-port" : "--instance", `${instance}`],
     ...flink.properties.flatMap((text) => ["-D", text]),
   ];
-  return await startInBackground({ name, command }, settings);
 }
 
 async function settingsFor(
-  { kind, host }: FlinkDaemon,
+  { kind, host }: Pick<FlinkDaemon, "kind" | "host">,
   { flink, environment, output }: LocalOptions,
 ): Promise<DaemonSettings> {
   const homeDir = await Deno.realPath(flink.homeDir);

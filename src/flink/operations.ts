@@ -1,11 +1,13 @@
 import { failureText, isSameName } from "../diagnosis/text.ts";
 import { OperationError } from "../hosts/errors.ts";
+import { distinctHosts } from "../hosts/host.ts";
 import { HostCalls } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
+import { completeUnits, type UnitOperation } from "../hosts/units/cluster_units.ts";
 import { monotonicNow } from "../os/clock.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
-import { flinkCommand, provideMasterd } from "./host_control.ts";
+import { flinkCommand, masterdForFlink, provideMasterd } from "./host_control.ts";
 import type { FlinkVerb } from "./local_control.ts";
 import { type FlinkJob, isActive } from "./rest_api.ts";
 import type { FlinkCollector, FlinkSnapshot, JobManagerSnapshot } from "./snapshot.ts";
@@ -40,11 +42,17 @@ export class FlinkOperations {
     this.#options = options;
   }
 
+  get unitOperation(): UnitOperation {
+    const listHosts = () => distinctHosts(this.#options.daemons.map(({ host }) => host));
+    return { ...this.#options, listHosts, commandOf: masterdForFlink };
+  }
+
   /** Starts the daemons that are not running, and returns the exit code. */
-  async start(): Promise<number> {
+  async start(prepareUnits = completeUnits): Promise<number> {
     const { daemons } = this.#options;
     const calls = new HostCalls(this.#options);
     await provideMasterd(daemons, calls, this.#options);
+    await prepareUnits(this.unitOperation);
     await this.#call("start", daemons.filter(({ host }) => !calls.failureOf(host)), calls);
     calls.printSummary();
     return calls.exitCode;

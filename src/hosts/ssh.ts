@@ -115,6 +115,23 @@ export async function runShell(
   };
 }
 
+/** Runs a Bash script with an input. For the script, a broken connection looks like the end of that input. */
+export async function pipeToShell(
+  host: Host,
+  script: string,
+  { input, ssh, signal }: ShellOptions & { input: ReadableStream<Uint8Array> },
+): Promise<HostFailure | undefined> {
+  const child = spawnShell(host, script, { ssh, stdin: "piped" });
+  // The exit code and the errors of the script explain a broken pipe.
+  const copy = () => Promise.all([child.output(), input.pipeTo(child.stdin).catch(() => {})]);
+  const limit = { act: "Copying", timeoutMs: ssh.timeoutMs, signal };
+  const [result] = await withLimit(copy, limit).catch(() => stopShell(child)) ?? [];
+  signal.throwIfAborted();
+  if (result?.success) return undefined;
+  const errors = new TextDecoder().decode(result?.stderr).split("\n");
+  return describeFailure(host, { code: result?.code, errors, ssh });
+}
+
 /** Starts a Bash script on a host, with pipes for its output. The caller limits its time with `stopShell()`. */
 export function spawnShell(
   host: Host,

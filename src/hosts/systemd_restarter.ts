@@ -60,7 +60,7 @@ export class SystemdUnits {
 }
 
 /** The unit of conf/systemd that can run a daemon. */
-export function unitOf(daemon: ConfiguredDaemon): string | undefined {
+function unitOf(daemon: ConfiguredDaemon): string | undefined {
   switch (daemon.kind) {
     case "master":
       return `masterd-jobmanager@${daemon.port}.service`;

@@ -337,6 +337,7 @@ class Master {
       cannotLead: this.#cannotLead(),
       standing: this.standing.status,
       hasHotStandby: configuration.jobmanager.command?.standby === "hot",
+      startsAtBoot: this.#options.serviceManager?.startsAtBoot,
       rejectedWorkers: workers.rejectedCount,
     });
   }

@@ -43,6 +43,7 @@ export interface NodeFacts {
   state: StateStatus | null;
   /** Whether this standby can read the state. */
   stateAccess?: StateAccess;
+  startsAtBoot?: boolean;
   rejectedWorkers?: number;
   virtualIpProblem?: string;
   cannotLead?: string;
@@ -81,6 +82,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(stateAccess ? { stateAccess } : {}),
     ...(virtualIpProblem ? { virtualIpProblem } : {}),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
+    ...(facts.startsAtBoot !== undefined && { startsAtBoot: facts.startsAtBoot }),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
     ...(isStandbyStarting ? { isStandbyStarting } : {}),
     ...facts.standing,

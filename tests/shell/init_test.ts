@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { appendFile, readFile, rename } from "node:fs/promises";
 import { connect } from "zookeeper";
 import { sourceScript } from "../cluster/installation.ts";
@@ -23,14 +24,24 @@ Deno.test("init replaces its own files, but never a change by the user", async (
   const args = ["--zookeeper-port", `${freePort()}`, `localhost:${freePort()}`];
   const first = await init(installation, args);
   assert.equal(first.code, 0, first.errors);
-  assert.equal(first.lines.at(-1), `Next: '${installation.path("bin")}'/start-cluster.sh --wait`);
+  const next = existsSync("/run/systemd/system")
+    ? `'${installation.path("masterd")}' install-units`
+    : `'${installation.path("bin")}'/start-cluster.sh --wait`;
+  assert.equal(first.lines.at(-1), `Next: ${next}`);
+  assert.match(first.lines.join("\n"), /--no-workers omits them[^]* install-units/);
   const read = (name: string) => readFile(installation.path("conf", name), "utf8");
   await appendFile(installation.path("conf", "flink-conf.yaml"), "env.log.max: 3\n");
   const edited = await read("flink-conf.yaml");
 
-  const second = await init(installation, [...args, `localhost:${freePort()}`]);
-  assert.match(second.lines[1]!, /^Wrote masters in /);
+  const second = await init(installation, [
+    ...args,
+    `localhost:${freePort()} priority=7`,
+    "--no-workers",
+  ]);
+  assert.match(second.lines[1]!, /^Wrote masters and workers in /);
   const masters = await read("masters");
+  assert.match(masters, /^localhost:\d+ priority=7$/m);
+  assert.doesNotMatch(await read("workers"), /^\w/m);
   const third = await init(installation, [...args, "--command", "true"]);
   assert.equal(third.code, 1);
   assert.match(third.errors, /your changes to flink-conf\.yaml in .* would be lost/);

@@ -155,7 +155,7 @@ Deno.test("the launcher", async ({ step }) => {
           "masterd.zookeeper.server=embedded",
         ],
       );
-      assert.match(succeeded(init), /^Next: masterd start-cluster --wait$/m);
+      assert.match(succeeded(init), /^Next: masterd (start-cluster --wait|install-units)$/m);
       try {
         const environment = { NODE_ENV: "production", NODE_AUTH_TOKEN: "secret" };
         succeeded(

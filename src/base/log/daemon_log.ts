@@ -11,15 +11,19 @@ const CHECK_INTERVAL_MS = 5000;
  */
 export class DaemonLog implements Disposable {
   readonly #path: string | undefined;
+  readonly #hasJournal: boolean;
   #open: { file: Deno.FsFile; inode: number | null } | undefined;
 
-  constructor(path: string | undefined) {
+  /** With `hasJournal`, standard error gets the lines of the file, too. */
+  constructor(path: string | undefined, { hasJournal = false } = {}) {
+    this.#hasJournal = hasJournal;
     this.#path = path;
   }
 
   readonly write = (line: string): void => {
     if (this.#path && !this.#isCurrent(this.#path)) this.#reopen(this.#path);
     writeLine(this.#open?.file ?? Deno.stderr, line);
+    if (this.#open && this.#hasJournal) writeLine(Deno.stderr, line);
   };
 
   /** Lets go of a deleted file also while nothing is logged, until the signal aborts. */

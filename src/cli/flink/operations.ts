@@ -1,14 +1,18 @@
 import { formatProblem } from "../../config/config_error.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { configuredDaemons } from "../../flink/daemon.ts";
+import { hostSettings, installLocalUnits } from "../../flink/local_control.ts";
 import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
 import { FlinkCollector } from "../../flink/snapshot.ts";
 import { numberVariable, OperationError } from "../../hosts/errors.ts";
+import { changeUnits, completeUnits, requireUnits } from "../../hosts/units/cluster_units.ts";
+import { removeUnits } from "../../hosts/units/install.ts";
 import type { CommandContext } from "../command_context.ts";
 import { rejectScriptSettings } from "../commands/cluster_control/cluster_control.ts";
 import { requestOf, requireDrillAllowed } from "../commands/drill/drill.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
 import { DrillReport } from "../commands/drill/report.ts";
+import { postponeRestart, unitOptions } from "../commands/units/units.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
 import { runOperation } from "../host_operation.ts";
@@ -19,7 +23,10 @@ import { counted, duration } from "../../base/text/phrases.ts";
 const DEFAULT_TIMEOUT_SECONDS = 180;
 
 /** Starts the JobManagers and TaskManagers. It always waits, because only then is it known that Flink has started. */
-export async function startCluster(context: CommandContext): Promise<number> {
+export async function startCluster(
+  context: CommandContext,
+  prepareUnits = completeUnits,
+): Promise<number> {
   const { configuration, warnings, jobManagers, workerHosts } = context.flink!;
   const waitMs = context.options.durationMs("wait") ??
     1000 * DEFAULT_TIMEOUT_SECONDS;
@@ -32,8 +39,37 @@ export async function startCluster(context: CommandContext): Promise<number> {
         counted(workerHosts.length, "TaskManager")
       }.`,
     );
-    return await operations.start() || await showStatus(cluster, { context, waitMs });
+    return await operations.start(prepareUnits) || await showStatus(cluster, { context, waitMs });
   });
+}
+
+/** Installs the units, starts Flink, and moves running daemons into their units. */
+export async function install(context: CommandContext): Promise<number> {
+  const flink = context.flink!;
+  const options = unitOptions(context);
+  if (context.options.flag("local")) {
+    await installLocalUnits(options, { ...context, flink, output: context });
+    return EXIT_OK;
+  }
+  let pending: readonly string[] = [];
+  const code = await startCluster(context, async (operation) => {
+    pending = await requireUnits(options, operation);
+  });
+  if (code !== EXIT_OK || pending.length === 0) return code;
+  if (flink.jobManagers.length < 2) return postponeRestart("the running daemons", context);
+  return await rollingRestart(context);
+}
+
+/** Removes the units of all hosts, or of this one. */
+export async function remove(context: CommandContext): Promise<number> {
+  if (context.options.flag("local")) {
+    await removeUnits(await hostSettings({ ...context, flink: context.flink!, output: context }));
+    return EXIT_OK;
+  }
+  return await operate(
+    context,
+    async ({ unitOperation }) => (await changeUnits(["remove-units"], unitOperation)).exitCode,
+  );
 }
 
 /** Stops all daemons. Jobs resume at the next start. */

@@ -157,6 +157,7 @@ const Status = v.object({
   stateAccess: orAbsent(StateAccess),
   virtualIpProblem: orAbsent(Problem),
   cannotLead: orAbsent(Problem),
+  startsAtBoot: orAbsent(v.boolean()),
   rejectedWorkers: orAbsent(Finite),
   priority: orAbsent(Amount),
   isStandbyStarting: orAbsent(v.boolean()),

@@ -83,7 +83,9 @@ function classPath({ ZOOKEEPER_HOME }: Environment): string {
   );
 }
 
-function responds({ host: hostname, port, question, answer = "" }: Readiness): Promise<boolean> {
+export function responds(
+  { host: hostname, port, question, answer = "" }: Readiness,
+): Promise<boolean> {
   const probe = async (signal: AbortSignal) => {
     if (question === undefined) {
       (await connect({ hostname, port }, { signal })).close();

@@ -49,7 +49,7 @@ export async function whyNotDeployable(
 ): Promise<string | undefined> {
   const { homeDir, confDir } = installation;
   if (installation.package) {
-    return `This masterd belongs to a package. Install the package on each host, and copy ${confDir} there.`;
+    return `This masterd belongs to a package. Only ${confDir} can be deployed, without --dry-run and --rollback.`;
   }
   if (!await hasBinary(homeDir)) {
     return `There is no binary ${homeDir}/masterd. In a source tree, run make dist and deploy from the unpacked tarball.`;

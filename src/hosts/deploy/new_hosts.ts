@@ -37,7 +37,7 @@ export async function installOnNewHosts(
         names(others.filter((host) => different.has(host)))
       }: ` +
         (installation.package
-          ? `copy ${installation.confDir} to all hosts.`
+          ? "masterd deploy-cluster copies that of this host to all others."
           : "bin/deploy-cluster.sh copies that of this host to all others."),
     );
   }

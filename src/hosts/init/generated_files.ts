@@ -67,7 +67,7 @@ export async function writeFiles(files: readonly GeneratedFile[], confDir: strin
 }
 
 /** Only its owner can read such a file. */
-export function hasSecret(text: string): boolean {
+function hasSecret(text: string): boolean {
   return SECRET_NAME.test(text.replace(/^masterd\.token-file: .*/m, "")) ||
     text.includes("authorization");
 }

@@ -39,7 +39,7 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): F
     ...checkSystem(host),
     ...checkResources(host),
     // Units do not run as the user who logs in.
-    ...host.units ? [] : checkUser(host, all),
+    ...host.usesUnits ? [] : checkUser(host, all),
     ...checkZooKeeper(host),
     ...checkNames(host, all),
   ];

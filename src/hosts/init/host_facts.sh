@@ -29,6 +29,7 @@ for program in "${programs[@]}"; do (require_program "$program") || fact missing
 library=${ZOOKEEPER_HOME:-$debian_home}/lib
 [[ $library = "$debian_home/lib" ]] && library=$debian_library
 if [[ -e $library ]]; then fact apache installed; elif [[ -n ${ZOOKEEPER_HOME:-} ]]; then fact apache invalid home; fi
+[[ -d /run/systemd/system ]] && fact systemd yes
 [[ -e $home/bin/config.sh ]] && fact installed yes
 for data in "$home"/state/zookeeper-*; do [[ -d $data ]] && fact server "${data##*-}"; done
 true

@@ -12,8 +12,8 @@ export interface HostNeeds {
   readonly host: Host;
   readonly homeDir: string;
   readonly package?: InstalledPackage;
-  /** The systemd units of its daemons, if the units of a package are to run them. */
-  readonly units?: readonly string[];
+  /** Whether its daemons are to run as the user of a package. */
+  readonly usesUnits?: boolean;
   /** The hosts to which they connect. */
   readonly names: readonly string[];
   readonly ports: readonly { readonly port: number; readonly remedy: string }[];
@@ -42,6 +42,7 @@ export interface HostFacts {
   readonly usedPorts: readonly number[];
   readonly unwritable: readonly string[];
   readonly missingPrograms: readonly string[];
+  readonly hasSystemd?: boolean;
   readonly hasJava: boolean;
   readonly apache: "installed" | "invalid home" | "absent";
   readonly isInstalled: boolean;
@@ -92,6 +93,7 @@ export function parseFacts(
     usedPorts: all("port").map((port) => parseInt(port, 16)),
     unwritable: all("unwritable"),
     missingPrograms: all("missing"),
+    hasSystemd: one("systemd") === "yes",
     hasJava: one("java") === "yes",
     apache: (["installed", "invalid home"] as const).find((state) => state === one("apache")) ??
       "absent",

@@ -8,7 +8,6 @@ import {
   type Host,
   listedMasters,
 } from "../host.ts";
-import { unitOf } from "../systemd_restarter.ts";
 import type { HostNeeds } from "./host_facts.ts";
 import { PEER_PORTS } from "./plan.ts";
 
@@ -60,15 +59,12 @@ export async function hostNeeds(
       command ? ownProgram(command.argv[0], homeDir) : []
     );
     if (options.package) programs.push(join(options.package.directory, "masterd"));
-    const units = [...servers, ...masters, ...workers].filter(isHere).flatMap((daemon) =>
-      unitOf(daemon) ?? []
-    );
     const directories = [env.pidDir, env.logDir, storageDir, server && join(homeDir, "state")];
     return {
       host,
       homeDir,
       package: options.package,
-      units: options.usesUnits ? units : undefined,
+      usesUnits: options.usesUnits,
       names: [...names],
       ports: [
         ...masters.filter(isHere).map(({ port }) => ({

@@ -14,9 +14,10 @@ import { planTiming } from "./timing.ts";
 /** The cluster that the user asks for. */
 export interface ClusterRequest {
   /** By default two on this host. */
-  readonly masters: readonly (SshHost & { readonly port?: number })[];
+  readonly masters: readonly (SshHost & { readonly port?: number; readonly priority?: number })[];
   /** By default one on each host of a master. */
   readonly workers: readonly SshHost[];
+  readonly omitsWorkers?: boolean;
   readonly clientPort: number;
   readonly failoverMs?: number;
   /** The flink-conf.yaml that init wrote before, if any. */
@@ -41,7 +42,9 @@ export function planCluster(request: ClusterRequest): ConfFiles {
   const { clientPort, failoverMs, previous } = request;
   const masters = request.masters.length > 0 ? request.masters : LOCAL_MASTERS;
   const masterHosts = distinct(masters);
-  const workers = request.workers.length > 0 ? request.workers : masterHosts;
+  const workers = request.workers.length > 0 || request.omitsWorkers
+    ? request.workers
+    : masterHosts;
   const hosts = distinct([...masters, ...workers]).map(({ host }) => host);
   const isPrivate = hosts.every(isLoopback);
   const given = new Map(request.settings.map(([key, value]) => [currentName(key), value]));
@@ -76,7 +79,10 @@ export function planCluster(request: ClusterRequest): ConfFiles {
       "# One master per line: host:port of its status page.",
       ...masters.map((master) => hostLine(master, master.port ?? webPort)),
     ]),
-    "workers": text(["# One worker per line: its host.", ...workers.map((host) => hostLine(host))]),
+    "workers": text([
+      "# One worker per line: its host.",
+      ...workers.map((host) => hostLine({ ...host, priority: undefined })),
+    ]),
     "zoo.cfg": text(zooCfgLines(servers, { clientPort, isPrivate, timing })),
   };
 }
@@ -109,8 +115,12 @@ function zooCfgLines(
   ];
 }
 
-function hostLine({ host, user, sshPort }: SshHost, port?: number): string {
-  const option = sshPort === undefined ? "" : ` ssh-port=${sshPort}`;
+function hostLine(
+  { host, user, sshPort, priority }: SshHost & { priority?: number },
+  port?: number,
+): string {
+  const option = (sshPort === undefined ? "" : ` ssh-port=${sshPort}`) +
+    (priority === undefined ? "" : ` priority=${priority}`);
   return `${user === undefined ? "" : `${user}@`}${formatAddress({ host, port })}${option}`;
 }
 

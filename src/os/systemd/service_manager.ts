@@ -1,8 +1,9 @@
-import { aborted, withLimit } from "../../base/async/abortable.ts";
+import { abortable, aborted, withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { startsAtBoot } from "./boot.ts";
 import { type NotifySocket, openNotifySocket } from "./notify_socket.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -11,6 +12,8 @@ const SEND_LIMIT_MS = 1000;
 const STATUS_INTERVAL_MS = 1000;
 /** Extends the timeout of the service manager beyond the daemon's own shutdown timeout. */
 const STOP_MARGIN_MS = 1000;
+/** Per timeout. With fewer, systemd would kill a master after a stall that its lease tolerates. */
+const WATCHDOG_BEATS = 10;
 const MAX_WATCHDOG_INTERVAL_MS = 60_000;
 /** systemd drops long messages, and the status contains addresses that other programs wrote. */
 const MAX_STATUS_LENGTH = 500;
@@ -20,6 +23,9 @@ const MAX_STATUS_LENGTH = 500;
  * a service manager. Only the first failure is logged.
  */
 export class ServiceManager implements AsyncDisposable {
+  /** Undefined if an unknown supervisor has started this daemon. Updated with the status line. */
+  startsAtBoot: boolean | undefined;
+  readonly #environment: Environment;
   readonly #address: string | undefined;
   readonly #watchdogIntervalMs: number | undefined;
   readonly #logger: Logger;
@@ -31,6 +37,9 @@ export class ServiceManager implements AsyncDisposable {
   #hasFailed = false;
 
   constructor(environment: Environment, logger: Logger) {
+    // Only the scripts set this variable.
+    if (environment.MASTERD_READY_FILE) this.startsAtBoot = false;
+    this.#environment = environment;
     this.#address = environment.NOTIFY_SOCKET || undefined;
     this.#watchdogIntervalMs = watchdogInterval(environment, logger);
     this.#logger = logger;
@@ -61,6 +70,8 @@ export class ServiceManager implements AsyncDisposable {
     if (this.#address === undefined) return await aborted(signal);
     while (true) {
       this.status(describe());
+      const { MASTERD_UNIT: unit } = this.#environment;
+      if (unit) this.startsAtBoot = await abortable(startsAtBoot(unit, this.#environment), signal);
       await delay(STATUS_INTERVAL_MS, { signal });
     }
   }
@@ -156,7 +167,7 @@ function watchdogInterval(environment: Environment, logger: Logger): number | un
     logger.warn("WATCHDOG_USEC is not a number of microseconds", { value: WATCHDOG_USEC });
     return undefined;
   }
-  return Math.min(Number(WATCHDOG_USEC) / 1000 / 3, MAX_WATCHDOG_INTERVAL_MS);
+  return Math.min(Number(WATCHDOG_USEC) / 1000 / WATCHDOG_BEATS, MAX_WATCHDOG_INTERVAL_MS);
 }
 
 /** Prevents text of other programs from adding a variable, for example `MAINPID=1` on a second line. */

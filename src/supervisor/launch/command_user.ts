@@ -22,6 +22,9 @@ const CAPABILITIES = {
   setuid: 7,
   sys_ptrace: 19,
 };
+export const USER_CAPABILITIES = Object.keys(CAPABILITIES).map((name) =>
+  `CAP_${name.toUpperCase()}`
+);
 const LIMIT_MS = 30_000;
 
 /** Looks up a name or ID. Undefined for the user of this process, which needs no privileges. */

@@ -11,7 +11,7 @@
 # - With LC_ALL=C, the shell reads bytes and accepts invalid UTF-8.
 exec 2>/dev/null
 if [ -n "$0" ]; then echo $$ >"$0/cgroup.procs"; fi
-unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE
+unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE
 
 # Reads the next string into masterd_text.
 next() {

@@ -47,6 +47,8 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   MASTERD_LOG_FILE: SCRIPTS,
   MASTERD_READY_FILE: SCRIPTS,
   MASTERD_SESSION_FILE: SCRIPTS,
+  MASTERD_UNIT: "Set by the systemd units to their name.",
+  USER: "Under a user unit, the user who needs lingering.",
   NOTIFY_SOCKET: SYSTEMD,
   WATCHDOG_USEC: SYSTEMD,
   WATCHDOG_PID: SYSTEMD,

@@ -15,6 +15,7 @@ import {
 } from "../../../hosts/host.ts";
 import type { Operation } from "../../../hosts/installation.ts";
 import { isInMaintenance, loadMaintenance } from "../../../hosts/maintenance.ts";
+import { completeUnits } from "../../../hosts/units/cluster_units.ts";
 import { findOtherUsers } from "../../../hosts/zookeeper_users.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
@@ -29,7 +30,10 @@ import { status } from "../status/status.ts";
 const QUORUM_WAIT_SECONDS = 30;
 
 /** Starts the masters and workers that are not running. */
-export async function startCluster(context: CommandContext): Promise<number> {
+export async function startCluster(
+  context: CommandContext,
+  prepareUnits = completeUnits,
+): Promise<number> {
   const isWaiting = context.options.durationMs("wait") !== undefined;
   rejectScriptSettings(context.options);
   await ensureConf(context);
@@ -43,10 +47,12 @@ export async function startCluster(context: CommandContext): Promise<number> {
     await reportConfiguration(context);
     let maintenance = await loadMaintenance(configuration, operation.signal);
     const isInService = (daemon: { host: Host }) => !isInMaintenance(daemon, maintenance);
-    if (configuration.isManaged) {
-      const hosts = await clusterHosts(configuration, operation.installation);
-      await installOnNewHosts(hosts.filter((host) => isInService({ host })), operation);
-    }
+    const listHosts = async () =>
+      (await clusterHosts(configuration, operation.installation)).filter((host) =>
+        isInService({ host })
+      );
+    if (configuration.isManaged) await installOnNewHosts(await listHosts(), operation);
+    await prepareUnits({ ...operation, listHosts });
     // The other hosts can form a cluster without those that fail, so each step runs in any case.
     const startQuorum = () => startServers(servers.filter(isInService), { operation, context });
     let serverCode = await startQuorum();

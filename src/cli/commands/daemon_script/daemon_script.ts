@@ -1,6 +1,8 @@
 import type { Configuration } from "../../../config/configuration.ts";
-import { loadConfiguration } from "../../../config/read_configuration.ts";
+import { loadConfiguration, type LoadedConfiguration } from "../../../config/read_configuration.ts";
 import { currentUser } from "../../../config/local_host.ts";
+import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
+import { startUnit, stopUnitsAndInstances, type Unit } from "../../../hosts/units/unit.ts";
 import { programDirOf } from "../../../os/own_program.ts";
 import { VERSION } from "../../../base/version.ts";
 import { DAEMON_COMMANDS } from "../../../hosts/daemons/discovery.ts";
@@ -15,7 +17,6 @@ import {
   startInForeground,
   type StartRequest,
 } from "../../../hosts/daemons/start.ts";
-import { stopInstances } from "../../../hosts/daemons/stop.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { sameVersionAdvice } from "../../../hosts/installation.ts";
 import { quoted } from "../../../hosts/ssh.ts";
@@ -49,8 +50,9 @@ async function run(call: ScriptCall, context: CommandContext): Promise<number> {
   const source = sourceFor(context);
   // The file may be valid only together with the -D options of start-cluster.sh.
   const dynamicProperties = args.filter((_, index) => args[index - 1] === "-D");
-  const { configuration } = await loadConfiguration(source)
+  const loaded = await loadConfiguration(source)
     .catch(() => loadConfiguration({ ...source, dynamicProperties }));
+  const { configuration } = loaded;
   // The scripts of a package serve any installation directory. PID files are named after its path without links.
   const homeDir = context.package
     ? await Deno.realPath(source.homeDir)
@@ -58,8 +60,13 @@ async function run(call: ScriptCall, context: CommandContext): Promise<number> {
   const settings = await settingsFor(call, { configuration, context, homeDir });
   requireVersion(settings);
   if (verb === "stop" || verb === "stop-all") {
-    await stopInstances({ isAll: verb === "stop-all", name }, settings);
+    await stopUnitsAndInstances({ isAll: verb === "stop-all", name }, settings);
     return EXIT_OK;
+  }
+  if (verb === "start" && call.command === undefined) {
+    const hasOptions = args.some((word) => /^-(?!-(?:host|webui-port|peer-id)$)/.test(word));
+    const prepare = (unit: Unit) => prepareUnit(unit, { loaded, settings });
+    if (await startUnit({ name, hasOptions, prepare }, settings)) return EXIT_OK;
   }
   const request = { name, ...await requestFor(call, { configuration, settings, context }) };
   if (verb === "start") return await startInBackground(request, settings);
@@ -73,16 +80,32 @@ async function run(call: ScriptCall, context: CommandContext): Promise<number> {
   return EXIT_OK;
 }
 
-async function settingsFor(
-  { kind, host }: ScriptCall,
-  { configuration, context, homeDir }: {
+/** Updates a unit, and returns the check for a ZooKeeper server, which does not notify systemd. */
+async function prepareUnit(
+  unit: Unit,
+  { loaded, settings }: { loaded: LoadedConfiguration; settings: DaemonSettings },
+): Promise<(() => Promise<boolean>) | undefined> {
+  const { updateUnit } = await import("../../../hosts/units/install.ts");
+  const { unitNeeds } = await import("../../../hosts/units/needs.ts");
+  await updateUnit(unit, { ...settings, readNeeds: () => unitNeeds(loaded, settings) });
+  if (unit.kind !== "zookeeper") return undefined;
+  const { readiness } = await import("../zoo_cfg/zoo_cfg.ts");
+  const { responds } = await import("../../../hosts/daemons/apache_zookeeper.ts");
+  const server = readiness(await loadZooCfg(settings.confDir, settings), Number(unit.instance));
+  return () => responds({ ...server, answer: "" });
+}
+
+/** The settings for the daemons of one kind on this host. */
+export async function settingsFor(
+  { kind, host }: Pick<ScriptCall, "kind" | "host">,
+  { configuration, context, homeDir, program = context.environment.MASTERD_BIN }: {
     configuration: Configuration;
     context: CommandContext;
     homeDir?: string;
+    program?: string;
   },
 ): Promise<DaemonSettings> {
   const { environment } = context;
-  const { MASTERD_BIN: program } = environment;
   if (!homeDir || !program) throw new UsageError("only the scripts in bin can run this command");
   const { pidDir, logDir, logMax } = configuration.env;
   const hostname = Deno.hostname();

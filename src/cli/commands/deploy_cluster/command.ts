@@ -10,6 +10,7 @@ export const DEPLOY_CLUSTER: Declaration = {
   notes: [
     "Each host in conf/masters, conf/workers and conf/zoo.cfg receives the files that it lacks, and verifies",
     "them. When all hosts are ready, each switches to the new version and keeps the old one as `previous`.",
+    "If masterd belongs to a package, only the configuration is copied, and there are no versions.",
     "The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
   ],
   options: {

@@ -1,4 +1,5 @@
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { deployConfiguration } from "../../../hosts/deploy/configuration.ts";
 import { clusterHosts, deployTo } from "../../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -25,6 +26,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
         `Nothing to deploy: the files in ${installation.confDir} contain no other host.`,
       );
     }
+    if (installation.package && !mode) return await deployConfiguration(hosts, operation);
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
       isPartial: context.options.flag("partial"),

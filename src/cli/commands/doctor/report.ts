@@ -1,8 +1,10 @@
+import { listed } from "../../../base/text/phrases.ts";
 import { commandOf, stateProblem } from "../../../diagnosis/rules/command.ts";
 import type { Finding, Severity } from "../../../diagnosis/rules/finding.ts";
 import { applyRules } from "../../../diagnosis/rules/diagnosis.ts";
 import { protectionLines } from "../../../diagnosis/rules/protection_rules.ts";
 import {
+  answering,
   type ClusterSnapshot,
   type MasterAnswer,
   publishedLeader,
@@ -29,7 +31,17 @@ export function formatDiagnosis(
   style: Style,
 ): string {
   const all = [...(candidate ? [candidate] : []), ...findings];
-  return [...findingLines(all, style), ...protectionLines(snapshot)].join("\n");
+  const withoutUnit = answering(snapshot).filter(({ status }) => status.startsAtBoot === false);
+  return [...findingLines(all, style), ...protectionLines(snapshot), ...bootNote(withoutUnit)].join(
+    "\n",
+  );
+}
+
+/** Not a finding, because the cluster works, and other tools may start it at boot. */
+export function bootNote(withoutUnit: readonly { name: string }[]): string[] {
+  if (withoutUnit.length === 0) return [];
+  const names = listed(withoutUnit.map(({ name }) => name));
+  return [`note: ${names} would not start after a reboot; run masterd install-units`];
 }
 
 /** Each finding with its severity and advice. */
@@ -101,6 +113,7 @@ function answerJson(answer: MasterAnswer) {
     session: status.connection.sessionId,
     command: commandOf(status),
     protection: status.command?.protection,
+    startsAtBoot: status.startsAtBoot,
     stateProblem: stateProblem(status),
   };
 }

@@ -27,6 +27,7 @@ export const INIT: Declaration = {
       placeholder: "HOST",
       summary: "Host of a worker, instead of those of the masters; can be repeated",
     },
+    "no-workers": flag("Omits the workers, which a command on the leader does not need"),
     "storage-dir": text(
       "URL",
       "Storage of the state (default for several hosts: zookeeper:)",

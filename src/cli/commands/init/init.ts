@@ -12,7 +12,6 @@ import { KEYS } from "../../../config/keys.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../../config/sources.ts";
 import { MIN_FAILOVER_MS } from "../../../diagnosis/preflight/failover_timing.ts";
-import { summarizeLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { createConfFromExample } from "../../../hosts/example_conf.ts";
@@ -20,7 +19,6 @@ import { HostCalls } from "../../../hosts/host_calls.ts";
 import {
   compareFiles,
   type GeneratedFile,
-  hasSecret,
   readGenerated,
   writeFiles,
 } from "../../../hosts/init/generated_files.ts";
@@ -57,8 +55,6 @@ const KEY_OPTIONS = {
 };
 const CLIENT_PORT = 2181;
 const FAILOVER_RANGE = { minMs: MIN_FAILOVER_MS, maxMs: 600_000 };
-/** As in conf/systemd. */
-const UNIT_WATCHDOG_MS = 3000;
 const CHECK_TIMEOUT_MS = 90_000;
 
 /** Checks the hosts, writes the configuration for them, and prints the next command. */
@@ -98,17 +94,15 @@ export async function init(context: CommandContext): Promise<number> {
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
     reportServers(needs, context);
-    if (context.package) {
-      const all = [...files, ...tokenFiles];
-      for (const step of stepsWithPackage(needs, { ...directories, files: all, context })) {
-        context.print(`Next: ${step}`);
-      }
-      return EXIT_OK;
-    }
+    if (!options.flag("no-workers")) context.print(workersNote(configuration));
     // start-cluster.sh copies the configuration only to hosts without an installation.
-    const installed = inspected?.filter(({ isInstalled }) => isInstalled) ?? needs;
-    const needsDeployment = installed.some(({ host }) => !host.isLocal);
-    context.print(`Next: ${nextCommand({ ...directories, needsDeployment }, context)}`);
+    const installed = inspected?.filter(({ isInstalled }) => isInstalled || context.package) ??
+      needs;
+    printNextStep({
+      ...directories,
+      needsDeployment: installed.some(({ host }) => !host.isLocal),
+      hasSystemd: inspected?.every(({ hasSystemd }) => hasSystemd) ?? usesPackageUser(directories),
+    }, context);
     return EXIT_OK;
   });
 }
@@ -119,6 +113,9 @@ function requestFrom(options: Options): ClusterRequest {
       "--zookeeper needs -z ID, with an ID that no other cluster on these servers has",
     );
   }
+  if (options.flag("no-workers") && (options.flag("worker") || options.flag("worker-command"))) {
+    throw new UsageError("--no-workers cannot be combined with --worker or --worker-command");
+  }
   const problems = new ProblemList();
   const properties = fromDynamicProperties(options.list("property"), problems);
   problems.throwIfAny();
@@ -127,6 +124,7 @@ function requestFrom(options: Options): ClusterRequest {
   return {
     masters: options.operands.map((text) => parseHost(text, { suggestedPort: WEB_PORT })),
     workers: options.list("worker").map((text) => parseHost(text, {})),
+    omitsWorkers: options.flag("no-workers"),
     clientPort: options.parsed("zookeeper-port", (text) => parsePort(text, { min: 1 })) ??
       CLIENT_PORT,
     failoverMs: options.parsed("failover-time", (text) => parseDuration(text, FAILOVER_RANGE)),
@@ -187,14 +185,7 @@ async function validate(
     printWarnings([...loaded.warnings, ...preflight.warnings].map(withoutPlace), { printError });
     const problems = [...loaded.problems, ...preflight.problems];
     if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
-    const usesUnits = options.package?.kind === "system" && options.confDir === SYSTEM.confDir;
-    const { heldMs = Infinity } = summarizeLease(loaded, preflight.zooCfg) ?? {};
-    if (usesUnits && heldMs <= UNIT_WATCHDOG_MS) {
-      printError(
-        "warning: systemd would kill a frozen master only after its lease; " +
-          `set WatchdogSec= to less than ${heldMs}ms with systemctl edit masterd-jobmanager@`,
-      );
-    }
+    const usesUnits = usesPackageUser(options);
     return { configuration, needs: await hostNeeds(configuration, { ...options, usesUnits }) };
   } finally {
     await Deno.remove(parent, { recursive: true });
@@ -274,33 +265,44 @@ function reportServers(needs: readonly HostNeeds[], context: CommandContext): vo
   );
 }
 
-function* stepsWithPackage(
-  needs: readonly HostNeeds[],
-  { confDir, files, context }: Directories & {
-    files: readonly GeneratedFile[];
-    context: CommandContext;
-  },
-): Generator<string> {
-  const others = needs.filter(({ host }) => !host.isLocal).map(({ host }) => host.name);
-  if (others.length > 0) yield `copy ${confDir} to ${listed(others)}`;
-  const chown = files.filter(({ text }) => hasSecret(text))
-    .map(({ name }) => `chown masterd ${join(confDir, name)} && `).join("");
-  for (const { host, units } of needs) {
-    if (units) yield `${chown}systemctl enable --now ${units.join(" ")}  # on ${host.name}`;
-  }
-  if (needs.some(({ units }) => units)) return;
-  const option = confDir === join(context.workingDirectory, "conf")
-    ? ""
-    : ` --config-dir ${quoted(confDir)}`;
-  yield `masterd start-cluster --wait${option}`;
+function workersNote({ taskmanager }: Configuration): string {
+  return taskmanager.command
+    ? "Masters elect the leader. Workers follow it, and run the worker command on all their hosts."
+    : "Masters elect the leader, which runs your command. Workers are optional: they follow the leader\n" +
+      "and can run a second command on every host (--worker-command). --no-workers omits them.";
 }
 
-function nextCommand(
-  { confDir, homeDir, needsDeployment }: Directories & { needsDeployment: boolean },
-  { workingDirectory }: CommandContext,
-): string {
-  const variable = confDir === join(homeDir, "conf") ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
-  const bin = workingDirectory === homeDir ? "bin" : quoted(join(homeDir, "bin"));
-  const scripts = [...needsDeployment ? ["deploy-cluster.sh"] : [], "start-cluster.sh --wait"];
-  return scripts.map((script) => `${variable}${bin}/${script}`).join(" && ");
+function usesPackageUser(directories: Directories): boolean {
+  return directories.package?.kind === "system" && directories.confDir === SYSTEM.confDir;
+}
+
+function printNextStep(
+  place: Directories & { needsDeployment: boolean; hasSystemd: boolean },
+  { workingDirectory, print }: CommandContext,
+): void {
+  const { confDir, homeDir } = place;
+  const isDefault = place.package
+    ? usesPackageUser(place) || confDir === join(workingDirectory, "conf")
+    : confDir === join(homeDir, "conf");
+  const variable = isDefault ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
+  const isHere = workingDirectory === homeDir;
+  const program = place.package
+    ? "masterd"
+    : isHere
+    ? "./masterd"
+    : quoted(join(homeDir, "masterd"));
+  const bin = isHere ? "bin" : quoted(join(homeDir, "bin"));
+  const script = (name: string) =>
+    variable + (place.package ? `masterd ${name}` : `${bin}/${name}.sh`);
+  const deploy = place.needsDeployment ? `${script("deploy-cluster")} && ` : "";
+  const install = `${variable}${program} install-units`;
+  const start = `${script("start-cluster")} --wait`;
+  if (!place.hasSystemd) {
+    print(`On hosts with systemd, ${install} starts the cluster at each boot.`);
+  } else if (usesPackageUser(place)) {
+    print(
+      "Commands run as the user masterd, in a sandbox. If yours needs root, add --as-root below.",
+    );
+  } else print(`install-units starts the cluster now and at each boot; ${start} only now.`);
+  print(`Next: ${deploy}${place.hasSystemd ? install : start}`);
 }

@@ -141,7 +141,7 @@ async function install(
 
 // How the start script checks that the server is ready: with srvr, or for TLS only with a connection. A server that
 // has to wait for others cannot answer with its version yet.
-function readiness(zooCfg: ZooCfg, peerId: number): Readiness {
+export function readiness(zooCfg: ZooCfg, peerId: number): Readiness {
   const plain = clientListener(zooCfg, findZooServer(zooCfg, peerId));
   const { host, port } = plain ?? zooCfg.secureClient!;
   const address = host === undefined || isWildcard(host) ? "localhost" : host;

@@ -6,7 +6,7 @@ import { NotifyReceiver } from "../../../support/notify_receiver.ts";
 import { until } from "../../../support/until.ts";
 import { recordedLog } from "../../election/services/fakes.ts";
 
-const BEAT_OF_10_MS = { WATCHDOG_USEC: "30000" };
+const BEAT_OF_10_MS = { WATCHDOG_USEC: "100000" };
 
 async function connected(environment: Record<string, string> = {}) {
   const receiver = await NotifyReceiver.open();
@@ -157,7 +157,7 @@ Deno.test("ServiceManager does not wait for a blocked receiver, even when it sto
   );
 });
 
-Deno.test("watchdog() sends a heartbeat at a third of the configured interval", async () => {
+Deno.test("watchdog() sends a heartbeat at a tenth of the configured interval", async () => {
   await using ends = await connected(BEAT_OF_10_MS);
   const { manager, receiver } = ends;
   await during((signal) => manager.watchdog(signal), async () => {

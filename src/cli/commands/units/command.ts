@@ -1,0 +1,39 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON, flag, HELP, HOST_NOTES } from "../../common_options.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+/** Units read their settings only from the files, so there is no -D or -z. */
+const DIRECTORY = { "config-dir": COMMON["config-dir"]!, ...HELP };
+
+export const INSTALL_UNITS: Declaration = {
+  name: "install-units",
+  task: "setup",
+  summary: "Runs the cluster under systemd on all hosts, now and after each boot",
+  notes: [
+    "Writes and enables a unit for each daemon, starts the cluster like start-cluster, and waits until it is healthy.",
+    "Daemons that already run move into their units by a rolling restart. Root and users with sudo get system",
+    "units, others user units with lingering. Afterwards, the commands that start and stop daemons use the units.",
+    "",
+    ...HOST_NOTES,
+  ],
+  options: {
+    "as-root": flag("Runs daemons and commands as root instead of the owner of the installation"),
+    "user": flag("Installs user units even with root or sudo"),
+    "local": flag("Only writes and enables the units of this host"),
+    ...DIRECTORY,
+  },
+  examples: [["install-units", "Start the cluster, and let it survive reboots"]],
+  permissions: HOST_ACCESS,
+  load: async () => (await import("./units.ts")).install,
+};
+
+export const REMOVE_UNITS: Declaration = {
+  name: "remove-units",
+  task: "setup",
+  summary: "Removes the systemd units of a stopped cluster from all hosts",
+  notes: ["Configuration, data and drop-in files are kept.", "", ...HOST_NOTES],
+  options: { "local": flag("Only removes the units of this host"), ...DIRECTORY },
+  examples: [["remove-units", "Return to the scripts, after stop-cluster"]],
+  permissions: HOST_ACCESS,
+  load: async () => (await import("./units.ts")).remove,
+};

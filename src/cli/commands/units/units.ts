@@ -1,0 +1,105 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { Configuration } from "../../../config/configuration.ts";
+import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
+import type { DaemonSettings } from "../../../hosts/daemons/settings.ts";
+import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
+import { configuredMasters, configuredServers } from "../../../hosts/host.ts";
+import { changeUnits, requireUnits } from "../../../hosts/units/cluster_units.ts";
+import { installUnits, removeUnits } from "../../../hosts/units/install.ts";
+import { unitNeeds } from "../../../hosts/units/needs.ts";
+import { ownProgram, programDirOf } from "../../../os/own_program.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { UsageError } from "../../errors.ts";
+import { EXIT_OK } from "../../exit_code.ts";
+import { runOperation } from "../../host_operation.ts";
+import { Options } from "../../options.ts";
+import { startCluster } from "../cluster_control/cluster_control.ts";
+import { settingsFor } from "../daemon_script/daemon_script.ts";
+import { rollingRestart } from "../rolling_restart/rolling_restart.ts";
+
+const WAIT_SECONDS = "120";
+
+/** Installs the units, starts the cluster, and moves running daemons into their units. */
+export async function install(context: CommandContext): Promise<number> {
+  const options = unitOptions(context);
+  if (context.options.flag("local")) {
+    const loaded = await loadFor(context);
+    requireLease(loaded);
+    const settings = await localSettings(context, loaded.configuration);
+    await installUnits(await unitNeeds(loaded, settings), { ...settings, options });
+    return EXIT_OK;
+  }
+  let pending: readonly string[] = [];
+  const code = await startCluster(withOption(context, "wait", WAIT_SECONDS), async (operation) => {
+    pending = await requireUnits(options, operation);
+  });
+  return code || await takeOver(pending, context);
+}
+
+/** Removes the units of all hosts, or of this one. */
+export async function remove(context: CommandContext): Promise<number> {
+  const { configuration } = await loadFor(context);
+  if (context.options.flag("local")) {
+    await removeUnits(await localSettings(context, configuration));
+    return EXIT_OK;
+  }
+  return await runOperation(context, configuration, async (operation) => {
+    const listHosts = () => clusterHosts(configuration, operation.installation);
+    return (await changeUnits(["remove-units"], { ...operation, listHosts })).exitCode;
+  });
+}
+
+/** The options that each host gets. */
+export function unitOptions({ options }: CommandContext): string[] {
+  const given = ["as-root", "user"].filter((name) => options.flag(name));
+  if (given.length > 1) throw new UsageError("--as-root cannot be combined with --user");
+  return given.map((name) => `--${name}`);
+}
+
+/** Leaves a restart that would interrupt the service to the operator. */
+export function postponeRestart(daemons: string, context: CommandContext): number {
+  context.printError(
+    `[WARN] Not restarted, because that would interrupt the service: ${daemons}. The units take over ` +
+      "at the next boot, or after masterd stop-cluster and masterd start-cluster.",
+  );
+  return EXIT_OK;
+}
+
+async function takeOver(pending: readonly string[], context: CommandContext): Promise<number> {
+  if (pending.length === 0) return EXIT_OK;
+  const { configuration } = await loadFor(context);
+  if ((await configuredMasters(configuration)).length < 2) {
+    return postponeRestart("the running daemons", context);
+  }
+  const servers = pending.filter((unit) => /-zookeeper-\d+\.service$/.test(unit));
+  if (servers.length === 0) return await rollingRestart(context);
+  if ((await configuredServers(findDirectories(context))).length >= 3) {
+    return await rollingRestart(withOption(context, "zookeeper"));
+  }
+  const code = pending.length > servers.length ? await rollingRestart(context) : EXIT_OK;
+  return code || postponeRestart("ZooKeeper", context);
+}
+
+function withOption(context: CommandContext, name: string, ...values: string[]): CommandContext {
+  const confDir = context.options.list("config-dir");
+  return { ...context, options: new Options(new Map([["config-dir", confDir], [name, values]])) };
+}
+
+/** The settings that the scripts would have. */
+async function localSettings(
+  context: CommandContext,
+  configuration: Configuration,
+): Promise<DaemonSettings> {
+  const homeDir = await Deno.realPath(findDirectories(context).homeDir);
+  // Unlike the path of this program, the link stays valid after a deployment.
+  const link = join(programDirOf({ homeDir, package: context.package }), "masterd");
+  const program = context.environment.MASTERD_BIN || (existsSync(link) ? link : ownProgram()[0]);
+  return await settingsFor({ kind: "standalonesession" }, {
+    configuration,
+    homeDir,
+    context,
+    program,
+  });
+}

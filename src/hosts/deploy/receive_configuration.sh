@@ -1,0 +1,17 @@
+#!/bin/bash
+# Unpacks an archive, and then renames its files into a directory. Files that exist only there stay.
+set -euo pipefail
+mkdir -p "$1"
+staging=$(mktemp -d "$1/.new.XXXXXX")
+trap 'rm -rf "$staging"' EXIT
+cd "$staging"
+tar -xzpf -
+sync --file-system .
+find . -mindepth 1 -print0 | sort -z | while IFS= read -r -d '' path; do
+  # It has moved with its directory, or its files follow.
+  [[ -e $path || -L $path ]] || continue
+  [[ -L $path || ! -d $path || ! -d $1/$path ]] || continue
+  # The daemons must still be able to read their secrets.
+  [[ $EUID != 0 || ! -O $path || ! -e $1/$path ]] || chown -h "$(stat -c %u "$1/$path")" "$path"
+  mv -T "$path" "$1/$path"
+done

@@ -1,0 +1,59 @@
+import { OperationError } from "../errors.ts";
+import type { Host } from "../host.ts";
+import { HostCalls } from "../host_calls.ts";
+import { masterdCommand, type Operation } from "../installation.ts";
+import { quoted, runShell } from "../ssh.ts";
+import { installOptions, NEEDS_RESTART } from "./install.ts";
+import { findUnits } from "./unit.ts";
+
+/** An operation on the units of all hosts. */
+export interface UnitOperation extends Operation {
+  readonly listHosts: () => readonly Host[] | Promise<readonly Host[]>;
+  /** The shell command that runs the masterd of a host. */
+  readonly commandOf?: typeof masterdCommand;
+}
+
+/** Runs install-units or remove-units on each host. `pending` are the units whose daemons need a restart. */
+export async function changeUnits(
+  args: readonly string[],
+  operation: UnitOperation,
+): Promise<{ exitCode: number; pending: string[] }> {
+  const { listHosts, installation, commandOf = masterdCommand } = operation;
+  const calls = new HostCalls(operation);
+  const pending: string[] = [];
+  await calls.forEach(await listHosts(), async (host, output) => {
+    const name = host.isLocal ? "" : `export MASTERD_DAEMON_HOST=${quoted(host.name)}; `;
+    const script = name + commandOf([...args, "--local"], installation);
+    const { failure } = await runShell(host, script, {
+      ...operation,
+      onLine(line, stream) {
+        if (line.endsWith(NEEDS_RESTART)) pending.push(line.split(" ")[0]!);
+        output[stream === "output" ? "print" : "printError"](line);
+      },
+    });
+    return failure;
+  });
+  if (calls.exitCode !== 0) calls.printSummary();
+  return { exitCode: calls.exitCode, pending };
+}
+
+/** Installs the units on all hosts, and returns those whose daemons need a restart. */
+export async function requireUnits(
+  options: readonly string[],
+  operation: UnitOperation,
+): Promise<string[]> {
+  const { exitCode, pending } = await changeUnits(["install-units", ...options], operation);
+  if (exitCode === 0) return pending;
+  throw new OperationError(
+    "No daemon was started or stopped, because not all hosts have their units. Fix that, and repeat the command.",
+    { exitCode },
+  );
+}
+
+/** If this host has units, new hosts and daemons get them, too. A failure must not prevent their start. */
+export async function completeUnits(operation: UnitOperation): Promise<void> {
+  const options = installOptions(await findUnits(operation.installation));
+  if (options && (await changeUnits(["install-units", ...options], operation)).exitCode !== 0) {
+    operation.output.printError("[WARN] The units of these hosts may be missing or outdated.");
+  }
+}

@@ -1,0 +1,221 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { listed } from "../../base/text/phrases.ts";
+import { currentUser } from "../../config/local_host.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
+import { findProcesses } from "../daemons/process_table.ts";
+import type { DaemonSettings } from "../daemons/settings.ts";
+import { OperationError } from "../errors.ts";
+import { LOW_PORT_CAPABILITY } from "./needs.ts";
+import prepareUser from "./prepare_user.sh" with { type: "text" };
+import { call, Systemd } from "./systemd.ts";
+import {
+  findUnits,
+  findUnmanaged,
+  instanceOf,
+  isRunning,
+  machineOf,
+  type Unit,
+  unitPrefix,
+  unitsIn,
+} from "./unit.ts";
+import { HEADER, type UnitNeeds, type UnitSetup, unitText } from "./unit_file.ts";
+
+/** Follows the name of a unit whose daemon runs without it, or with older settings. Callers on other hosts look for it. */
+export const NEEDS_RESTART = "takes effect when its daemon is restarted.";
+
+/** The variables of the login shell that daemons keep. */
+const INHERITED =
+  /^(?:PATH|LD_LIBRARY_PATH|LANG|TZ|JAVA_HOME|JVMFLAGS|ZOOKEEPER_HOME|ZK_HEAP|KRB5_CONFIG|HIGH_AVAILABILITY|CONTAINER_ID|(?:HADOOP|SSL_CERT)_\w+)$/;
+
+type Settings = Omit<DaemonSettings, "kind">;
+type Setup = Omit<UnitSetup, "servers"> & { readonly systemd: Systemd };
+
+/** Writes and enables the units of this host, and disables those of former daemons. It starts and stops nothing. */
+export async function installUnits(
+  all: readonly UnitNeeds[],
+  settings: Settings & { options: readonly string[] },
+): Promise<void> {
+  const { host, output } = settings;
+  const installed = await findUnits(settings);
+  const plans: { needs: UnitNeeds; old?: Unit; isUnmanaged: boolean }[] = [];
+  for (const needs of all) {
+    const old = installed.find((unit) => isUnitOf(needs, unit));
+    const isUnmanaged = await runsWithoutUnit(needs, settings);
+    if (old && old.text === undefined) output.print(`Keeping ${old.name}, which you have enabled.`);
+    else if (old || isUnmanaged || !needs.isOptional) plans.push({ needs, old, isUnmanaged });
+  }
+  const former = installed.filter((unit) => unit.text && !all.some((one) => isUnitOf(one, unit)));
+  for (const unit of former) await removeUnit(unit, settings);
+  if (all.length === 0) {
+    output.printError(`[WARN] The configuration on ${host} has no daemon for it.`);
+  }
+  if (plans.length === 0) return;
+  const setup = await chooseSetup(installed, settings);
+  const units = await writeUnits(plans.map(({ needs }) => needs), { ...setup, installed });
+  for (const [index, unit] of units.entries()) {
+    const { old, isUnmanaged } = plans[index]!;
+    if (await setup.systemd.property(unit.name, "UnitFileState") !== "enabled") {
+      await setup.systemd.control(["enable", unit.name]);
+      output.print(`Enabled the ${setup.scope} unit ${unit.name} for ${setup.user} on ${host}.`);
+    }
+    const isOutdated = old && serviceOf(old) !== serviceOf(unit) && await isRunning(old);
+    if (isUnmanaged || isOutdated) output.print(`${unit.name} ${NEEDS_RESTART}`);
+  }
+}
+
+/** Adapts a unit to the current configuration before its start. If that fails, it can still start as it is. */
+export async function updateUnit(
+  unit: Unit,
+  { readNeeds, ...settings }: Settings & { readNeeds: () => Promise<readonly UnitNeeds[]> },
+): Promise<void> {
+  if (unit.text === undefined) return;
+  try {
+    const needs = (await readNeeds()).filter((needs) => isUnitOf(needs, unit));
+    const setup = await chooseSetup([unit], { ...settings, options: [] });
+    await writeUnits(needs, { ...setup, installed: [unit] });
+  } catch (error) {
+    settings.output.printError(`[WARN] Cannot update ${unit.name}: ${(error as Error).message}`);
+  }
+}
+
+/** Removes the units of this host, unless one is running. */
+export async function removeUnits(settings: Settings): Promise<void> {
+  const units = (await findUnits(settings)).filter(({ text }) => text !== undefined);
+  for (const unit of units) {
+    if (!await isRunning(unit)) continue;
+    const command = unit.kind === "zookeeper" ? "stop-zookeeper-quorum" : "stop-cluster";
+    throw new OperationError(`${unit.name} is running. Run masterd ${command} first.`);
+  }
+  if (units.length === 0) return settings.output.print(`No units to remove on ${settings.host}.`);
+  for (const unit of units) await removeUnit(unit, settings);
+  const { systemd } = units[0]!;
+  await systemd.run(["rm", "-f", join(systemd.directory, environmentName(systemd, settings))]);
+}
+
+/** The options with which install-units wrote these units; undefined if it wrote none. */
+export function installOptions(units: readonly Unit[]): string[] | undefined {
+  const text = units.find(({ text }) => text?.startsWith(HEADER))?.text;
+  return text?.split("\n")[0]?.split(" ").filter((word) => word.startsWith("--"));
+}
+
+/** A running unit keeps its file, so that the scripts can still stop it. */
+async function removeUnit(unit: Unit, { host, output }: Settings): Promise<void> {
+  const { name, systemd } = unit;
+  await systemd.control(["disable", name]);
+  if (await isRunning(unit)) return output.print(`Disabled ${name} on ${host}; it still runs.`);
+  await systemd.run(["rm", join(systemd.directory, name)]);
+  await systemd.control(["daemon-reload"]);
+  output.print(`Removed ${name} on ${host}.`);
+}
+
+/** Without its options, the daemon could join another cluster after a reboot. */
+async function runsWithoutUnit({ kind, name }: UnitNeeds, settings: Settings): Promise<boolean> {
+  const [daemon] = await findUnmanaged({ ...settings, kind }, name);
+  if (daemon === undefined) return false;
+  if (!(await findProcesses(["-D"])).some(({ pid }) => pid === daemon.pid)) return true;
+  throw new OperationError(
+    `The ${kind} daemon (pid: ${daemon.pid}) was started with -D or -z, which units do not have. ` +
+      "Write these settings into the configuration, and run masterd rolling-restart first.",
+  );
+}
+
+/** Installed units keep their manager and their user. */
+async function chooseSetup(
+  installed: readonly Unit[],
+  settings: Settings & { options: readonly string[] },
+): Promise<Setup> {
+  const old = installed.find(({ text }) => text !== undefined);
+  const options = [...new Set([...installOptions(installed) ?? [], ...settings.options])];
+  const [isUser, isRoot] = [options.includes("--user"), options.includes("--as-root")];
+  const systemd = old?.systemd ?? await Systemd.choose(settings.environment, { isUser });
+  const { scope } = systemd;
+  if (scope === "system" ? isUser : isRoot) {
+    throw new OperationError(
+      old
+        ? `This host has ${scope} units. To replace them, run masterd remove-units first.`
+        : "--as-root needs root, or sudo without a password.",
+    );
+  }
+  const login = await currentUser() ?? `${Deno.uid()}`;
+  if (scope === "user") await systemd.enableLingering(login);
+  const fixed = scope === "user" ? login : isRoot ? "root" : old?.text?.match(/^User=(.*)/m)?.[1];
+  return {
+    ...settings,
+    systemd,
+    scope,
+    options,
+    machine: machineOf(scope),
+    user: fixed ?? await dataOwner(settings) ?? login,
+    environmentFile: join(systemd.directory, environmentName(systemd, settings)),
+  };
+}
+
+/** The user who has run the daemons so far, or for whom the directory was made; undefined for root. */
+async function dataOwner({ logDir, homeDir }: Settings): Promise<string | undefined> {
+  const owner = await call(["stat", "-L", "-c", "%U", existsSync(logDir) ? logDir : homeDir]);
+  return owner === "root" || owner === "UNKNOWN" ? undefined : owner;
+}
+
+async function writeUnits(
+  all: readonly UnitNeeds[],
+  setup: Setup & { installed: readonly Unit[] },
+): Promise<Unit[]> {
+  const { systemd, scope, user, confDir, pidDir, logDir, installed } = setup;
+  if (scope === "user") requireNoCapabilities(all);
+  const names = all.map(({ kind, name }) => ({
+    name: `${unitPrefix(scope, setup)}-${DAEMON_COMMANDS[kind]}-${instanceOf(name)}.service`,
+    kind,
+    instance: instanceOf(name),
+    systemd,
+  }));
+  const known = [...names, ...unitsIn(systemd.directory, systemd), ...await findUnits(setup)];
+  const servers = new Set(known.filter(({ kind }) => kind === "zookeeper").map(({ name }) => name));
+  const units = names.map((unit, index) => (
+    { ...unit, text: unitText(all[index]!, { ...setup, servers: [...servers].sort() }) }
+  ));
+  const changed = units.filter(({ text }) => !installed.some((old) => old.text === text));
+  if (changed.length === 0) return units;
+  const directories = [pidDir, logDir, ...all.flatMap(({ directories = [] }) => directories)];
+  await systemd.run(["bash", "-s", user, confDir, ...directories], {
+    input: withoutComments(prepareUser),
+  });
+  if (!existsSync(setup.environmentFile)) {
+    await systemd.write(environmentName(systemd, setup), environmentText(), { isPrivate: true });
+  }
+  for (const { name, text } of changed) await systemd.write(name, text);
+  await systemd.control(["daemon-reload"]);
+  return units;
+}
+
+/** A setting of the kernel, or a capability of the program's file, can allow low ports. */
+function requireNoCapabilities(all: readonly UnitNeeds[]): void {
+  const needed = new Set(all.flatMap(({ capabilities = [] }) => capabilities));
+  needed.delete(LOW_PORT_CAPABILITY);
+  if (needed.size === 0) return;
+  throw new OperationError(
+    `The configuration needs ${listed([...needed])}, which user units cannot have. ` +
+      "Log in as root, or allow sudo without a password.",
+  );
+}
+
+function environmentName({ scope }: Systemd, settings: Settings): string {
+  return `${unitPrefix(scope, settings)}.env`;
+}
+
+function environmentText(): string {
+  const lines = Object.entries(Deno.env.toObject()).filter(([name]) => INHERITED.test(name))
+    .map(([name, value]) => `${name}="${value.replace(/["\\$`]/g, "\\$&")}"\n`);
+  return `# Variables of the daemons and their commands. masterd keeps your changes.\n${
+    lines.join("")
+  }`;
+}
+
+function isUnitOf({ kind, name }: UnitNeeds, unit: Unit): boolean {
+  return unit.kind === kind && unit.instance === instanceOf(name);
+}
+
+function serviceOf({ text }: Unit): string | undefined {
+  return text?.split("\n[Service]\n")[1];
+}

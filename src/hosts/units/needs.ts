@@ -1,0 +1,115 @@
+import { dirname, join } from "node:path";
+import type { Configuration } from "../../config/configuration.ts";
+import { localHostTest } from "../../config/local_host.ts";
+import type { LoadedConfiguration } from "../../config/read_configuration.ts";
+import { hasConfFile, loadZooCfg } from "../../config/syntax/conf_file.ts";
+import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
+import { summarizeLease } from "../../diagnosis/preflight/lease_check.ts";
+import { programDirOf } from "../../os/own_program.ts";
+import { USER_CAPABILITIES } from "../../supervisor/launch/command_user.ts";
+import { type DaemonSettings, instanceName } from "../daemons/settings.ts";
+import { configuredMasters, configuredServers, configuredWorkers, type Host } from "../host.ts";
+import type { UnitNeeds } from "./unit_file.ts";
+
+export const LOW_PORT_CAPABILITY = "CAP_NET_BIND_SERVICE";
+/** For daemons without a lease. */
+const SLOW_WATCHDOG_MS = 30_000;
+/** systemd's timers can be this late. */
+const TIMER_ACCURACY_MS = 250;
+
+type Settings = Pick<
+  DaemonSettings,
+  "homeDir" | "confDir" | "package" | "program" | "host" | "environment"
+>;
+
+/** Whether a line of the configuration means this host. Behind NAT, only the caller knows its name. */
+export function isOwnHost({ isLocal, name }: Host, { host }: Pick<Settings, "host">): boolean {
+  return isLocal || name.toLowerCase() === host.toLowerCase();
+}
+
+/** Derives from the configuration what the daemons of this host need. */
+export async function unitNeeds(
+  loaded: LoadedConfiguration,
+  settings: Settings,
+): Promise<UnitNeeds[]> {
+  const { configuration } = loaded;
+  const { isManaged, highAvailability: { mode }, jobmanager, service } = configuration;
+  const { homeDir, confDir, program } = settings;
+  const isHere = ({ host }: { host: Host }) => isOwnHost(host, settings);
+  const hasServers = mode.kind === "zookeeper" && await hasConfFile(confDir, "zoo.cfg");
+  const zooCfg = hasServers ? await loadZooCfg(confDir, settings) : undefined;
+  const servers = hasServers ? await configuredServers(settings) : [];
+  // Without high availability, the only master runs on the host of the operator.
+  const isWorkerHost = mode.kind === "none" && (
+    Boolean(settings.environment.MASTERD_DAEMON_HOST) || !localHostTest()(jobmanager.rpcAddress)
+  );
+  return [
+    ...servers.filter(isHere).map(({ id }): UnitNeeds => ({
+      kind: "zookeeper",
+      name: `${id}`,
+      command: [join(programDirOf(settings), "bin/zookeeper.sh"), "start-foreground", `${id}`],
+      directories: [zooCfg!.dataDir ?? join(homeDir, "state"), zooCfg!.dataLogDir ?? []].flat(),
+      isOptional: !isManaged,
+    })),
+    ...(await configuredMasters(configuration)).filter(isHere).map(({ host, port }): UnitNeeds => ({
+      kind: "standalonesession",
+      name: port === undefined ? "0" : instanceName(`${host.name}-${port}`),
+      command: [
+        ...[program, "jobmanager", "--configDir", confDir],
+        ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
+      ],
+      watchdogMs: masterWatchdogMs(loaded, servers.length > 0 ? zooCfg : undefined),
+      capabilities: masterCapabilities(configuration, port),
+      ...masterPaths(configuration),
+      isOptional: isWorkerHost,
+    })),
+    ...(await configuredWorkers(settings)).filter(isHere).map(({ instance }): UnitNeeds => ({
+      kind: "taskexecutor",
+      name: `${instance}`,
+      command: [program, "taskmanager", "--configDir", confDir],
+      watchdogMs: SLOW_WATCHDOG_MS,
+      capabilities: portCapabilities([service.forward?.port]),
+    })),
+  ];
+}
+
+/** As late as possible, but a frozen master must be dead, and its after-stop hook done, when its lease ends. */
+function masterWatchdogMs(loaded: LoadedConfiguration, zooCfg: ZooCfg | undefined): number {
+  const lease = summarizeLease(loaded, zooCfg);
+  if (lease === undefined) return SLOW_WATCHDOG_MS;
+  const hookMs = loaded.configuration.jobmanager.command?.afterStop?.timeoutMs ?? 0;
+  return Math.floor(Math.max(lease.heldMs - hookMs - TIMER_ACCURACY_MS, lease.heldMs / 2));
+}
+
+function masterCapabilities(
+  { jobmanager: { command }, service, rest }: Configuration,
+  webPort = rest.port,
+): string[] {
+  const ready = command?.ready;
+  // A URL without a port has 80 or 443.
+  const readyPort = ready?.kind === "http"
+    ? Number(new URL(ready.url).port || 80)
+    : ready?.kind === "tcp"
+    ? ready.port
+    : undefined;
+  return [
+    ...service.virtualIps?.length ? ["CAP_NET_ADMIN", "CAP_NET_RAW"] : [],
+    ...command?.user ? USER_CAPABILITIES : [],
+    ...portCapabilities([webPort, readyPort, service.address?.port]),
+  ];
+}
+
+function portCapabilities(ports: readonly (number | undefined)[]): string[] {
+  return ports.some((port) => port && port < 1024) ? [LOW_PORT_CAPABILITY] : [];
+}
+
+function masterPaths(
+  { highAvailability: { storageDir }, state }: Configuration,
+): Pick<UnitNeeds, "directories" | "writable"> {
+  return {
+    directories: storageDir?.scheme === "file" ? [storageDir.path] : [],
+    // A saved path can be a file, or not exist yet.
+    writable: [...state.files?.paths.values() ?? []]
+      .map((path) => dirname(path) === "/" ? path : dirname(path)),
+  };
+}

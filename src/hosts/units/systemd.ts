@@ -1,0 +1,112 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { Environment } from "../../config/environment.ts";
+import { type Scope, unitDirectory } from "../../os/systemd/boot.ts";
+import { OperationError } from "../errors.ts";
+
+/** That of RHEL 8. It ignores the newer settings of the units, without which they are still safe. */
+const MIN_VERSION = 239;
+const CALL_TIMEOUT_MS = 60_000;
+
+interface CallOptions {
+  input?: string;
+  timeoutMs?: number;
+}
+
+/** The service manager of this host, or that of this user. */
+export class Systemd {
+  readonly directory: string;
+  readonly #systemctl: readonly string[];
+
+  constructor(readonly scope: Scope, environment: Environment) {
+    this.directory = unitDirectory(scope, environment);
+    // Logins by su and sudo do not set the variable.
+    this.#systemctl = scope === "system"
+      ? ["systemctl"]
+      : ["env", `XDG_RUNTIME_DIR=/run/user/${Deno.uid()}`, "systemctl", "--user"];
+  }
+
+  /** The manager of the host if this user is root or can use sudo, otherwise that of the user. */
+  static async choose(
+    environment: Environment,
+    { isUser }: { isUser: boolean },
+  ): Promise<Systemd> {
+    const version = existsSync("/run/systemd/system") &&
+      /\d+/.exec(await call(["systemctl", "--version"]))?.[0];
+    if (Number(version) < MIN_VERSION) {
+      throw new OperationError(
+        `Units need systemd ${MIN_VERSION} or newer, but this host runs ${
+          version ? `systemd ${version}` : "without systemd"
+        }. masterd start-cluster starts the daemons without units.`,
+      );
+    }
+    const system = new Systemd("system", environment);
+    const isPrivileged = !isUser && await system.run(["true"]).then(() => true, () => false);
+    return isPrivileged ? system : new Systemd("user", environment);
+  }
+
+  /** Runs a program with the rights to change units. */
+  run(argv: readonly string[], options?: CallOptions): Promise<string> {
+    const needsSudo = this.scope === "system" && Deno.uid() !== 0;
+    return call([...needsSudo ? ["sudo", "-n"] : [], ...argv], options);
+  }
+
+  async control(args: readonly string[], options?: CallOptions): Promise<void> {
+    await this.run([...this.#systemctl, ...args], options);
+  }
+
+  property(unit: string, name: string): Promise<string> {
+    return call([...this.#systemctl, "show", "--value", "--property", name, unit]);
+  }
+
+  /** The last lines of a unit's log; empty if this user may not read them. */
+  journal(unit: string): Promise<string> {
+    const option = this.scope === "system" ? "--unit" : "--user-unit";
+    return this.run(["journalctl", "--quiet", "--output=cat", "--lines=20", option, unit])
+      .catch(() => "");
+  }
+
+  /** Replaces a file in the directory of the units, so that a power failure leaves the old or the new one. */
+  async write(name: string, text: string, { isPrivate = false } = {}): Promise<void> {
+    const script = 'mkdir -p "${0%/*}" && umask "$1" && cat >"$0.$$" && sync "$0.$$" && ' +
+      'mv "$0.$$" "$0"';
+    const argv = ["sh", "-c", script, join(this.directory, name), isPrivate ? "077" : "022"];
+    await this.run(argv, { input: text });
+  }
+
+  /** Without lingering, the manager of a user runs only while that user is logged in. */
+  async enableLingering(user: string): Promise<void> {
+    const script = '[ -e "/var/lib/systemd/linger/$0" ] || ' +
+      'loginctl --no-ask-password enable-linger "$0" || exit; ' +
+      'for _ in $(seq 100); do "$@" 2>/dev/null && exit; sleep 0.2; done; "$@"';
+    await call(["sh", "-c", script, user, ...this.#systemctl, "show-environment"])
+      .catch((cause) => {
+        throw new OperationError(
+          `Units of the user ${user} cannot start at boot (${cause.message}). ` +
+            `Run as root: loginctl enable-linger ${user}. On Debian, that needs libpam-systemd.`,
+          { cause },
+        );
+      });
+  }
+}
+
+/** Returns the output of a program, or throws its errors. */
+export async function call(
+  argv: readonly string[],
+  { input = "", timeoutMs = CALL_TIMEOUT_MS }: CallOptions = {},
+): Promise<string> {
+  const seconds = timeoutMs / 1000;
+  const child = new Deno.Command("timeout", {
+    args: ["--foreground", `${seconds}`, ...argv],
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  // The exit code explains a broken pipe.
+  const writing = new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
+  const [{ code, stdout, stderr }] = await Promise.all([child.output(), writing]);
+  const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes).trim();
+  if (code === 0) return decode(stdout);
+  const cause = code === 124 ? `not done within ${seconds} seconds` : `exit code ${code}`;
+  throw new OperationError(decode(stderr).replaceAll("\n", " ") || `${argv.join(" ")}: ${cause}`);
+}

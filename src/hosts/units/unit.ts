@@ -1,0 +1,190 @@
+import { createHash } from "node:crypto";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { monotonicNow } from "../../os/clock.ts";
+import { ifExists } from "../../os/files.ts";
+import { enabledDirectory, type Scope } from "../../os/systemd/boot.ts";
+import { DAEMON_COMMANDS, findDaemons } from "../daemons/discovery.ts";
+import { type Instance, lockPidDirectory } from "../daemons/pid_file.ts";
+import { POLL_INTERVAL_MS } from "../daemons/process_table.ts";
+import {
+  canonicalConfDir,
+  DAEMON_KINDS,
+  type DaemonKind,
+  type DaemonSettings,
+} from "../daemons/settings.ts";
+import { stopInstances } from "../daemons/stop.ts";
+import { OperationError } from "../errors.ts";
+import { Systemd } from "./systemd.ts";
+
+/** The systemd unit of a daemon on this host. */
+export interface Unit {
+  readonly name: string;
+  readonly kind: DaemonKind;
+  /** The port of a master, the number of a worker, or the ID of a server. */
+  readonly instance: string;
+  readonly systemd: Systemd;
+  /** The file that install-units wrote. Absent for a unit of conf/systemd, which masterd never changes. */
+  readonly text?: string;
+}
+
+type Place = Pick<DaemonSettings, "homeDir" | "confDir" | "environment">;
+
+/** The start of the names of an installation's units. It must stay the same in all versions. */
+export function unitPrefix(scope: Scope, place: Place): string {
+  const homeDir = realPath(place.homeDir);
+  // Hosts can share the home directory of a user, and with it the units.
+  const identity = [homeDir, canonicalConfDir(place.confDir, homeDir), machineOf(scope)];
+  const key = createHash("sha256").update(identity.join("\n")).digest("hex").slice(0, 6);
+  const label = basename(homeDir).replace(/^masterd/, "").slice(0, 30).match(/\w+/g) ?? [];
+  return ["masterd", ...label, key].join("-");
+}
+
+/** The host to which units of this scope must be limited. */
+export function machineOf(scope: Scope): string | undefined {
+  if (scope === "system") return undefined;
+  return ifExists(() => Deno.readTextFileSync("/etc/machine-id").trim());
+}
+
+/** The units of an installation on this host. Without any, it starts no program. */
+export async function findUnits(place: Place): Promise<Unit[]> {
+  const generated = (["system", "user"] as const).flatMap((scope) => {
+    const systemd = new Systemd(scope, place.environment);
+    return unitsIn(systemd.directory, systemd)
+      .filter(({ name }) => name.startsWith(`${unitPrefix(scope, place)}-`))
+      .map((unit) => ({
+        ...unit,
+        text: Deno.readTextFileSync(join(systemd.directory, unit.name)),
+      }));
+  });
+  return [...generated, ...await findShippedUnits(place)];
+}
+
+/** Those that an administrator has enabled. They use the default configuration of their working directory. */
+async function findShippedUnits({ homeDir, confDir, environment }: Place): Promise<Unit[]> {
+  const systemd = new Systemd("system", environment);
+  const found: Unit[] = [];
+  for (const unit of unitsIn(enabledDirectory("system", environment), systemd)) {
+    if (!/@|^masterd-taskmanager\./.test(unit.name)) continue;
+    if (![join(homeDir, "conf"), "/etc/masterd"].map(realPath).includes(realPath(confDir))) break;
+    const directory = await systemd.property(unit.name, "WorkingDirectory").catch(() => "");
+    if (directory && realPath(directory) === realPath(homeDir)) found.push(unit);
+  }
+  return found;
+}
+
+/** The units of all installations in a directory. */
+export function unitsIn(directory: string, systemd: Systemd): Unit[] {
+  try {
+    return [...Deno.readDirSync(directory)].map(({ name }) => name).sort().flatMap((name) => {
+      const [, command, instance = "0"] =
+        /^masterd.*-([a-z]+)(?:[-@](\d+))?\.service$/.exec(name) ??
+          [];
+      const kind = DAEMON_KINDS.find((kind) => DAEMON_COMMANDS[kind] === command);
+      return kind ? [{ name, kind, instance, systemd }] : [];
+    });
+  } catch {
+    // The home directory may be missing, or that of another user.
+    return [];
+  }
+}
+
+/** The instance of the unit for a daemon that the scripts call `name`. */
+export function instanceOf(name: string): string {
+  return name.split("-").at(-1)!;
+}
+
+/** Includes a unit that waits for its restart. */
+export async function isRunning({ name, systemd }: Unit): Promise<boolean> {
+  return !["inactive", "failed"].includes(await systemd.property(name, "ActiveState"));
+}
+
+/** The daemons that the scripts have started without a unit, or the one with a name. */
+export async function findUnmanaged(settings: DaemonSettings, name?: string): Promise<Instance[]> {
+  try {
+    using _lock = await lockPidDirectory(settings);
+    const { running } = await findDaemons(settings);
+    return running.filter((daemon) => !name || instanceOf(daemon.name) === instanceOf(name));
+  } catch (error) {
+    // A user who controls the units with sudo may have no access to the directories of the daemons.
+    if (error instanceof Deno.errors.PermissionDenied) return [];
+    throw error;
+  }
+}
+
+/**
+ * Starts the unit of a daemon, by default of the first one that is stopped. Returns false if there is no such unit, or
+ * if the daemon still runs without it. `prepare` can return a check for a daemon that does not notify systemd.
+ */
+export async function startUnit(
+  { name, hasOptions, prepare }: {
+    name?: string;
+    hasOptions: boolean;
+    prepare?: (unit: Unit) => Promise<(() => Promise<boolean>) | undefined>;
+  },
+  settings: DaemonSettings,
+): Promise<boolean> {
+  const { kind, host, timeouts: { startMs }, output } = settings;
+  const { running, stopped: [unit] } = await selectUnits(name, settings);
+  if (unit === undefined) {
+    for (const { name } of running) output.print(`[INFO] ${name} is already running on ${host}.`);
+    return running.length > 0;
+  }
+  if ((await findUnmanaged(settings, unit.instance)).length > 0) return false;
+  if (hasOptions) {
+    output.printError(`[WARN] -D, -z and other options do not apply to ${unit.name}.`);
+  }
+  const isReady = await prepare?.(unit);
+  output.print(`Starting ${kind} daemon on host ${host} (${unit.name}).`);
+  const deadline = monotonicNow() + startMs;
+  try {
+    await unit.systemd.control(["start", unit.name], { timeoutMs: startMs });
+    while (isReady && !await isReady()) {
+      if (monotonicNow() > deadline) throw new Error("it does not accept connections");
+      await sleep(POLL_INTERVAL_MS);
+    }
+    return true;
+  } catch (cause) {
+    output.printError(await unit.systemd.journal(unit.name));
+    throw new OperationError(`${unit.name} did not start: ${(cause as Error).message}`, { cause });
+  }
+}
+
+/** Stops daemons like `stopInstances()`, also those in units. The units stay enabled. */
+export async function stopUnitsAndInstances(
+  { isAll, name }: { isAll: boolean; name?: string },
+  settings: DaemonSettings,
+): Promise<void> {
+  const { kind, host, timeouts: { stopMs, releaseMs }, output } = settings;
+  const { running } = await selectUnits(isAll ? undefined : name, settings);
+  for (const unit of running.toReversed().slice(0, isAll ? undefined : 1)) {
+    output.print(`Stopping ${kind} daemon on host ${host} (${unit.name}).`);
+    await unit.systemd.control(["stop", unit.name], { timeoutMs: stopMs + releaseMs })
+      .catch((cause) => {
+        throw new OperationError(`Cannot stop ${unit.name}: ${cause.message}`, { cause });
+      });
+  }
+  if (running.length === 0 || (isAll || name) && (await findUnmanaged(settings, name)).length > 0) {
+    await stopInstances({ isAll, name }, settings);
+  }
+}
+
+async function selectUnits(
+  name: string | undefined,
+  settings: DaemonSettings,
+): Promise<{ running: Unit[]; stopped: Unit[] }> {
+  const selected = { running: [] as Unit[], stopped: [] as Unit[] };
+  for (const unit of await findUnits(settings)) {
+    if (unit.kind !== settings.kind || name && unit.instance !== instanceOf(name)) continue;
+    selected[await isRunning(unit) ? "running" : "stopped"].push(unit);
+  }
+  return selected;
+}
+
+function realPath(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return path;
+  }
+}

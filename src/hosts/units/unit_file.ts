@@ -1,0 +1,164 @@
+import { BOOT_TARGETS, type Scope } from "../../os/systemd/boot.ts";
+import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
+import { type DaemonKind, type DaemonSettings, logFileOf } from "../daemons/settings.ts";
+import { OperationError } from "../errors.ts";
+
+/** What a daemon needs from its unit. */
+export interface UnitNeeds {
+  readonly kind: DaemonKind;
+  /** Its name in the scripts. */
+  readonly name: string;
+  readonly command: readonly string[];
+  /** Set if the daemon notifies systemd, and reloads on SIGHUP. */
+  readonly watchdogMs?: number;
+  readonly capabilities?: readonly string[];
+  /** Directories that must be writable, besides those for logs and PID files. They are created. */
+  readonly directories?: readonly string[];
+  /** Directories of the command that the sandbox must leave writable. */
+  readonly writable?: readonly string[];
+  /** Whether it gets a unit only if masterd already runs it. */
+  readonly isOptional?: boolean;
+}
+
+/** How the units of an installation run on this host. */
+export interface UnitSetup extends Omit<DaemonSettings, "kind"> {
+  readonly scope: Scope;
+  readonly user: string;
+  /** The options of install-units, for hosts that are added later. */
+  readonly options: readonly string[];
+  readonly machine?: string;
+  readonly environmentFile: string;
+  /** The units of all ZooKeeper servers on this host. A cluster may use those of another. */
+  readonly servers: readonly string[];
+}
+
+export const HEADER = "# Written by masterd install-units";
+
+/** As in conf/systemd. */
+const SANDBOX = [
+  ...[
+    "NoNewPrivileges",
+    "PrivateDevices",
+    "ProtectClock",
+    "ProtectHostname",
+    "ProtectKernelLogs",
+    "ProtectKernelModules",
+    "ProtectKernelTunables",
+    "RestrictNamespaces",
+    "RestrictRealtime",
+    "RestrictSUIDSGID",
+    "LockPersonality",
+  ].map((name) => `${name}=yes`),
+  "ProtectSystem=strict",
+  "ProtectProc=invisible",
+  "SystemCallArchitectures=native",
+  "SystemCallFilter=@system-service",
+  "SystemCallErrorNumber=EPERM",
+  "UMask=0027",
+];
+
+/** The text of a unit. docs/systemd.md explains its settings. */
+export function unitText(needs: UnitNeeds, setup: UnitSetup): string {
+  const { kind, name } = needs;
+  const { scope, machine, servers, confDir, program } = setup;
+  return [
+    [HEADER, ...setup.options].join(" "),
+    "# masterd replaces this file. Make your changes with systemctl edit.",
+    "[Unit]",
+    `Description=masterd ${DAEMON_COMMANDS[kind]} ${name} of ${escaped(confDir)}`,
+    scope === "system" && [
+      "Wants=network-online.target",
+      "After=network-online.target nss-lookup.target remote-fs.target",
+    ],
+    kind !== "zookeeper" && `After=${["zookeeper.service", ...servers].join(" ")}`,
+    machine && `ConditionHost=${machine}`,
+    // The units remain after a removal without purge.
+    setup.package?.kind === "system" && `ConditionPathExists=${escaped(program)}`,
+    "StartLimitIntervalSec=0",
+    "\n[Service]",
+    processLines(needs, setup),
+    scope === "system" && privilegeLines(needs, setup),
+    "\n[Install]",
+    `WantedBy=${BOOT_TARGETS[scope]}\n`,
+  ].flat(3).filter(Boolean).join("\n");
+}
+
+type Lines = (string | string[] | false | undefined)[];
+
+function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: UnitSetup): Lines {
+  const { homeDir, confDir, pidDir, logDir, program, user, scope } = setup;
+  const variables = {
+    MASTERD_HOME: homeDir,
+    MASTERD_CONF_DIR: confDir,
+    MASTERD_BIN: program,
+    MASTERD_LOG_FILE: logFileOf(name, { ...setup, kind, ident: user }),
+    FLINK_LOG_DIR: logDir,
+  };
+  const volatileDir = /^(?:\/var)?\/run\/(?!user\/|lock$)([\w./-]+)$/.exec(pidDir)?.[1];
+  return [
+    `WorkingDirectory=${escaped(homeDir)}`,
+    `EnvironmentFile=-${escaped(setup.environmentFile)}`,
+    Object.entries(variables).map((variable) => `Environment=${word(variable.join("="))}`),
+    "Environment=MASTERD_UNIT=%n",
+    `ExecStart=${commandLine(command)}`,
+    kind === "zookeeper"
+      // Its script registers it in a PID file, where it would look like a server without a unit.
+      ? ["Environment=FLINK_PID_DIR=%t/%N", "SuccessExitStatus=143", "RestartPreventExitStatus=65"]
+      : [
+        `Environment=${word(`FLINK_PID_DIR=${pidDir}`)} MASTERD_SESSION_FILE=%t/%N/session`,
+        `ExecStopPost=-${commandLine([program, "release"])} --session-file %t/%N/session`,
+        ...["KillMode=mixed", "OOMPolicy=continue", "Delegate=yes"],
+      ],
+    watchdogMs !== undefined && [
+      "Type=notify",
+      `ExecReload=${commandLine([program, "reload"])} --pid $MAINPID`,
+      "TimeoutStartSec=5min",
+      `WatchdogSec=${watchdogMs}ms`,
+      "WatchdogSignal=SIGKILL",
+    ],
+    ["Restart=always", "RestartSec=1s", "RestartPreventExitStatus=64 78"],
+    ["LimitNOFILE=65536", "TasksMax=infinity", "SyslogIdentifier=%N"],
+    ["RuntimeDirectory=%N", "RuntimeDirectoryPreserve=yes"],
+    scope === "system" && volatileDir && `RuntimeDirectory=${volatileDir}`,
+  ];
+}
+
+/**
+ * Only the user of the packages gets a sandbox. The commands of other users have worked under the scripts, and no
+ * configuration says which files and devices they use.
+ */
+function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
+  const { capabilities = [], directories = [], writable = [] } = needs;
+  const { user, homeDir, confDir, pidDir, logDir } = setup;
+  const paths = [...new Set([homeDir, pidDir, logDir, ...directories, ...writable])];
+  const uses = (pattern: RegExp) => [confDir, ...paths].some((path) => pattern.test(`${path}/`));
+  return [
+    `User=${user}`,
+    user !== "root" && `AmbientCapabilities=${capabilities.join(" ")}`,
+    user === "masterd" && setup.package?.kind === "system" && [
+      `CapabilityBoundingSet=${capabilities.join(" ")}`,
+      `ReadWritePaths=${paths.map((path) => word(`-${path}`)).join(" ")}`,
+      `ProtectHome=${uses(/^\/(?:home|root)\//) ? "read-only" : "yes"}`,
+      `PrivateTmp=${uses(/^(?:\/var)?\/tmp\//) ? "no" : "yes"}`,
+      "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK" +
+      (capabilities.includes("CAP_NET_RAW") ? " AF_PACKET" : ""),
+      ...SANDBOX,
+    ],
+  ];
+}
+
+/** systemd rejects some characters in the path of a program, and SELinux lets it start none from a home directory. */
+function commandLine(argv: readonly string[]): string {
+  return ["/usr/bin/env", ...argv].map((text) => word(text).replaceAll("$", "$$$$")).join(" ");
+}
+
+function word(text: string): string {
+  return /^[\w./:=@-]+$/.test(text) ? text : `"${escaped(text).replaceAll('"', '\\"')}"`;
+}
+
+function escaped(text: string): string {
+  if (!/[\p{Cc}\\]/u.test(text)) return text.replaceAll("%", "%%");
+  throw new OperationError(
+    `A unit cannot contain the backslash or control character in ${JSON.stringify(text)}.`,
+  );
+}

@@ -1,0 +1,26 @@
+import { join } from "node:path";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** Which service manager runs a unit: that of the host, or that of a user. */
+export type Scope = "system" | "user";
+
+export const BOOT_TARGETS = { system: "multi-user.target", user: "default.target" };
+
+/** The directory of the units that an administrator installs. */
+export function unitDirectory(scope: Scope, { HOME = "/" }: Environment): string {
+  return scope === "system" ? "/etc/systemd/system" : join(HOME, ".config/systemd/user");
+}
+
+/** The directory with a link for each enabled unit. */
+export function enabledDirectory(scope: Scope, environment: Environment): string {
+  return join(unitDirectory(scope, environment), `${BOOT_TARGETS[scope]}.wants`);
+}
+
+/** Whether the unit in which this process runs starts at the next boot. */
+export async function startsAtBoot(unit: string, environment: Environment): Promise<boolean> {
+  const exists = (...parts: string[]) => Deno.lstat(join(...parts)).then(() => true, () => false);
+  return await exists(enabledDirectory("system", environment), unit) ||
+    await exists(enabledDirectory("user", environment), unit) &&
+      await exists("/var/lib/systemd/linger", `${environment.USER}`);
+}
