@@ -53,6 +53,7 @@ packages: ## Builds .deb, .rpm and npm packages in dist; SIGNING_KEY=FILE signs 
 
 test-packages: ## Installs, upgrades and removes the packages in Debian 12 with systemd; needs root
 	@tests/packages/run.sh
+	@tests/packages/cluster.sh
 
 notices: ## Generates third_party after a change of Deno or a dependency; needs cargo
 	@tools/deno.sh run --allow-all tools/build/notices.ts $$(tools/runtime.sh --version) 2.6.10

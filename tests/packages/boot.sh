@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Becomes the systemd of a root file system: `boot.sh ROOT`. Only run.sh may call it, in new namespaces.
+# Becomes the systemd of a root file system: `boot.sh ROOT [TARGET]`. Call it only in new namespaces.
 set -euo pipefail
 
 (($$ == 1))
@@ -20,4 +20,4 @@ cd /
 umount --lazy /old
 # Otherwise, services see an empty directory instead of their credentials.
 mount --make-rshared /
-exec env -i container=lxc /lib/systemd/systemd --unit=basic.target
+exec env -i container=lxc /lib/systemd/systemd --unit="${2:-basic.target}"

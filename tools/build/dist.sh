@@ -48,7 +48,8 @@ pack() { # MACHINE
   print_size "dist/${archive}"
 }
 
-main() {
+main() { # [MACHINE]
+  local machine
   [[ "${PROGRAM:-binary}" == @(binary|launcher) ]] || { echo "PROGRAM must be binary or launcher" >&2 && exit 64; }
   tools/apt.sh git=git
   mkdir -p dist
@@ -57,8 +58,7 @@ main() {
   trap 'rm -rf -- "${work}"' EXIT
   [[ -z "$(git status --porcelain -- "${SOURCES[@]}" "${SHIPPED[@]}")" ]] ||
     echo "Warning: the tarball contains uncommitted changes and is not reproducible" >&2
-  pack x86_64
-  pack aarch64
+  for machine in ${1:-x86_64 aarch64}; do pack "${machine}"; done
   tools/build/checksums.sh dist
 }
 

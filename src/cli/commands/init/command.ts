@@ -19,7 +19,7 @@ export const INIT: Declaration = {
     "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),
     "before-start": text("COMMAND", "Runs before each start of that command"),
     "after-stop": text("COMMAND", "Runs after that command has exited"),
-    "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24 on eth0"),
+    "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24"),
     "failover-time": text("DURATION", "Time until a lost host is replaced; at least 2s"),
     "worker-command": text("COMMAND", "Command that runs on each worker"),
     "worker": {

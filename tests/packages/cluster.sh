@@ -1,0 +1,30 @@
+#!/usr/bin/env bash
+# Operates clusters on fresh hosts with a real systemd, with the commands of the manual. Needs root.
+#   cluster.sh [tarball|deb|user|flink]...
+# flink needs MASTERD_FLINK_HOME from `make interop-extra`. PACKAGES is a directory with an existing tarball and .deb.
+set -euo pipefail
+
+cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
+((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
+# shellcheck source=tools/test/stages.sh
+source tools/test/stages.sh
+tools/apt.sh mmdebstrap=mmdebstrap curl=curl ip=iproute2 ssh=openssh-client
+
+main() {
+  local part image=.cache/cluster-host
+  (($# > 0)) || set -- tarball deb user
+  if [[ -z "${PACKAGES:-}" ]]; then
+    tools/build/dist.sh "${HOSTTYPE}"
+    tools/build/packages.sh dist "${HOSTTYPE}"
+  fi
+  if [[ ! -e "${image}" ]]; then
+    rm -rf --one-file-system "${image}.new"
+    mmdebstrap --variant=apt bookworm "${image}.new" \
+      --include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,zookeeper
+    mv "${image}.new" "${image}"
+  fi
+  for part; do stage "${part}" unshare --net --mount tests/packages/daily_operation.sh "${part}" "${PACKAGES:-dist}"; done
+  summary
+}
+
+main "$@"

@@ -1,0 +1,84 @@
+# shellcheck shell=bash
+# Hosts host1 to host4 (10.77.0.N) with Debian 12, systemd and sshd, on a bridge without a route out. Sourced by a
+# script that has its own network and mount namespaces. A power failure keeps the page cache, unlike a real one.
+
+readonly IMAGE="${PWD}/.cache/cluster-host"
+hosts_dir="$(mktemp -d)"
+cgroups="$(findmnt --first-only -n -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/masterd-hosts-$$"
+readonly hosts_dir cgroups
+machines=()
+
+create_network() {
+  mkdir -p /run/netns
+  mount -t tmpfs none /run/netns
+  ip link set lo up
+  ip link add switch address 02:00:00:00:00:fe up type bridge
+  ip address add 10.77.0.254/24 dev switch
+  ssh-keygen -q -t ed25519 -N '' -f "${hosts_dir}/key"
+}
+
+# A fresh host on which root and the user ann can log in to the others.
+create_host() { # N
+  local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root" home
+  mkdir -p "${base}"/{upper,work,root}
+  mount -t overlay -o "lowerdir=${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${root}"
+  echo "host$1" >"${root}/etc/hostname"
+  tr -d - </proc/sys/kernel/random/uuid >"${root}/etc/machine-id"
+  { echo 127.0.0.1 localhost && printf '10.77.0.%s host%s\n' 1 1 2 2 3 3 4 4; } >"${root}/etc/hosts"
+  rm -f "${root}"/etc/{resolv.conf,systemd/system/*.wants/{nginx.service,*.timer}}
+  chroot "${root}" useradd --create-home --shell /bin/bash ann
+  for home in root home/ann; do
+    install -D -m 600 "${hosts_dir}/key" "${root}/${home}/.ssh/id_ed25519"
+    cp "${hosts_dir}/key.pub" "${root}/${home}/.ssh/authorized_keys"
+  done
+  chroot "${root}" chown -R ann: /home/ann
+  echo "* $(<"${root}/etc/ssh/ssh_host_ed25519_key.pub")" | tee "${hosts_dir}/known" >"${root}/etc/ssh/ssh_known_hosts"
+}
+
+boot() { # N...
+  local n
+  for n; do
+    [[ -d "${hosts_dir}/${n}" ]] || create_host "${n}"
+    mkdir -p "${cgroups}/${n}"
+    ip netns add "host${n}"
+    ip link add "port${n}" master switch up type veth peer eth0 address "02:00:00:00:00:0${n}" netns "host${n}"
+    ip -n "host${n}" address add "10.77.0.${n}/24" dev eth0
+    ip -n "host${n}" link set eth0 up
+    (echo "${BASHPID}" >"${cgroups}/${n}/cgroup.procs" && exec nsenter "--net=/run/netns/host${n}" \
+      unshare --pid --fork --kill-child --mount --uts --ipc --cgroup \
+      tests/packages/boot.sh "${hosts_dir}/${n}/root" multi-user.target) &>"${hosts_dir}/${n}/console" &
+    machines[n]=$!
+  done
+  for n; do wait_for 120 on "ann@${n}" true &>/dev/null; done
+}
+
+on() { # [USER@]N COMMAND...
+  local user=root
+  [[ "$1" != *@* ]] || user="${1%@*}"
+  timeout 400 ssh -F /dev/null -i "${hosts_dir}/key" -o "UserKnownHostsFile=${hosts_dir}/known" \
+    -o BatchMode=yes -o ConnectTimeout=20 "${user}@10.77.0.${1#*@}" "${@:2}"
+}
+
+power_off() { # N...
+  local n
+  for n; do ip link delete "port${n}"; done
+  for n; do { kill -KILL "${machines[n]}" && wait "${machines[n]}"; } 2>/dev/null || true; done
+  for n; do
+    unset 'machines[n]'
+    wait_for 60 find "${cgroups}/${n}" -type d -delete 2>/dev/null
+    ip netns delete "host${n}"
+  done
+}
+
+shut_down() { # N
+  on "$1" systemctl poweroff &>/dev/null || true
+  wait_for 120 grep -qx 'populated 0' "${cgroups}/$1/cgroup.events"
+  power_off "$1"
+}
+
+remove_hosts() {
+  power_off "${!machines[@]}"
+  umount --quiet "${hosts_dir}"/*/root || true
+  rm -rf --one-file-system -- "${hosts_dir}"
+  [[ ! -d "${cgroups}" ]] || rmdir "${cgroups}"
+}
