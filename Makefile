@@ -1,7 +1,7 @@
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test check interop interop-extra faults bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
+.PHONY: help run stop test check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 22
@@ -28,13 +28,11 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; 
 	@tools/test/interop_extra_secure.sh
 	@tools/test/interop_extra_programs.sh
 
-faults: build ## Fault tests: kills, partitions, freezes, restarts; takes several hours
-	@MASTERD_TEST_FULL=1 tools/test/suite.sh
-	@MASTERD_TEST_FULL=1 tools/test/interop.sh
-	@tools/faults.sh simulation --hours 1000
-	@tools/faults.sh
-	@tools/deno.sh test --no-check --allow-all tests/faults/zookeeper_recovery.ts
-	@tools/faults.sh hosts
+faults: build ## Fault tests: kills, partitions, freezes, restarts; takes about half an hour
+	@tools/test/faults.sh
+
+soak: build ## The fault tests with more rounds, and endurance tests; takes several hours
+	@tools/test/faults.sh --soak
 
 bench: build ## Compares with other ZooKeeper clients and Apache's server
 	@tools/bench.sh

@@ -4,6 +4,7 @@ import { freePorts } from "../support/ports.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
 import { signalProcess } from "../support/process.ts";
+import { measureBaseline } from "./baseline.ts";
 import type { CommandLog, CommandProcess, ObservedLeadership } from "./command_log.ts";
 import { CommandLogFile } from "./command_log_file.ts";
 import type { RecorderClock } from "./recorder_clock.ts";
@@ -17,6 +18,10 @@ const RECORDER = new URL("recorder.pl", import.meta.url).pathname;
 const TOKEN = "a-token-of-the-whole-cluster";
 /** A recorder without output for this long is considered dead; it writes every few milliseconds. */
 const FRESH_MS = 250;
+/** The default of masterd.jobmanager.restart-delay. */
+const RESTART_DELAY_MS = 1000;
+/** Enough for the start of a master, its guard and its command. */
+const TAKEOVER_BASELINES = 30;
 
 export interface ClusterOptions {
   /** The command line of masterd. */
@@ -60,6 +65,8 @@ export class Cluster implements AsyncDisposable {
   readonly #file: CommandLogFile;
   readonly #watch: StatusWatch;
   #keepsFiles = false;
+  /** Measured before each run. */
+  baselineMs = 0;
 
   /** Starts the cluster and waits until there is one leader and the other masters are standbys. */
   static async start(options: ClusterOptions): Promise<Cluster> {
@@ -116,7 +123,8 @@ export class Cluster implements AsyncDisposable {
 
   /** The maximum time until another master leads if the session has to expire. */
   get takeoverLimitMs(): number {
-    return this.options.sessionTimeoutMs + this.tickTimeMs + 2000;
+    return this.options.sessionTimeoutMs + this.tickTimeMs + RESTART_DELAY_MS +
+      TAKEOVER_BASELINES * this.baselineMs;
   }
 
   get commandLog(): CommandLog {
@@ -139,6 +147,7 @@ export class Cluster implements AsyncDisposable {
    * separately.
    */
   async startRun(): Promise<{ leader: Master; leadership: ObservedLeadership }> {
+    this.baselineMs = await measureBaseline();
     const settled = await this.settled();
     this.#file.reset();
     this.#watch.reset();
@@ -170,7 +179,7 @@ export class Cluster implements AsyncDisposable {
   ): Promise<ObservedLeadership> {
     const { limitMs = TEST_TIMEOUT_MS } = options;
     const read = () => this.commandLog.leaderships.find((leadership) => leadership.epoch > epoch);
-    return await until(read, (found) => found !== undefined, { limitMs, intervalMs: 5 });
+    return await until(read, (found) => found !== undefined, { limitMs });
   }
 
   /** Waits until a leader's command is running, and returns how long that took. */
@@ -240,6 +249,7 @@ function startMaster(
   Deno.mkdirSync(`${homeDir}/conf`, { recursive: true });
   const masters = ports.map((port) => `localhost:${port}\n`).join("");
   Deno.writeTextFileSync(`${homeDir}/conf/masters`, masters);
+  Deno.writeTextFileSync(`${homeDir}/conf/workers`, "");
   Deno.writeTextFileSync(`${homeDir}/conf/flink-conf.yaml`, configuration(links, options));
   return Master.start({ name, program, homeDir, webuiPort, links, clock });
 }

@@ -7,6 +7,8 @@ export interface Outcome {
   takeoverMs?: number;
   /** Time without a running command. */
   idleMs?: number;
+  /** The baseline just before the fault. */
+  baselineMs?: number;
   /** The longest time during which two commands ran; undefined if that never happened. */
   overlapMs?: number;
   /** Number of leader changes and of commands that were stopped. */
@@ -34,6 +36,7 @@ export function judge(cluster: Cluster, options: { mayOverlap?: boolean } = {}):
   }
   const longest = Math.max(...overlaps.map(({ lengthMs }) => lengthMs));
   return {
+    baselineMs: cluster.baselineMs,
     overlapMs: overlaps.length > 0 ? longest : undefined,
     changes: leaderships.length - 1,
     stops: processes.filter(({ termMs }) => termMs !== undefined).length,

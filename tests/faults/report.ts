@@ -54,18 +54,22 @@ export class Report {
     console.log(`${holds ? "ok" : "FAILED"}: ${expectation}`);
   }
 
-  /** Checks the median and the 95th percentile of the failover times. */
+  /** Checks the median of a time against a multiple of the baseline, and its maximum against four times that. */
   expectQuick(
     title: string,
     outcomes: readonly Outcome[],
-    limits: { medianMs: number; p95Ms: number },
+    { of, ratio }: { of: "takeoverMs" | "idleMs"; ratio: number },
   ): void {
-    const figures = outcomes.flatMap(({ takeoverMs }) => takeoverMs ?? []);
-    if (figures.length === 0) return this.expect(false, `${title}: some takeover`);
-    const [half, most] = [median(figures), percentile(figures, 0.95)];
-    const { medianMs, p95Ms } = limits;
-    this.expect(half <= medianMs, `${title}: median ${round(half)} <= ${medianMs} ms`);
-    this.expect(most <= p95Ms, `${title}: 95th percentile ${round(most)} <= ${p95Ms} ms`);
+    const times = outcomes.flatMap((outcome) => outcome[of] ?? []);
+    if (times.length === 0) return this.expect(false, `${title}: some takeover`);
+    const baselineMs = median(outcomes.flatMap(({ baselineMs }) => baselineMs ?? []));
+    const check = (name: string, ms: number, limit: number) =>
+      this.expect(
+        ms <= limit * baselineMs,
+        `${title}: ${name} ${round(ms)} ms <= ${limit} x baseline ${round(baselineMs)} ms`,
+      );
+    check("median", median(times), ratio);
+    check("maximum", Math.max(...times), 4 * ratio);
   }
 
   /** The table of all series with times in milliseconds, and the notes. */

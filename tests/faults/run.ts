@@ -15,12 +15,12 @@ const USAGE = `Usage: tools/faults.sh [GROUP...] [OPTIONS]
 
 Groups of tests, by default all: ${Object.keys(TEST_GROUPS).join(", ")}
 
-  --timeouts LIST  Session timeouts in seconds (2,10)
+  --timeouts LIST  Session timeouts in seconds (10,2)
   --servers LIST   Numbers of ZooKeeper servers (1,3)
   --only TEXT      Only the series whose title contains this text
   --runs N         Number of runs of each test, instead of its default
   --seed N         Seed of the first random run, which increases with each run
-  --parallel N     Parallel clusters if no times are measured (one less than processors)
+  --parallel N     Parallel clusters if no times are measured (three per processor)
   --source         Run masterd from its sources instead of dist/masterd
 `;
 
@@ -56,12 +56,12 @@ async function main(): Promise<number> {
 }
 
 function readArguments() {
-  const parallel = Math.max(1, navigator.hardwareConcurrency - 1);
+  const parallel = 3 * navigator.hardwareConcurrency;
   return parseArgs({
     args: Deno.args,
     allowPositionals: true,
     options: {
-      timeouts: { type: "string", default: "2,10" },
+      timeouts: { type: "string", default: "10,2" },
       servers: { type: "string", default: "1,3" },
       only: { type: "string", default: "" },
       runs: { type: "string" },

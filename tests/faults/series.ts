@@ -1,9 +1,13 @@
+import { Semaphore } from "../../src/base/async/semaphore.ts";
 import { describeError } from "../../src/base/log/logger.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import type { Outcome } from "./outcome.ts";
 
 /** Injects a fault into a stable cluster, and returns after the fault has ended. */
 export type Run = (cluster: Cluster, index: number) => Promise<Outcome>;
+
+/** Simultaneous starts would starve the clusters that already run. */
+const starts = new Semaphore(1);
 
 /**
  * Repeats a run in one cluster. After a failed run, the log files of the cluster are kept. After an
@@ -15,7 +19,7 @@ export async function runSeries(
 ): Promise<Outcome[]> {
   const outcomes: Outcome[] = [];
   while (outcomes.length < options.runs) {
-    await using cluster = await Cluster.start(options.cluster);
+    await using cluster = await startAlone(options.cluster);
     while (outcomes.length < options.runs) {
       const index = outcomes.length;
       const { outcome, isBroken } = await attempt(cluster, index, options.run);
@@ -25,6 +29,11 @@ export async function runSeries(
     }
   }
   return outcomes;
+}
+
+async function startAlone(options: ClusterOptions): Promise<Cluster> {
+  using _ = await starts.take();
+  return await Cluster.start(options);
 }
 
 async function attempt(

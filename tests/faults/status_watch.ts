@@ -3,7 +3,8 @@ import { call } from "../../src/api/client/call.ts";
 import type { RecorderClock } from "./recorder_clock.ts";
 import type { LeaderAnswer } from "./status_answers.ts";
 
-const PAUSE_MS = 20;
+/** A request to a frozen master stays open, so its first answer after the freeze is seen regardless. */
+const PAUSE_MS = 100;
 const ANSWER_LIMIT_MS = 1000;
 
 /** Polls the role of each master, and records the answers of those that claim to lead. */

@@ -1,5 +1,5 @@
 import { crashScenario } from "./scenarios/crash.ts";
-import { partitionScenario } from "./scenarios/partition.ts";
+import { briefPartitionScenario, partitionScenario } from "./scenarios/partition.ts";
 import { frozenScenario } from "./scenarios/frozen.ts";
 import { randomScenario } from "./scenarios/random.ts";
 import { rollingScenario } from "./scenarios/rolling.ts";
@@ -12,6 +12,7 @@ export const TEST_GROUPS: Readonly<Record<string, Scenario>> = {
   crash: crashScenario,
   rolling: rollingScenario,
   partition: partitionScenario,
+  brief: briefPartitionScenario,
   frozen: frozenScenario,
   random: randomScenario,
   switchover: switchoverScenario,

@@ -71,6 +71,25 @@ old_runtime_stage() {
     tests/integration/security/tls_test.ts tests/integration/zookeeper_server/limits_test.ts
 }
 
+use_quick_starts() {
+  stage "quick starts" "${tools}/test/suite.sh" --quick-starts
+  # Saves each guard the search for Deno.
+  MASTERD_DENO="$("${deno}" --path)"
+  export MASTERD_DENO MASTERD_MAIN="${quick}/main.js"
+  # Old versions of Java do not create an archive.
+  [[ ! -e "${quick}/zookeeper.jsa" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${quick}/zookeeper.jsa"
+}
+
+# The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
+campaign_stages() {
+  local files directories=(tests/integration tests/differential tests/unit)
+  stage "tools" "${tools}/test/suite.sh" --needed-tools
+  use_quick_starts
+  ! tests/cluster/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
+  mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults)\.ts' "${directories[@]}")
+  MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
+}
+
 slow_stages() {
   local directories=(tests/faults tests/simulation tests/browser tests/integration tests/differential tests/shell)
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
@@ -82,12 +101,7 @@ slow_stages() {
     return
   fi
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
-  stage "quick starts" "${tools}/test/suite.sh" --quick-starts
-  # Saves each guard the search for Deno.
-  MASTERD_DENO="$("${deno}" --path)"
-  export MASTERD_DENO MASTERD_MAIN="${quick}/main.js"
-  # Old versions of Java do not create an archive.
-  [[ ! -e "${quick}/zookeeper.jsa" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${quick}/zookeeper.jsa"
+  use_quick_starts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/cluster/can_make_hosts.sh; then
     directories=(tests/cluster "${directories[@]}")
@@ -121,13 +135,14 @@ main() {
     --needed-tools) needed_tools ;;
     --shell-scripts) shell_scripts ;;
     --quick-starts) quick_starts ;;
+    --campaigns) deno_stage && campaign_stages && summary ;;
     --newest) deno_stage && types_and_unit_tests && summary ;;
     --fast)
       deno_stage && source_stages &&
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && source_stages && slow_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--fast|--newest]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--fast|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 

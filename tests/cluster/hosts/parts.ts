@@ -8,8 +8,11 @@ import type { Period } from "../service/witness.ts";
 import type { ClusterOptions, InitCluster, Observation } from "./cluster.ts";
 
 export interface Part extends ClusterOptions {
-  /** The limit for the median failover time. Without one, the command must not be interrupted. */
-  limitMs?: number;
+  /**
+   * The time that ZooKeeper's timers need to expire the session, with an election if it loses its own leader.
+   * Without it, the command must not be interrupted.
+   */
+  expiryMs?: number;
   /** A part with a duration runs once. */
   minutes?: number;
   run(cluster: InitCluster, durationMs: number): Promise<Observation>;
@@ -23,8 +26,8 @@ const LOADS = [
 ];
 
 const ROWS: Record<string, Part> = {
-  "leader": { limitMs: 4500, run: (cluster) => loseHost(cluster, "leader", "follower") },
-  "leader+zk": { limitMs: 6000, run: (cluster) => loseHost(cluster, "leader", "leader") },
+  "leader": { expiryMs: 4250, run: (cluster) => loseHost(cluster, "leader", "follower") },
+  "leader+zk": { expiryMs: 5750, run: (cluster) => loseHost(cluster, "leader", "leader") },
   "standby+zk": { run: (cluster) => loseHost(cluster, "standby", "leader") },
   "quorum": { run: (cluster) => loseQuorum(cluster, 25_000) },
   "long-quorum": { minutes: 10, run: loseQuorum },
@@ -35,10 +38,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
   ...Object.fromEntries(
     Object.entries(ROWS).map(([name, row]) => [
       `vip-${name}`,
-      { ...row, hasVirtualIp: true, limitMs: row.limitMs && row.limitMs + 2000 },
+      { ...row, hasVirtualIp: true, expiryMs: row.expiryMs && row.expiryMs + 2000 },
     ]),
   ),
-  "fast": { ...ROWS.leader!, failoverTime: "2s", limitMs: 2500 },
+  "fast": { ...ROWS.leader!, failoverTime: "2s", expiryMs: 2250 },
   "load": { minutes: 30, run: runUnderLoad },
 };
 

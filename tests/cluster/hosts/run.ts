@@ -4,6 +4,8 @@ import { parseArgs } from "node:util";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import { inParallel } from "../../../src/base/async/in_parallel.ts";
+import { Semaphore } from "../../../src/base/async/semaphore.ts";
+import { measureBaseline } from "../../faults/baseline.ts";
 import { rights } from "../namespaces.ts";
 import { Network } from "../network.ts";
 import { HOME } from "../service/systems.ts";
@@ -21,13 +23,18 @@ Each part has its own three hosts, which are network namespaces, with dist/maste
   long-quorum   The same for 10 minutes
   vip-PART      One of these with a virtual IP address
   fast          Loses the leader's host with --failover-time 2s, beside keepalived
-  load          30 minutes beside three busy loops and disk writes
+  load          30 minutes beside three busy loops and disk writes; only if it is named
 
   --runs N                  Runs of each short part (10)
   --minutes N               Duration of the long parts
   --failover-time DURATION  Option for init
   --parallel N              Parts at the same time (1)
   --logs DIRECTORY          Where the logs of the hosts are kept (dist/host-loss)`;
+
+/** The median failover may exceed the expiry of the session by this many baselines. */
+const TAKEOVER_RATIO = 5;
+/** Simultaneous starts would starve the clusters that already run. */
+const starts = new Semaphore(1);
 
 interface Options {
   runs: number;
@@ -49,7 +56,7 @@ async function main(): Promise<number> {
       "help": { type: "boolean" },
     },
   });
-  const names = positionals.length > 0 ? positionals : Object.keys(PARTS);
+  const names = positionals.length > 0 ? positionals : defaultParts();
   const isValid = names.every((name) => Object.hasOwn(PARTS, name)) &&
     [values.runs, values.parallel, values.minutes ?? 1].every((text) => Number(text) >= 1);
   if (values.help || !isValid) {
@@ -66,13 +73,29 @@ async function main(): Promise<number> {
     failoverTime: values["failover-time"],
     logs: values.logs,
   };
-  const rows = [["part", "result", "runs", "median s", "maximum s", "interrupted", "overlaps"]];
+  const rows = [[
+    "part",
+    "result",
+    "runs",
+    "median s",
+    "maximum s",
+    "interrupted",
+    "overlaps",
+    "baseline ms",
+  ]];
   await inParallel(names, Number(values.parallel), async (name) => {
     const results = await runPart(name, options).catch((error) => console.error(name, error));
     rows.push(...results ?? [[name, "FAILED"]]);
   });
-  console.log(`\n${formatTable(rows)}`);
-  return rows.some(([, result]) => result === "FAILED") ? 1 : 0;
+  const count = (wanted: string) => rows.filter(([, result]) => result === wanted).length;
+  console.log(`\n${formatTable(rows)}\n\n${count("ok")} passed, ${count("FAILED")} failed`);
+  return count("FAILED") > 0 ? 1 : 0;
+}
+
+/** The longest first. The load would disturb the others. */
+function defaultParts(): string[] {
+  const length = (name: string) => PARTS[name]!.minutes ?? Number(name.endsWith("quorum"));
+  return Object.keys(PARTS).filter((name) => name !== "load").sort((a, b) => length(b) - length(a));
 }
 
 /** Returns rows of the table. */
@@ -82,22 +105,28 @@ async function runPart(name: string, options: Options): Promise<string[][]> {
   const hasRival = name === "fast";
   await using network = await Network.start({ hosts: hasRival ? 6 : 3 });
   await using _ = { [Symbol.asyncDispose]: () => keepLogs(network, `${options.logs}/${name}`) };
-  const cluster = await InitCluster.start(network, { ...part, failoverTime });
+  const turn = await starts.take();
+  const cluster = await InitCluster.start(network, { ...part, failoverTime }).finally(
+    turn[Symbol.dispose],
+  );
+  const baselines: number[] = [];
   const loseRival = hasRival ? await keepalivedLoss(network) : undefined;
   const [own, rivals]: [Observation[], Observation[]] = [[], []];
   console.log(new Date().toISOString(), name, "started");
   while (own.length < (part.minutes ? 1 : options.runs)) {
     const [seen, rival] = await Promise.all([part.run(cluster, minutes * 60_000), loseRival?.()]);
     own.push(seen);
+    baselines.push(await measureBaseline());
     if (rival) rivals.push(rival);
     console.log(new Date().toISOString(), name, own.length, JSON.stringify(seen));
   }
-  const isInTime = part.limitMs === undefined
+  const isInTime = part.expiryMs === undefined
     ? !own.some(({ isInterrupted }) => isInterrupted)
-    : median(own.map(({ failoverMs }) => failoverMs)) <= part.limitMs;
+    : median(own.map(({ failoverMs }) => failoverMs)) <=
+      part.expiryMs + TAKEOVER_RATIO * median(baselines);
   const isPassed = isInTime && !own.some(({ hasOverlap }) => hasOverlap);
   return [
-    [name, isPassed ? "ok" : "FAILED", ...figures(own)],
+    [name, isPassed ? "ok" : "FAILED", ...figures(own), median(baselines).toFixed()],
     ...hasRival ? [["keepalived", "", ...figures(rivals)]] : [],
   ];
 }

@@ -5,8 +5,9 @@ import { judgeFailover, type Outcome } from "../outcome.ts";
 import { runSeries } from "../series.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
-const RUNS = 20;
-const QUICK = { medianMs: 150, p95Ms: 300 };
+const RUNS = 7;
+/** Limits in baselines. `masterd release` has to start first. */
+const RATIO = { byGuard: 4, byRelease: 8 };
 
 interface CrashVariant {
   title: string;
@@ -36,7 +37,10 @@ export const crashScenario: Scenario = (context, setting) =>
         run: (cluster) => crashOnce(cluster, variant),
       });
       report.add(title, setting, outcomes);
-      report.expectQuick(title, outcomes, QUICK);
+      report.expectQuick(title, outcomes, {
+        of: "takeoverMs",
+        ratio: variant.after ? RATIO.byRelease : RATIO.byGuard,
+      });
     },
   }));
 

@@ -3,10 +3,8 @@ import type { Cluster } from "../cluster.ts";
 import { latchPathOf, writeIsRefused } from "../fence.ts";
 import { freeze, freezeWithGuards } from "../faults.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
-import { runSeries } from "../series.ts";
-import { clusterOptions, type Scenario } from "./scenario.ts";
+import { clusterOptions, inTurn, type Scenario } from "./scenario.ts";
 
-const RUNS = 10;
 const FROZEN_TIMEOUTS = 3;
 
 const FREEZES = [
@@ -18,16 +16,10 @@ const FREEZES = [
  * The command of a frozen daemon is killed in time; if its guard is frozen too, the fencing token
  * protects the data.
  */
-export const frozenScenario: Scenario = (context, setting) =>
-  FREEZES.map(({ title, run }) => ({
-    title,
-    isTimed: false,
-    run: async () => {
-      const { report, runs = RUNS } = context;
-      const cluster = clusterOptions(context, setting);
-      report.add(title, setting, await runSeries(title, { cluster, runs, run }));
-    },
-  }));
+export const frozenScenario: Scenario = (
+  context,
+  setting,
+) => [inTurn(context, clusterOptions(context, setting), FREEZES)];
 
 /** Freezes the leader for three session timeouts; after it resumes, it must not act as leader. */
 export async function freezeOnce(cluster: Cluster): Promise<Outcome> {

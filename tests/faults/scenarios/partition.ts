@@ -13,10 +13,8 @@ import {
 } from "../faults.ts";
 import type { Master } from "../master.ts";
 import { judgeFailover, judgeNoFailover, type Outcome } from "../outcome.ts";
-import { runSeries } from "../series.ts";
-import { clusterOptions, type Scenario } from "./scenario.ts";
+import { clusterOptions, inTurn, type Scenario } from "./scenario.ts";
 
-const RUNS = 10;
 /** Duration of a short partition, as a fraction of the remaining lease. */
 const SHORT = 0.7;
 /** The command gets SIGTERM this fraction of the session timeout before the lease ends. */
@@ -48,34 +46,36 @@ export const LINK_FAULTS: readonly LinkFault[] = [
 
 const { signal } = new AbortController();
 
-/**
- * A partitioned leader stops its command before another one starts, and a short partition causes no
- * failover.
- */
+/** A partitioned leader stops its command before another one starts. */
 export const partitionScenario: Scenario = (context, setting) => {
-  const { report, runs = RUNS } = context;
-  const job = (
-    title: string,
-    run: (cluster: Cluster) => Promise<Outcome>,
-    hasQuorumLinks = false,
-  ) => ({
-    title,
-    isTimed: false,
-    run: async () => {
-      const cluster = clusterOptions(context, setting, { hasQuorumLinks });
-      report.add(title, setting, await runSeries(title, { cluster, runs, run }));
-    },
-  });
-  const links = LINK_FAULTS.flatMap((link) => [
-    job(link.title, (cluster) => partitionOnce(cluster, link)),
-    job(`${link.title}, briefly`, (cluster) => partitionBrieflyOnce(cluster, link)),
-  ]);
-  if (setting.servers === 1) return links;
-  const quorumLinks = (["drop", "hold-requests", "hold-replies"] as const).map((mode) =>
-    job(`follower's link: ${mode}`, (cluster) => partitionFollowerOnce(cluster, mode), true)
+  const links = inTurn(
+    context,
+    clusterOptions(context, setting),
+    LINK_FAULTS.map((link) => (
+      { title: link.title, run: (cluster) => partitionOnce(cluster, link) }
+    )),
   );
-  return [...links, ...quorumLinks];
+  if (setting.servers === 1) return [links];
+  const quorumLinks = inTurn(
+    context,
+    clusterOptions(context, setting, { hasQuorumLinks: true }),
+    (["drop", "hold-requests", "hold-replies"] as const).map((mode) => (
+      { title: `follower's link: ${mode}`, run: (cluster) => partitionFollowerOnce(cluster, mode) }
+    )),
+  );
+  return [links, quorumLinks];
 };
+
+/** A short partition causes no failover. */
+export const briefPartitionScenario: Scenario = (context, setting) => [
+  inTurn(
+    context,
+    clusterOptions(context, setting),
+    LINK_FAULTS.map((link) => (
+      { title: `${link.title}, briefly`, run: (cluster) => partitionBrieflyOnce(cluster, link) }
+    )),
+  ),
+];
 
 /** Partitions the leader until another master leads. */
 export async function partitionOnce(
@@ -96,6 +96,8 @@ export async function partitionBrieflyOnce(
   const { leader } = await cluster.startRun();
   const { sessionTimeoutMs } = cluster.options;
   const { heldMs } = leaseBudget({ sessionTimeoutMs, tickTimeMs: cluster.tickTimeMs });
+  // A new leader has the shorter lease of a standby at first.
+  await until(() => leader.status(), (status) => (status.leader?.leaseLeftMs ?? 0) > heldMs);
   await delay(Math.random() * MAX_PHASE_MS, { signal });
   await during(fault(leader), (heldMs - sessionTimeoutMs * STOP_GRACE) * SHORT);
   // Long enough to notice a failover that had already begun.

@@ -24,8 +24,8 @@ import { runSeries } from "../series.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
 const MASTERS = 3;
-/** Per setting; four settings make two hundred. */
-const RUNS = 50;
+/** Per setting. */
+const RUNS = 5;
 /** Number of runs per cluster, so that several clusters can run in parallel. */
 const SHARE = 10;
 

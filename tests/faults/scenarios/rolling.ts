@@ -1,9 +1,7 @@
 import type { Cluster } from "../cluster.ts";
 import { judgeNoFailover, type Outcome } from "../outcome.ts";
-import { runSeries } from "../series.ts";
-import { clusterOptions, type Scenario } from "./scenario.ts";
+import { clusterOptions, inTurn, type Scenario } from "./scenario.ts";
 
-const ROLLS = 5;
 /** With a shorter session timeout, servers cannot elect a leader before the lease ends. */
 const MIN_TIMEOUT_MS = 10_000;
 
@@ -19,15 +17,7 @@ export const rollingScenario: Scenario = (context, setting) => {
   const outages = OUTAGES.filter(({ minServers }) =>
     minServers === 1 ? setting.servers === 1 : setting.servers >= minServers
   );
-  return outages.map(({ title, run }) => ({
-    title,
-    isTimed: false,
-    run: async () => {
-      const { report, runs = ROLLS } = context;
-      const cluster = clusterOptions(context, setting);
-      report.add(title, setting, await runSeries(title, { cluster, runs, run }));
-    },
-  }));
+  return [{ ...inTurn(context, clusterOptions(context, setting), outages), isTimed: true }];
 };
 
 /** Restarts each server in turn, after the previous one is running again. */

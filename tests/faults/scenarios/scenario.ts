@@ -1,6 +1,7 @@
 import type { RecorderClock } from "../recorder_clock.ts";
 import type { ClusterOptions } from "../cluster.ts";
 import type { Report, Setting } from "../report.ts";
+import { type Run, runSeries } from "../series.ts";
 
 /** Settings shared by all fault tests. */
 export interface ScenarioContext {
@@ -32,4 +33,24 @@ export function clusterOptions(
   further: Partial<ClusterOptions> = {},
 ): ClusterOptions {
   return { program, clock, ...setting, masters: 2, ...further };
+}
+
+/** A job that injects several kinds of faults in turn into one cluster, and reports each kind. */
+export function inTurn(
+  { report, runs = 2 }: ScenarioContext,
+  cluster: ClusterOptions,
+  kinds: readonly { title: string; run: Run }[],
+): Job {
+  const title = kinds.map(({ title }) => title).join("; ");
+  const run: Run = (cluster, index) => kinds[index % kinds.length]!.run(cluster, index);
+  return {
+    title,
+    isTimed: false,
+    async run() {
+      const outcomes = await runSeries(title, { cluster, runs: runs * kinds.length, run });
+      for (const [kind, { title }] of kinds.entries()) {
+        report.add(title, cluster, outcomes.filter((_, index) => index % kinds.length === kind));
+      }
+    },
+  };
 }

@@ -1,4 +1,3 @@
-import { randomSource } from "../../unit/election/random_source.ts";
 import type { Cluster } from "../cluster.ts";
 import type { Outcome } from "../outcome.ts";
 import { runSeries } from "../series.ts";
@@ -8,10 +7,10 @@ import { Tally } from "../state/tally.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
 const MASTERS = 3;
-/** Per setting; four settings make two hundred. */
-const RUNS = 50;
+/** Per setting: each kind of failover once. */
+const RUNS = Object.keys(FAILOVERS).length;
 /** Number of runs per cluster and state, so that several clusters can run in parallel. */
-const SHARE = 10;
+const SHARE = RUNS;
 
 /** Acknowledged writes survive every failover, and late writes have no effect. */
 export const stateScenario: Scenario = (context, setting) => {
@@ -51,7 +50,7 @@ export const stateScenario: Scenario = (context, setting) => {
 
 function drawFailover(seed: number): Failover {
   const failovers = Object.values<Failover>(FAILOVERS);
-  return failovers[randomSource(seed).below(failovers.length)]!;
+  return failovers[seed % failovers.length]!;
 }
 
 async function failOverOnce(

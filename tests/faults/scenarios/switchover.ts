@@ -3,8 +3,9 @@ import { judgeFailover, type Outcome } from "../outcome.ts";
 import { runSeries } from "../series.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
-const ROUNDS = 50;
-const GAP_MS = 50;
+const ROUNDS = 10;
+/** The limit in baselines. */
+const GAP_RATIO = 3;
 
 /** A switchover leaves only a short gap without a leader, and there are never two. */
 export const switchoverScenario: Scenario = (context, setting) => [{
@@ -15,9 +16,7 @@ export const switchoverScenario: Scenario = (context, setting) => [{
     const cluster = clusterOptions(context, setting, { masters: 3 });
     const outcomes = await runSeries("switchover", { cluster, runs, run: switchoverOnce });
     report.add("switchover", setting, outcomes);
-    for (const idleMs of outcomes.flatMap(({ idleMs }) => idleMs ?? [])) {
-      if (idleMs > GAP_MS) report.expect(false, `switchover: gap ${idleMs.toFixed(1)} ms`);
-    }
+    report.expectQuick("gap of a switchover", outcomes, { of: "idleMs", ratio: GAP_RATIO });
   },
 }];
 

@@ -1,0 +1,31 @@
+#!/usr/bin/env bash
+# Runs all fault tests with dist/masterd. --soak runs more rounds of each, and the endurance tests.
+set -euo pipefail
+
+tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
+readonly tools faults="${tools}/faults.sh"
+cd -- "${tools}/.."
+# The longest faults print nothing while they last.
+: "${STAGE_SILENCE_S:=7200}"
+# shellcheck source=tools/test/stages.sh
+source "${tools}/test/stages.sh"
+
+main() {
+  local rounds=() hours=25 archive=.cache/quick-starts/zookeeper.jsa
+  if [[ "${1:-}" == --soak ]]; then
+    rounds=(--runs 50) hours=1000
+    MASTERD_TEST_FULL=1 stage "all tests on both kinds of server" "${tools}/test/suite.sh"
+    MASTERD_TEST_FULL=1 stage "other clients" "${tools}/test/interop.sh"
+    stage "load" "${faults}" hosts load
+  fi
+  stage "all rounds and variants" "${tools}/test/suite.sh" --campaigns
+  [[ ! -e "${archive}" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${PWD}/${archive}"
+  stage "simulation" "${faults}" simulation --hours "${hours}"
+  # A starved machine would itself be a fault, so groups that expect no failover have a stage of their own.
+  stage "crashes, switchovers and short outages" "${faults}" crash switchover rolling brief "${rounds[@]}"
+  stage "partitions, freezes and state" "${faults}" random partition frozen state "${rounds[@]}"
+  stage "loss of hosts" "${faults}" hosts --parallel 6
+  summary
+}
+
+main "$@"
