@@ -44,11 +44,15 @@ export async function waitUntilHealthy(
 ): Promise<ClusterStatus> {
   const deadline = monotonicNow() + waitMs;
   const leftMs = () => deadline - monotonicNow();
+  let looksAgain = true;
   while (true) {
     const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));
     const status = await collectOnce(cluster, { limitMs, signal });
-    if (status.obstacles.length === 0 || leftMs() <= 0) return status;
-    onStatus(status);
+    if (leftMs() <= 0) return status;
+    if (status.obstacles.length > 0) onStatus(status);
+    // A cluster that has just started would show a warning that is about to disappear.
+    else if (status.mayBeTransient && looksAgain) looksAgain = false;
+    else return status;
     await delay(Math.min(INTERVAL_MS, leftMs()), { signal });
   }
 }

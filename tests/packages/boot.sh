@@ -12,7 +12,7 @@ mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 none sys/fs/cgroup
 mount -t tmpfs -o mode=755 none dev
 cp -a /dev/{null,zero,random,urandom,full,tty} dev
-mkdir dev/pts old
+mkdir -p dev/pts old
 mount -t devpts -o newinstance,ptmxmode=666 none dev/pts
 ln -s pts/ptmx dev/ptmx
 pivot_root . old
@@ -20,4 +20,4 @@ cd /
 umount --lazy /old
 # Otherwise, services see an empty directory instead of their credentials.
 mount --make-rshared /
-exec env -i container=lxc /lib/systemd/systemd --unit="${2:-basic.target}"
+exec env -i container=lxc setpriv --bounding-set -sys_time,-sys_module /lib/systemd/systemd --unit="${2:-basic.target}"

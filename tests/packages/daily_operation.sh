@@ -175,6 +175,7 @@ high-availability.type: zookeeper
 high-availability.storageDir: file:///srv/flink
 high-availability.zookeeper.quorum: localhost:2181
 high-availability.cluster-id: /real
+execution.checkpointing.dir: file:///srv/checkpoints
 EOF
   run "find bin conf -type f | xargs sha256sum >/root/sums"
   masterd install-units

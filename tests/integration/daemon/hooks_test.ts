@@ -27,7 +27,7 @@ ${settings}`);
   return Object.assign(cluster, { expect });
 }
 
-Deno.test("after-stop runs before the next master starts, whoever ends the command", async () => {
+Deno.test("after-stop runs before the next master starts, however the command ends", async () => {
   await using cluster = await clusterWithHooks();
   const { masters: [a, b], expect, bothQueued } = cluster;
   a.start();

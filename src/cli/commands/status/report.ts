@@ -45,7 +45,7 @@ export function tables(
       masters.map((master) => masterRow(master, snapshot)),
       masterPaint(masters, style),
     ),
-    ...(workers === undefined ? [] : [workerTable(workers, style)]),
+    ...(workers?.hosts.length || workers?.others.size ? [workerTable(workers, style)] : []),
     ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
     ...serviceLine(snapshot),
