@@ -63,7 +63,7 @@ manual: ## Generates the man page and the table of configuration keys
 	@tools/deno.sh run --allow-all --no-check tools/docs/manual.ts
 
 pictures: ## Generates the pictures of the web page in docs/pictures; needs Chromium
-	@tools/apt.sh chromium=chromium
+	@tools/apt.sh chromium-headless-shell=chromium-headless-shell
 	@mkdir -p docs/pictures
 	@tools/deno.sh run --no-check --allow-all tools/docs/pictures.ts docs/pictures
 

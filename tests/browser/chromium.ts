@@ -14,7 +14,9 @@ export class Chromium implements AsyncDisposable {
     await using stack = new AsyncDisposableStack();
     const profile = await Deno.makeTempDir({ prefix: "masterd-chromium-" });
     stack.defer(() => Deno.remove(profile, { recursive: true }));
-    const browser = stack.use(TestProcess.start("chromium", { args: flags(profile) }));
+    const browser = stack.use(
+      TestProcess.start("chromium-headless-shell", { args: flags(profile) }),
+    );
     const line = await browser.waitForLine(ANNOUNCEMENT, {
       limitMs: TEST_TIMEOUT_MS,
     });
@@ -45,7 +47,6 @@ export class Chromium implements AsyncDisposable {
 
 function flags(profile: string): string[] {
   return [
-    "--headless=new",
     "--remote-debugging-port=0",
     `--user-data-dir=${profile}`,
     "--no-first-run",

@@ -1,3 +1,4 @@
+import { QUICK_JVM } from "../support/zookeeper_server.ts";
 import { rights, success } from "./namespaces.ts";
 
 /** Names and addresses of a host. */
@@ -92,7 +93,7 @@ async function equip(
 function profile(): string {
   const names = ["JAVA_HOME", "ZOOKEEPER_HOME"].filter((name) => Deno.env.get(name));
   const lines = names.map((name) => `export ${name}='${Deno.env.get(name)}'\n`);
-  return `export JVMFLAGS="-XX:TieredStopAtLevel=1 -Xshare:auto"\n${lines.join("")}`;
+  return `export JVMFLAGS="${QUICK_JVM.join(" ")}"\n${lines.join("")}`;
 }
 
 /** The user account on all hosts. */

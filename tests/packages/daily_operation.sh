@@ -152,7 +152,7 @@ test_user() {
   power_off 1
   boot 1
   wait_for 180 serves "${ADDRESS}:8083/leader?"
-  on 1 "masterd status --wait && masterd reload && pgrep --uid masterd --exact sleep"
+  on 1 "masterd status --wait=120 && masterd reload && pgrep --uid masterd --exact sleep"
   is_healthy
   run "systemctl --user kill --kill-who main --signal KILL 'masterd-*manager-*'"
   is_healthy

@@ -20,7 +20,7 @@ needed_tools() {
     /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus redis-server=redis-server \
     /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
     /usr/sbin/nginx=nginx /usr/share/doc/postgresql=postgresql \
-    chromium=chromium || status=1
+    chromium-headless-shell=chromium-headless-shell || status=1
   "${tools}/zookeeper.sh" ensure || status=1
   return "${status}"
 }
@@ -42,9 +42,20 @@ deno_tests() { # NAME ARGUMENT...
   stage "$1" "${deno}" test --no-check --allow-all --parallel "${@:2}"
 }
 
+# Deno loads all modules again for each test file, which takes longer than most unit tests. So they run in groups.
+unit_stage() {
+  local groups file count=0
+  groups="$(mktemp -d)"
+  while read -r file; do
+    echo "import \"${PWD}/${file}\";" >>"${groups}/$((count++ % 12)).js"
+  done < <(find tests/unit -name '*_test.ts' | sort)
+  deno_tests "unit tests" --config deno.json "${groups}"/*.js
+  rm -r "${groups}"
+}
+
 types_and_unit_tests() {
   stage "types" "${deno}" check --quiet --frozen
-  deno_tests "unit tests" tests/unit
+  unit_stage
 }
 
 source_stages() {
@@ -82,7 +93,7 @@ use_quick_starts() {
 
 # The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
-  local files directories=(tests/integration tests/differential tests/unit)
+  local files directories=(tests/browser tests/integration tests/differential tests/unit)
   stage "tools" "${tools}/test/suite.sh" --needed-tools
   use_quick_starts
   ! tests/cluster/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
