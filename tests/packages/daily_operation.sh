@@ -180,9 +180,10 @@ EOF
   run "find bin conf -type f | xargs sha256sum >/root/sums"
   masterd install-units
   run bin/flink run --detached counting-job.jar /srv/records
+  wait_for 120 run "ls /srv/checkpoints/*/chk-[2-9]*/_metadata" &>/dev/null
   power_off 1
   boot 1
-  wait_for 240 has_running_job
+  wait_for 240 has_running_job 2>/dev/null
   masterd rolling-restart
   has_running_job
   masterd stop-cluster
