@@ -1,5 +1,5 @@
-import { isIPv4 } from "node:net";
 import { readKernelFile } from "../os/libc.ts";
+import { isIPv4 } from "./ip_address.ts";
 
 /** A listening TCP socket of this host. */
 export interface Listener {

@@ -24,6 +24,8 @@ StrictModes no
 PasswordAuthentication no
 KbdInteractiveAuthentication no
 MaxStartups 100
+# The default takes much more CPU time.
+KexAlgorithms curve25519-sha256
 `;
 
 /** Writes the /home and /etc files of each host: names, SSH keys and known hosts. */

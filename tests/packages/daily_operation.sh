@@ -32,10 +32,11 @@ set_up() { # INIT_ARGUMENTS [OPTION]
 set_up_second() { # INIT_ARGUMENTS
   local n
   for n in 1 2 3; do
-    on "${n}" "echo 'daemon off; pid /run/second.pid; events {} http { server { listen 81; return 200; } }' >/etc/second.conf"
+    sed 's/8080/81/; s| run/| /tmp/|' examples/nginx/nginx.conf | on "${n}" 'cat >/etc/second.conf'
   done
   set_up "host{1,2,3}:8082 --zookeeper host1:2181,host2:2181,host3:2181 -z /second --no-workers $1 \
-    --command '/usr/sbin/nginx -c /etc/second.conf' --ready 81 --virtual-ip ${SECOND_ADDRESS}/24"
+    --command \"/usr/sbin/nginx -c /etc/second.conf -e stderr -g 'daemon off;'\" \
+    --ready 81 --virtual-ip ${SECOND_ADDRESS}/24"
 }
 
 survive_power_failure() { # ADDRESS...
@@ -96,7 +97,7 @@ maintain() {
   echo "ok: each host was rebooted, and the preferred one leads"
 }
 
-nginx_pids() { for n in 1 2 3; do on "${n}" "pgrep -f '^nginx: master.*daemon off' || true"; done; }
+nginx_pids() { for n in 1 2 3; do on "${n}" "pgrep -f '^nginx: master.*nginx -g' || true"; done; }
 shows_health() { [[ "$(curl --noproxy '*' -s -m 10 "http://10.77.0.$1:8081/api/v1/cluster")" == *'All is well'*'3 standbys'* ]]; }
 
 add_master() {
@@ -119,8 +120,10 @@ test_tarball() {
   boot 1 2 3 4
   unpack
   set_up "host1 host2 host3 --no-workers ${NGINX}"
-  directory=/opt/second unpack
-  directory=/opt/second set_up_second ""
+  # An ordinary user, whose units provide the capabilities.
+  for n in 1 2 3; do on "${n}" "echo 'ann ALL=(root) NOPASSWD: ALL' >/etc/sudoers.d/ann"; done
+  login=ann@1 directory=second unpack
+  login=ann@1 directory=second set_up_second ""
   survive_power_failure "${ADDRESS}" "${SECOND_ADDRESS}:81"
   maintain
   add_master

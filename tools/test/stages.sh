@@ -109,5 +109,6 @@ summary() {
 }
 
 stop_stage() {
-  [[ -z "${stage_process}" ]] || kill -INT "${stage_process}" 2>/dev/null || true
+  # The group, too: just after its start, `timeout` exits without forwarding a signal.
+  [[ -z "${stage_process}" ]] || kill -INT -- "${stage_process}" "-${stage_process}" 2>/dev/null || true
 }

@@ -33,8 +33,10 @@ shell_scripts() {
 # Prepares a bundle of masterd and a class archive of Apache ZooKeeper. Both halve the start time of the hundreds of
 # daemons and servers that the tests start.
 quick_starts() {
+  rm -rf "${quick}"
   "${deno}" bundle --quiet --platform deno --code-splitting --outdir "${quick}" main.ts
-  rm -f "${quick}/zookeeper.jsa"
+  # At each start, Deno would read all parts whose names it finds in import().
+  sed -i -E 's/\bimport\(("\.\/[^"]+")\)/import(String(\1))/g' "${quick}"/*.js
   "${deno}" run --no-check --allow-all tests/support/class_archive.ts "${quick}/zookeeper.jsa"
 }
 
@@ -47,7 +49,8 @@ unit_stage() {
   local groups file count=0
   groups="$(mktemp -d)"
   while read -r file; do
-    echo "import \"${PWD}/${file}\";" >>"${groups}/$((count++ % 12)).js"
+    count=$((count + 1))
+    echo "import \"${PWD}/${file}\";" >>"${groups}/$((count % 12)).js"
   done < <(find tests/unit -name '*_test.ts' | sort)
   deno_tests "unit tests" --config deno.json "${groups}"/*.js
   rm -r "${groups}"

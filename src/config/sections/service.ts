@@ -3,7 +3,7 @@ import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parsePositiveDuration } from "../values/duration.ts";
 import { formatHostPort, type HostPort, parsePort, readHostPort } from "../values/host_port.ts";
-import { isIPv4, isIPv6 } from "../values/ip_address.ts";
+import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { isWildcard } from "../values/locality.ts";
 import { parseVirtualIps } from "../values/virtual_ip.ts";
 

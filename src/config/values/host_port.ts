@@ -1,6 +1,6 @@
 import { invalidText, invalidValue } from "../config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
-import { isIPv4, isIPv6 } from "./ip_address.ts";
+import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { findAddresses } from "./loose_address.ts";
 
 export { isIPv6 };

@@ -1,4 +1,4 @@
-import { isIPv6 } from "./ip_address.ts";
+import { isIPv6 } from "../../net/ip_address.ts";
 
 /** Whether a host in conf/masters or conf/workers is this machine. */
 export function isLocalHost(

@@ -1,4 +1,4 @@
-import { isIPv6 } from "./ip_address.ts";
+import { isIPv6 } from "../../net/ip_address.ts";
 
 /** An address that may be incomplete or invalid. */
 export interface LooseAddress {

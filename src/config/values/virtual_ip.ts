@@ -1,5 +1,5 @@
 import { invalidText, invalidValue } from "../config_error.ts";
-import { isIPv4, isIPv6 } from "./ip_address.ts";
+import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { normalHost } from "./locality.ts";
 
 /** An address that only the leader's host has. */

@@ -1,7 +1,7 @@
 import type { Problem } from "../../config/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
-import { isIPv4, isIPv6 } from "../../config/values/ip_address.ts";
+import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../config/values/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
 import type { LocalHostTest } from "./hosts.ts";

@@ -1,5 +1,5 @@
 import type { Finding } from "../../diagnosis/rules/finding.ts";
-import { isIPv4, isIPv6 } from "../../config/values/ip_address.ts";
+import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { isLoopback } from "../../config/values/locality.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted } from "../ssh.ts";

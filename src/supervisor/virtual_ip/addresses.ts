@@ -3,7 +3,7 @@
  * @module
  */
 import { withLimit } from "../../base/async/abortable.ts";
-import { isIPv6 } from "../../config/values/ip_address.ts";
+import { isIPv6 } from "../../net/ip_address.ts";
 import type { VirtualIp } from "../../config/values/virtual_ip.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import {

@@ -3,7 +3,7 @@
  * or an unsolicited neighbor advertisement (RFC 4861, 7.2.6).
  * @module
  */
-import { isIPv6 } from "../../config/values/ip_address.ts";
+import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { libc, readKernelFile } from "../../os/libc.ts";
 import { runScript } from "./addresses.ts";

@@ -5,7 +5,7 @@
  * subnet whenever the host's own is set again. The kernel uses that one as the source, and removes all others with it.
  * @module
  */
-import { isIPv4 } from "../../config/values/ip_address.ts";
+import { isIPv4 } from "../../net/ip_address.ts";
 import { normalHost } from "../../config/values/locality.ts";
 import { formatVirtualIp, isDeviceName, type VirtualIp } from "../../config/values/virtual_ip.ts";
 import { isInIpRange } from "../../net/ip_ranges.ts";

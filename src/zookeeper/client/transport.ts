@@ -1,4 +1,4 @@
-import { isIP } from "node:net";
+import { isIPv4 } from "../../net/ip_address.ts";
 import type { Server } from "./connect_string.ts";
 import { RefusedError } from "./errors.ts";
 import { concatenate, writeAll } from "../../base/bytes.ts";
@@ -52,7 +52,8 @@ export function openTcpSocket(
  * only the first, and fail if a server that is reachable by IPv4 has a broken IPv6 route.
  */
 export function resolveHost(hostname: string): Promise<readonly string[]> {
-  return isIP(hostname) === 0 ? resolve(hostname) : Promise.resolve([hostname]);
+  const isAddress = isIPv4(hostname) || hostname.includes(":");
+  return isAddress ? Promise.resolve([hostname]) : resolve(hostname);
 }
 
 /**

@@ -33,7 +33,8 @@ export async function deployCluster(context: CommandContext): Promise<number> {
     });
     if (hasSwitched) {
       output.print(
-        "Running daemons keep their version until you restart them with bin/rolling-restart.sh.",
+        "Running daemons keep their version until you restart them with bin/rolling-restart.sh. " +
+          "For changes of the configuration, try masterd reload.",
       );
     }
     return exitCode;

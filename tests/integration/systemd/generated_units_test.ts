@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { readTimeouts } from "../../../src/hosts/daemons/settings.ts";
+import { unitNeeds } from "../../../src/hosts/units/needs.ts";
+import { type UnitSetup, unitText } from "../../../src/hosts/units/unit_file.ts";
+import { run } from "../../shell/installation.ts";
+import { sourceIn, withConfDir } from "../../unit/config/conf_dir.ts";
+
+const FILES = {
+  "flink-conf.yaml": `high-availability: zookeeper
+high-availability.zookeeper.quorum: localhost:2181
+high-availability.zookeeper.client.session-timeout: 10 s
+high-availability.storageDir: /srv/shared state
+masterd.jobmanager.command: sleep 1
+masterd.jobmanager.ready: "80"
+masterd.jobmanager.virtual-ip: 203.0.113.9/24
+`,
+  "masters": "localhost:8081\n203.0.113.2:8081\n",
+  "workers": "localhost\n",
+  "zoo.cfg": "clientPort=2181\nserver.0=localhost:2888:3888\n",
+};
+
+Deno.test("each local daemon gets a valid unit with what the configuration needs", () =>
+  withConfDir(FILES, async (confDir) => {
+    const homeDir = '/srv/a "100%" $HOME';
+    const setup: UnitSetup = {
+      homeDir,
+      confDir,
+      pidDir: "/run/masterd",
+      logDir: `${homeDir}/log`,
+      logMax: 1,
+      program: `${homeDir}/masterd`,
+      package: { kind: "system", directory: "/usr/lib/masterd" },
+      ident: "masterd",
+      user: "masterd",
+      hostname: "one",
+      host: "one",
+      environment: {},
+      timeouts: readTimeouts({}),
+      output: { print() {}, printError() {} },
+      scope: "system",
+      options: [],
+      environmentFile: "/etc/masterd.env",
+      servers: ["server.service"],
+    };
+    const needs = await unitNeeds(await loadConfiguration(sourceIn(confDir)), setup);
+    assert.deepEqual(needs.map(({ kind }) => kind), [
+      "zookeeper",
+      "standalonesession",
+      "taskexecutor",
+    ]);
+    const texts = needs.map((one) => unitText(one, setup));
+    const [, master = "", worker = ""] = texts;
+    assert.match(master, /^AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE$/m);
+    assert.match(worker, /^AmbientCapabilities=$/m);
+    assert.match(master, /^ReadWritePaths=.* "-\/srv\/shared state"$/m);
+    assert.match(master, /^After=.*remote-fs\.target\nAfter=.*server\.service$/m);
+    assert.ok(
+      master.includes('ExecStart=/usr/bin/env "/srv/a \\"100%%\\" $$HOME/masterd" jobmanager'),
+    );
+    assert.throws(
+      () => unitText(needs[1]!, { ...setup, homeDir: "/a\nUser=root" }),
+      /control character/,
+    );
+    for (const text of texts) {
+      const path = `${confDir}/test.service`;
+      await Deno.writeTextFile(path, text);
+      const { code, errors } = await run("systemd-analyze", [
+        "verify",
+        "--recursive-errors=no",
+        path,
+      ]);
+      assert.deepEqual([code, errors], [0, ""]);
+    }
+  }));
