@@ -103,8 +103,9 @@ export function leaseBudget(terms: LeaseTerms): LeaseBudget {
   const beatIntervalMs = halfTickMs + slack(halfTickMs);
   // The anchor is two intervals old when the next heartbeat is about to be acknowledged.
   const heldMs = sessionTimeoutMs - marginMs - 2 * beatIntervalMs;
-  const standbyHeldMs = sessionTimeoutMs / 4;
-  const standbyMs = (sessionTimeoutMs - marginMs - standbyHeldMs) / 2;
+  // Until its next heartbeat, a new leader can lack one interval of a standby. That must not use up the time
+  // before the stop grace period, which is a quarter of the session by default.
+  const standbyMs = (heldMs - sessionTimeoutMs / 4) / 2;
   return {
     marginMs,
     beatIntervalMs,

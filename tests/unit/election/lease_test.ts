@@ -125,7 +125,7 @@ const BUDGETS = [
     budget: {
       marginMs: 500,
       beatIntervalMs: 1200,
-      standbyIntervalMs: 3500,
+      standbyIntervalMs: 2300,
       answerLimitMs: 10_000 / 3,
       heldMs: 7100,
     },
@@ -135,7 +135,7 @@ const BUDGETS = [
     budget: {
       marginMs: 200,
       beatIntervalMs: 1200,
-      standbyIntervalMs: 1400,
+      standbyIntervalMs: 1200,
       answerLimitMs: 700,
       heldMs: 1400,
     },
@@ -146,7 +146,7 @@ const BUDGETS = [
     budget: {
       marginMs: 100,
       beatIntervalMs: 600,
-      standbyIntervalMs: 700,
+      standbyIntervalMs: 600,
       answerLimitMs: 350,
       heldMs: 700,
     },
@@ -168,5 +168,26 @@ Deno.test("leaseBudget() leaves a leader more than a quarter of its session time
       assert.ok(budget.answerLimitMs < budget.heldMs);
       assert.ok(budget.marginMs >= 100 && budget.marginMs >= sessionTimeoutMs / 20);
     }
+  }
+});
+
+Deno.test("a new leader's first heartbeat is due well before its command would be stopped", () => {
+  for (
+    const [sessionTimeoutMs, tickTimeMs] of [[2000, 500], [4000, 250], [10_000, 2000]] as const
+  ) {
+    const { standbyIntervalMs, beatIntervalMs, heldMs } = leaseBudget({
+      sessionTimeoutMs,
+      tickTimeMs,
+    });
+    // Too soon after the last heartbeat to prove it.
+    const electedAt = 3 * standbyIntervalMs + tickTimeMs / 2;
+    let lease = reconnected(newLease(tickTimeMs), { sentAt: 0, sessionTimeoutMs });
+    for (const sentAt of [...[1, 2, 3].map((beat) => beat * standbyIntervalMs), electedAt]) {
+      const write = { sentAt, acknowledgedAt: sentAt };
+      lease = acknowledged(acknowledged(lease, write), write);
+    }
+    const graceMs = sessionTimeoutMs / 4;
+    const spareMs = lease.deadline - graceMs - (electedAt + beatIntervalMs);
+    assert.ok(spareMs >= (heldMs - graceMs) / 2, `${spareMs} ms of ${sessionTimeoutMs}`);
   }
 });
