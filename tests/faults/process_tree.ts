@@ -14,6 +14,13 @@ export function isGone(pid: number): boolean {
   return namesIn(`/proc/${pid}`).length === 0;
 }
 
+/** The processor time that a process and its living descendants have used. */
+export function processorMs(pid: number): number {
+  return [pid, ...descendants(pid)]
+    .flatMap((one) => textOf(`/proc/${one}/stat`).split(") ").at(-1)!.split(" ").slice(11, 13))
+    .reduce((sum, ticks) => sum + 10 * Number(ticks), 0);
+}
+
 // Linux lists children per thread.
 function childrenOf(pid: number): number[] {
   const threads = namesIn(`/proc/${pid}/task`);

@@ -1,13 +1,18 @@
+import { delay } from "../../src/base/async/delay.ts";
 import { Semaphore } from "../../src/base/async/semaphore.ts";
 import { describeError } from "../../src/base/log/logger.ts";
+import { testTimeout } from "../support/test_timeout.ts";
+import { until } from "../support/until.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import type { Outcome } from "./outcome.ts";
+import { processorMs } from "./process_tree.ts";
 
 /** Injects a fault into a stable cluster, and returns after the fault has ended. */
 export type Run = (cluster: Cluster, index: number) => Promise<Outcome>;
 
 /** Simultaneous starts would starve the clusters that already run. */
 const starts = new Semaphore(1);
+const CALM_MS = 200;
 
 /**
  * Repeats a run in one cluster. After a failed run, the log files of the cluster are kept. After an
@@ -57,4 +62,15 @@ function printFailure(title: string, index: number, cluster: Cluster, { failures
       `records and logs stay in ${cluster.directory}`,
   );
   for (const failure of failures) console.log(`  ${failure}`);
+}
+
+/** Waits until the masters are nearly idle. A failover would otherwise compete with starts that the last run has caused. */
+export async function untilCalm({ masters }: Cluster): Promise<void> {
+  const total = () => masters.reduce((sum, { process }) => sum + processorMs(process.pid), 0);
+  const load = async () => {
+    const before = total();
+    await delay(CALM_MS, { signal: testTimeout() });
+    return Math.abs(total() - before) / CALM_MS;
+  };
+  await until(load, (cores) => cores <= 0.2);
 }

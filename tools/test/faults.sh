@@ -23,7 +23,8 @@ main() {
   stage "simulation" "${faults}" simulation --hours "${hours}"
   # A starved machine would itself be a fault, so groups that expect no failover have a stage of their own.
   stage "crashes, switchovers and short outages" "${faults}" crash switchover rolling brief "${rounds[@]}"
-  stage "partitions, freezes and state" "${faults}" random partition frozen state "${rounds[@]}"
+  stage "partitions and freezes" "${faults}" partition random frozen "${rounds[@]}"
+  stage "state" "${faults}" state "${rounds[@]}"
   stage "loss of hosts" "${faults}" hosts --parallel 6
   summary
 }

@@ -2,7 +2,7 @@ import type { Cluster } from "../cluster.ts";
 import { crash, crashWithGuards, type Fault } from "../faults.ts";
 import type { Master } from "../master.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
-import { runSeries } from "../series.ts";
+import { runSeries, untilCalm } from "../series.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
 const RUNS = 7;
@@ -34,7 +34,7 @@ export const crashScenario: Scenario = (context, setting) =>
       const outcomes = await runSeries(title, {
         cluster: clusterOptions(context, setting, { recorder }),
         runs,
-        run: (cluster) => crashOnce(cluster, variant),
+        run: (cluster) => untilCalm(cluster).then(() => crashOnce(cluster, variant)),
       });
       report.add(title, setting, outcomes);
       report.expectQuick(title, outcomes, {

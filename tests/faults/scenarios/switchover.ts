@@ -1,6 +1,6 @@
 import type { Cluster } from "../cluster.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
-import { runSeries } from "../series.ts";
+import { runSeries, untilCalm } from "../series.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
 const ROUNDS = 10;
@@ -14,7 +14,11 @@ export const switchoverScenario: Scenario = (context, setting) => [{
   run: async () => {
     const { report, runs = ROUNDS } = context;
     const cluster = clusterOptions(context, setting, { masters: 3 });
-    const outcomes = await runSeries("switchover", { cluster, runs, run: switchoverOnce });
+    const outcomes = await runSeries("switchover", {
+      cluster,
+      runs,
+      run: (cluster, index) => untilCalm(cluster).then(() => switchoverOnce(cluster, index)),
+    });
     report.add("switchover", setting, outcomes);
     report.expectQuick("gap of a switchover", outcomes, { of: "idleMs", ratio: GAP_RATIO });
   },
