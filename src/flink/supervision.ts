@@ -30,6 +30,7 @@ import { publishReport, type SupervisorReport } from "./supervisor_report.ts";
 export interface SupervisionOptions {
   flink: FlinkInstallation;
   sessionFile: string;
+  startsAtBoot?: boolean;
   logger: Logger;
   /** Called when the supervisor runs. Flink is still starting then. */
   onStarted: () => Promise<void>;
@@ -99,6 +100,7 @@ class FlinkProcess implements AsyncDisposable {
       lastExit: null,
       sessions: [],
       resourceId: null,
+      startsAtBoot: options.startsAtBoot,
     });
     const currentArgv = () => this.#argv();
     this.#supervisor = new Supervisor({

@@ -26,6 +26,8 @@ export interface SupervisorReport {
   sessions: readonly string[];
   /** The ID with which the current run of a TaskManager registers. */
   resourceId: string | null;
+  /** Whether its unit was enabled when it started; absent under an unknown service manager. */
+  startsAtBoot?: boolean;
 }
 
 const WRITE_TIMEOUT_MS = 10_000;
@@ -95,7 +97,9 @@ function parentOf(namespace: string): string {
 }
 
 function decode(data: Uint8Array): SupervisorReport | undefined {
-  const { kind, name, pid, restarts, lastExit, sessions, resourceId } = parseObject(data);
+  const { kind, name, pid, restarts, lastExit, sessions, resourceId, startsAtBoot } = parseObject(
+    data,
+  );
   if (kind !== "jobmanager" && kind !== "taskmanager" || !Array.isArray(sessions)) return undefined;
   return {
     kind,
@@ -105,5 +109,6 @@ function decode(data: Uint8Array): SupervisorReport | undefined {
     lastExit: textOr(null, lastExit),
     sessions: sessions.map((session) => textOr("", session)),
     resourceId: textOr(null, resourceId),
+    ...typeof startsAtBoot === "boolean" && { startsAtBoot },
   };
 }

@@ -6,6 +6,7 @@ import { requireJava } from "../../flink/installation.ts";
 import { controlLocally, FLINK_VERBS } from "../../flink/local_control.ts";
 import { superviseFlink } from "../../flink/supervision.ts";
 import { localHost } from "../../hosts/host.ts";
+import { startsAtBoot } from "../../os/systemd/boot.ts";
 import type { CommandContext } from "../command_context.ts";
 import { runDaemonProcess } from "../daemon.ts";
 import { UsageError } from "../errors.ts";
@@ -48,10 +49,11 @@ async function supervise(kind: FlinkKind, context: CommandContext): Promise<numb
     kind,
     start,
     context,
-    ({ logger, ready }) => (signal) =>
+    ({ logger, ready }) => async (signal) =>
       superviseFlink(daemon, {
         flink,
         sessionFile,
+        startsAtBoot: await startsAtBoot(context.environment),
         logger,
         onStarted: () => ready(daemonName(daemon)),
       }, signal),

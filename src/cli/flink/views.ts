@@ -10,7 +10,7 @@ import type { SupervisorReport } from "../../flink/supervisor_report.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
-import { findingLines } from "../commands/doctor/report.ts";
+import { bootNote, findingLines } from "../commands/doctor/report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
 import { interruptible } from "../interruption.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
@@ -67,10 +67,12 @@ export function doctor(context: CommandContext): Promise<number> {
       ...diagnoseFlink(snapshot).findings,
       ...name ? [prospect(name, snapshot)] : [],
     ];
+    const withoutUnit = [...snapshot.jobManagers, ...snapshot.taskManagers]
+      .filter(({ supervisor }) => supervisor?.startsAtBoot === false);
     context.print(
       context.options.flag("json")
         ? toJson(snapshot, findings)
-        : findingLines(findings, styleFor(context)).join("\n"),
+        : [...findingLines(findings, styleFor(context)), ...bootNote(withoutUnit)].join("\n"),
     );
     for (const warning of warnings) {
       context.printError(`masterd: warning: ${formatProblem(warning)}`);

@@ -17,8 +17,11 @@ export function enabledDirectory(scope: Scope, environment: Environment): string
   return join(unitDirectory(scope, environment), `${BOOT_TARGETS[scope]}.wants`);
 }
 
-/** Whether the unit in which this process runs starts at the next boot. */
-export async function startsAtBoot(unit: string, environment: Environment): Promise<boolean> {
+/** Whether this daemon starts at the next boot; undefined if neither a unit nor the scripts have started it. */
+export async function startsAtBoot(environment: Environment): Promise<boolean | undefined> {
+  const { MASTERD_UNIT: unit, MASTERD_READY_FILE: isFromScript } = environment;
+  if (isFromScript) return false;
+  if (!unit) return undefined;
   const exists = (...parts: string[]) => Deno.lstat(join(...parts)).then(() => true, () => false);
   return await exists(enabledDirectory("system", environment), unit) ||
     await exists(enabledDirectory("user", environment), unit) &&

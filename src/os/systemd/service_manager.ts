@@ -37,8 +37,6 @@ export class ServiceManager implements AsyncDisposable {
   #hasFailed = false;
 
   constructor(environment: Environment, logger: Logger) {
-    // Only the scripts set this variable.
-    if (environment.MASTERD_READY_FILE) this.startsAtBoot = false;
     this.#environment = environment;
     this.#address = environment.NOTIFY_SOCKET || undefined;
     this.#watchdogIntervalMs = watchdogInterval(environment, logger);
@@ -67,11 +65,10 @@ export class ServiceManager implements AsyncDisposable {
 
   /** Keeps the status line up to date until the signal aborts. */
   async reportStatus(describe: () => string, signal: AbortSignal): Promise<void> {
-    if (this.#address === undefined) return await aborted(signal);
     while (true) {
-      this.status(describe());
-      const { MASTERD_UNIT: unit } = this.#environment;
-      if (unit) this.startsAtBoot = await abortable(startsAtBoot(unit, this.#environment), signal);
+      if (this.#address !== undefined) this.status(describe());
+      this.startsAtBoot = await abortable(startsAtBoot(this.#environment), signal);
+      if (this.#address === undefined) return await aborted(signal);
       await delay(STATUS_INTERVAL_MS, { signal });
     }
   }

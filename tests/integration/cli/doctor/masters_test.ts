@@ -44,6 +44,7 @@ Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that 
   assert.deepEqual(text.text.split("\n"), [
     `ok: ${well.verdict.sentence}`,
     `  what to do: ${well.verdict.advice}`,
+    `note: ${first} and ${second} would not start after a reboot; run masterd install-units`,
   ]);
   assert.equal((await doctor(cluster, first)).prospect?.name, "leads");
 
