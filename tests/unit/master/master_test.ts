@@ -5,11 +5,11 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import { listenAgain } from "../../support/ports.ts";
 import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
 import { libc } from "../../../src/os/libc.ts";
+import { sanitized } from "../../support/sanitized.ts";
 
 // A master loads the library for the life of its process, which would count as a leak of the first test.
 libc();
 
-const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 const signal = new AbortController().signal;
 
 /** A master on random ports; it is stopped when it is disposed. */
@@ -58,7 +58,7 @@ function register(rpc: string, leaderSessionId: string) {
   return call(rpc, { method: "POST", body, signal });
 }
 
-Deno.test("runMaster() is a standby until it is elected", SANITIZE, async () => {
+sanitized.test("runMaster() is a standby until it is elected", async () => {
   await using master = await startMaster();
   assert.equal((await master.ask("/leader")).status, 503);
   assert.equal((await master.ask("/standby")).status, 200);
@@ -67,7 +67,7 @@ Deno.test("runMaster() is a standby until it is elected", SANITIZE, async () => 
   assert.equal((await master.ask("/standby")).status, 503);
 });
 
-Deno.test("runMaster() publishes the ports that it listens on", SANITIZE, async () => {
+sanitized.test("runMaster() publishes the ports that it listens on", async () => {
   await using master = await startMaster();
   const { leadership } = await master.lead();
   const published = await leadership.published.promise;
@@ -80,69 +80,57 @@ Deno.test("runMaster() publishes the ports that it listens on", SANITIZE, async 
   });
 });
 
-Deno.test(
-  "runMaster() reports its role and the leader in its status",
-  SANITIZE,
-  async () => {
-    await using master = await startMaster();
-    master.services.leader.set({ leaderSessionId: "s-9", address: "http://other.example:8081" });
-    assert.deepEqual((await master.status()).leader, {
-      address: "http://other.example:8081",
-      leaderSessionId: "s-9",
-      epoch: null,
-      own: false,
-      leaseLeftMs: null,
-    });
-    const { leadership } = await master.lead();
-    assert.deepEqual((await master.status()).leader, {
-      address: master.url,
-      leaderSessionId: leadership.leaderSessionId,
-      epoch: "1",
-      own: true,
-      leaseLeftMs: null,
-    });
-  },
-);
+sanitized.test("runMaster() reports its role and the leader in its status", async () => {
+  await using master = await startMaster();
+  master.services.leader.set({ leaderSessionId: "s-9", address: "http://other.example:8081" });
+  assert.deepEqual((await master.status()).leader, {
+    address: "http://other.example:8081",
+    leaderSessionId: "s-9",
+    epoch: null,
+    own: false,
+    leaseLeftMs: null,
+  });
+  const { leadership } = await master.lead();
+  assert.deepEqual((await master.status()).leader, {
+    address: master.url,
+    leaderSessionId: leadership.leaderSessionId,
+    epoch: "1",
+    own: true,
+    leaseLeftMs: null,
+  });
+});
 
-Deno.test(
-  "runMaster() accepts and lists workers only while it leads",
-  SANITIZE,
-  async () => {
-    await using master = await startMaster();
-    const { leadership, rpc } = await master.lead();
-    const { leaderSessionId } = leadership;
-    assert.equal((await register(rpc, "stale")).status, 409);
-    assert.deepEqual(await register(rpc, leaderSessionId), {
-      status: 200,
-      body: { heartbeatIntervalMs: 10 },
-    });
-    assert.equal((await master.status()).workers.length, 1);
-    leadership.lose("the session expired");
-    assert.equal((await register(rpc, leaderSessionId)).status, 409);
-    assert.equal((await master.status()).workers.length, 0);
-    assert.equal((await master.ask("/leader")).status, 503);
-  },
-);
+sanitized.test("runMaster() accepts and lists workers only while it leads", async () => {
+  await using master = await startMaster();
+  const { leadership, rpc } = await master.lead();
+  const { leaderSessionId } = leadership;
+  assert.equal((await register(rpc, "stale")).status, 409);
+  assert.deepEqual(await register(rpc, leaderSessionId), {
+    status: 200,
+    body: { heartbeatIntervalMs: 10 },
+  });
+  assert.equal((await master.status()).workers.length, 1);
+  leadership.lose("the session expired");
+  assert.equal((await register(rpc, leaderSessionId)).status, 409);
+  assert.equal((await master.status()).workers.length, 0);
+  assert.equal((await master.ask("/leader")).status, 503);
+});
 
-Deno.test(
-  "runMaster() answers 503 and releases leadership, services and ports when stopped",
-  SANITIZE,
-  async () => {
-    const master = await startMaster();
-    const { leadership } = await master.lead();
-    const whileReleasing = Promise.withResolvers<number>();
-    master.services.onRelease = async () => {
-      whileReleasing.resolve((await master.ask("/api/v1/status")).status);
-    };
-    await master[Symbol.asyncDispose]();
-    assert.equal(await whileReleasing.promise, 503);
-    assert.ok(leadership.isReleased);
-    assert.ok(master.services.isDisposed);
-    (await listenAgain(Number(new URL(master.url).port))).close();
-  },
-);
+sanitized.test("runMaster() answers 503 and releases leadership, services and ports when stopped", async () => {
+  const master = await startMaster();
+  const { leadership } = await master.lead();
+  const whileReleasing = Promise.withResolvers<number>();
+  master.services.onRelease = async () => {
+    whileReleasing.resolve((await master.ask("/api/v1/status")).status);
+  };
+  await master[Symbol.asyncDispose]();
+  assert.equal(await whileReleasing.promise, 503);
+  assert.ok(leadership.isReleased);
+  assert.ok(master.services.isDisposed);
+  (await listenAgain(Number(new URL(master.url).port))).close();
+});
 
-Deno.test("runMaster() uses the first address with a free port", SANITIZE, async () => {
+sanitized.test("runMaster() uses the first address with a free port", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const addresses = [{ host: "a.example", webuiPort: taken.addr.port }, {
     host: "b.example",
@@ -152,7 +140,7 @@ Deno.test("runMaster() uses the first address with a free port", SANITIZE, async
   assert.match(master.url, /^http:\/\/b\.example:[1-9]/);
 });
 
-Deno.test("runMaster() reports the address whose port is in use", SANITIZE, async () => {
+sanitized.test("runMaster() reports the address whose port is in use", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = taken.addr;
   await assert.rejects(startMaster({}, [{ host: "::1", webuiPort: port }]), {
@@ -165,7 +153,7 @@ Deno.test("runMaster() reports the address whose port is in use", SANITIZE, asyn
   );
 });
 
-Deno.test("runMaster() reports the range when all its ports are in use", SANITIZE, async () => {
+sanitized.test("runMaster() reports the range when all its ports are in use", async () => {
   using first = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   using second = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const ports = `${first.addr.port},${second.addr.port}`;
@@ -176,7 +164,7 @@ Deno.test("runMaster() reports the range when all its ports are in use", SANITIZ
   });
 });
 
-Deno.test("runMaster() prefers rest.bind-port to the masters file", SANITIZE, async () => {
+sanitized.test("runMaster() prefers rest.bind-port to the masters file", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const bindPort = { text: "x", ports: () => [taken.addr.port, 0] };
   await using master = await startMaster({ rest: { bindPort } }, [
@@ -189,36 +177,28 @@ Deno.test("runMaster() prefers rest.bind-port to the masters file", SANITIZE, as
   });
 });
 
-Deno.test(
-  "runMaster() uses jobmanager.rpc.port without high availability",
-  SANITIZE,
-  async () => {
-    using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-    const { port } = taken.addr;
-    await assert.rejects(startMaster({ mode: { kind: "none" }, rpcPort: port }), {
-      message: `Cannot start the RPC server on any port of jobmanager.rpc.port ${port}`,
-    });
-  },
-);
+sanitized.test("runMaster() uses jobmanager.rpc.port without high availability", async () => {
+  using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const { port } = taken.addr;
+  await assert.rejects(startMaster({ mode: { kind: "none" }, rpcPort: port }), {
+    message: `Cannot start the RPC server on any port of jobmanager.rpc.port ${port}`,
+  });
+});
 
-Deno.test(
-  "runMaster() frees its ports when the services cannot be opened",
-  SANITIZE,
-  async () => {
-    const log = recordedLog();
-    await assert.rejects(
-      runMaster({
-        configuration: testConfiguration(),
-        addresses: [{ host: "localhost", webuiPort: 0 }],
-        logger: log.logger,
-        loadServices: () => Promise.resolve(() => Promise.reject(new Error("no such table"))),
-      }, signal),
-      { message: "no such table" },
-    );
-    const webuiPort = /webuiPort=(\d+)/.exec(await log.line(/master bound/))![1];
-    (await listenAgain(Number(webuiPort))).close();
-  },
-);
+sanitized.test("runMaster() frees its ports when the services cannot be opened", async () => {
+  const log = recordedLog();
+  await assert.rejects(
+    runMaster({
+      configuration: testConfiguration(),
+      addresses: [{ host: "localhost", webuiPort: 0 }],
+      logger: log.logger,
+      loadServices: () => Promise.resolve(() => Promise.reject(new Error("no such table"))),
+    }, signal),
+    { message: "no such table" },
+  );
+  const webuiPort = /webuiPort=(\d+)/.exec(await log.line(/master bound/))![1];
+  (await listenAgain(Number(webuiPort))).close();
+});
 
 Deno.test("runMaster() listens on no port if its high-availability module cannot be loaded", async () => {
   const log = recordedLog();

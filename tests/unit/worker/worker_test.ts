@@ -7,8 +7,7 @@ import { answerBy } from "../../../src/net/http/server/router.ts";
 import { HttpServer } from "../../../src/net/http/server/server.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
-
-const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
+import { sanitized } from "../../support/sanitized.ts";
 
 /** The worker API of a leader: a registry and its routes. */
 function startLeader(leaderSessionId: string) {
@@ -77,42 +76,34 @@ function startWorker(changes: Parameters<typeof testConfiguration>[0] = {}) {
   };
 }
 
-Deno.test(
-  "runWorker() registers with the leader, sends heartbeats, and unregisters",
-  SANITIZE,
-  async () => {
-    await using leader = startLeader("s-1");
-    const worker = startWorker();
-    worker.services.leader.set(leader.information);
-    await leader.answered("PUT 204", 3);
-    assert.match(await worker.log.line(/registered with leader/), /address=http.* epoch=7/);
-    assert.deepEqual(leader.registry.list().map(({ host, pid }) => ({ host, pid })), [
-      { host: "host.example", pid: Deno.pid },
-    ]);
-    await worker[Symbol.asyncDispose]();
-    await leader.answered("DELETE 204");
-    assert.deepEqual(leader.registry.list(), []);
-    assert.ok(worker.services.isDisposed);
-  },
-);
+sanitized.test("runWorker() registers with the leader, sends heartbeats, and unregisters", async () => {
+  await using leader = startLeader("s-1");
+  const worker = startWorker();
+  worker.services.leader.set(leader.information);
+  await leader.answered("PUT 204", 3);
+  assert.match(await worker.log.line(/registered with leader/), /address=http.* epoch=7/);
+  assert.deepEqual(leader.registry.list().map(({ host, pid }) => ({ host, pid })), [
+    { host: "host.example", pid: Deno.pid },
+  ]);
+  await worker[Symbol.asyncDispose]();
+  await leader.answered("DELETE 204");
+  assert.deepEqual(leader.registry.list(), []);
+  assert.ok(worker.services.isDisposed);
+});
 
-Deno.test(
-  "runWorker() registers with the next leader without contacting the old one",
-  SANITIZE,
-  async () => {
-    await using first = startLeader("s-1");
-    await using second = startLeader("s-2");
-    await using worker = startWorker();
-    worker.services.leader.set(first.information);
-    await first.answered("PUT 204");
-    worker.services.leader.set(undefined);
-    worker.services.leader.set(second.information);
-    await second.answered("PUT 204");
-    assert.equal(first.registry.list().length, 1);
-  },
-);
+sanitized.test("runWorker() registers with the next leader without contacting the old one", async () => {
+  await using first = startLeader("s-1");
+  await using second = startLeader("s-2");
+  await using worker = startWorker();
+  worker.services.leader.set(first.information);
+  await first.answered("PUT 204");
+  worker.services.leader.set(undefined);
+  worker.services.leader.set(second.information);
+  await second.answered("PUT 204");
+  assert.equal(first.registry.list().length, 1);
+});
 
-Deno.test("runWorker() stays registered while no leader is known", SANITIZE, async () => {
+sanitized.test("runWorker() stays registered while no leader is known", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker();
   worker.services.leader.set(leader.information);
@@ -122,25 +113,21 @@ Deno.test("runWorker() stays registered while no leader is known", SANITIZE, asy
   await leader.answered("POST 200", 1);
 });
 
-Deno.test(
-  "runWorker() registers again when the leader has forgotten it",
-  SANITIZE,
-  async () => {
-    await using leader = startLeader("s-1");
-    await using worker = startWorker();
-    worker.services.leader.set(leader.information);
-    await leader.answered("PUT 204");
-    leader.registry.open({
-      leaderSessionId: "s-1",
-      lost: new AbortController().signal,
-      deadline: () => Infinity,
-    });
-    await leader.answered("PUT 404");
-    await leader.answered("POST 200", 2);
-  },
-);
+sanitized.test("runWorker() registers again when the leader has forgotten it", async () => {
+  await using leader = startLeader("s-1");
+  await using worker = startWorker();
+  worker.services.leader.set(leader.information);
+  await leader.answered("PUT 204");
+  leader.registry.open({
+    leaderSessionId: "s-1",
+    lost: new AbortController().signal,
+    deadline: () => Infinity,
+  });
+  await leader.answered("PUT 404");
+  await leader.answered("POST 200", 2);
+});
 
-Deno.test("runWorker() retries after it was rejected", SANITIZE, async () => {
+sanitized.test("runWorker() retries after it was rejected", async () => {
   await using leader = startLeader("s-2");
   await using worker = startWorker();
   worker.services.leader.set({ ...leader.information, leaderSessionId: "s-1" });
@@ -150,7 +137,7 @@ Deno.test("runWorker() retries after it was rejected", SANITIZE, async () => {
   await leader.answered("PUT 204");
 });
 
-Deno.test("runWorker() retries after it could not connect", SANITIZE, async () => {
+sanitized.test("runWorker() retries after it could not connect", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker();
   const { details } = leader.information;
@@ -160,33 +147,25 @@ Deno.test("runWorker() retries after it could not connect", SANITIZE, async () =
   await leader.answered("PUT 204");
 });
 
-Deno.test(
-  "runWorker() waits for another leader if the leader is not masterd",
-  SANITIZE,
-  async () => {
-    await using leader = startLeader("s-1");
-    await using worker = startWorker();
-    worker.services.leader.set({ leaderSessionId: "s-0", address: "akka.tcp://flink@far:6123" });
-    await worker.log.line(/not masterd.*akka/);
-    worker.services.leader.set(leader.information);
-    await leader.answered("PUT 204");
-  },
-);
+sanitized.test("runWorker() waits for another leader if the leader is not masterd", async () => {
+  await using leader = startLeader("s-1");
+  await using worker = startWorker();
+  worker.services.leader.set({ leaderSessionId: "s-0", address: "akka.tcp://flink@far:6123" });
+  await worker.log.line(/not masterd.*akka/);
+  worker.services.leader.set(leader.information);
+  await leader.answered("PUT 204");
+});
 
-Deno.test(
-  "runWorker() abandons a silent leader after heartbeat.timeout",
-  SANITIZE,
-  async () => {
-    await using leader = startLeader("s-1");
-    await using worker = startWorker({ heartbeat: { intervalMs: 5, timeoutMs: 30 } });
-    worker.services.leader.set(leader.information);
-    await leader.answered("PUT 204");
-    await leader[Symbol.asyncDispose]();
-    await worker.log.line(/heartbeat failed/);
-    await worker.log.line(/leader lost: no answer to heartbeats/);
-    await worker.log.line(/registration failed/);
-  },
-);
+sanitized.test("runWorker() abandons a silent leader after heartbeat.timeout", async () => {
+  await using leader = startLeader("s-1");
+  await using worker = startWorker({ heartbeat: { intervalMs: 5, timeoutMs: 30 } });
+  worker.services.leader.set(leader.information);
+  await leader.answered("PUT 204");
+  await leader[Symbol.asyncDispose]();
+  await worker.log.line(/heartbeat failed/);
+  await worker.log.line(/leader lost: no answer to heartbeats/);
+  await worker.log.line(/registration failed/);
+});
 
 Deno.test("limitUnregistered() waits for a leader until it is aborted if there is no timeout", async () => {
   const state = new LatestValue<RegistrationState>({ kind: "unregistered" });
@@ -199,15 +178,11 @@ Deno.test("limitUnregistered() waits for a leader until it is aborted if there i
   await waiting;
 });
 
-Deno.test(
-  "runWorker() fails after taskmanager.registration.timeout without a leader",
-  SANITIZE,
-  async () => {
-    const worker = startWorker({ taskmanager: { registrationTimeoutMs: 5 } });
-    await assert.rejects(worker.running, {
-      name: "StartError",
-      message: /none accepted this worker within 5 ms \(taskmanager\.registration\.timeout\)/,
-    });
-    assert.ok(worker.services.isDisposed);
-  },
-);
+sanitized.test("runWorker() fails after taskmanager.registration.timeout without a leader", async () => {
+  const worker = startWorker({ taskmanager: { registrationTimeoutMs: 5 } });
+  await assert.rejects(worker.running, {
+    name: "StartError",
+    message: /none accepted this worker within 5 ms \(taskmanager\.registration\.timeout\)/,
+  });
+  assert.ok(worker.services.isDisposed);
+});

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { call } from "../../../../src/api/client/call.ts";
 import { HttpServer } from "../../../../src/net/http/server/server.ts";
 import { createLogger } from "../../../../src/base/log/logger.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 
-const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 const logger = createLogger("test", { write: () => {} });
 const signal = new AbortController().signal;
 
@@ -27,7 +27,7 @@ function listen(act: (connection: Deno.Conn) => Promise<void>): AsyncDisposable 
   };
 }
 
-Deno.test("call() sends JSON and returns status and JSON", SANITIZE, async () => {
+sanitized.test("call() sends JSON and returns status and JSON", async () => {
   await using server = serve(async (request) =>
     Response.json({ method: request.method, url: request.url, body: await request.json() }, {
       status: 201,
@@ -40,13 +40,13 @@ Deno.test("call() sends JSON and returns status and JSON", SANITIZE, async () =>
   }
 });
 
-Deno.test("call() returns no body if the answer is not JSON", SANITIZE, async () => {
+sanitized.test("call() returns no body if the answer is not JSON", async () => {
   await using server = serve(() => new Response("<html>", { status: 502 }));
   const url = `http://127.0.0.1:${server.port}/`;
   assert.deepEqual(await call(url, { method: "GET", signal }), { status: 502, body: undefined });
 });
 
-Deno.test("call() rejects when its signal aborts while it waits", SANITIZE, async () => {
+sanitized.test("call() rejects when its signal aborts while it waits", async () => {
   const arrived = Promise.withResolvers<void>();
   await using server = listen(async (connection) => {
     await connection.read(new Uint8Array(1024));
@@ -92,7 +92,7 @@ Deno.test("call() rejects immediately with an aborted signal", async () => {
   });
 });
 
-Deno.test("call() rejects an answer longer than the limit", SANITIZE, async () => {
+sanitized.test("call() rejects an answer longer than the limit", async () => {
   await using server = serve(() => Response.json("x".repeat(2_000_000)));
   const ask = (maxBytes: number) =>
     call(`http://127.0.0.1:${server.port}/`, { method: "GET", maxBytes, signal });
@@ -100,7 +100,7 @@ Deno.test("call() rejects an answer longer than the limit", SANITIZE, async () =
   await assert.rejects(ask(1000), /longer than 1000 bytes/);
 });
 
-Deno.test("call() rejects an endless answer", SANITIZE, async () => {
+sanitized.test("call() rejects an endless answer", async () => {
   await using server = listen(async (connection) => {
     await connection.write(new TextEncoder().encode("HTTP/1.1 200 OK\r\n\r\n"));
     const bytes = new Uint8Array(64 * 1024);
@@ -115,7 +115,7 @@ Deno.test("call() rejects an endless answer", SANITIZE, async () => {
   await assert.rejects(call(url, { method: "GET", signal }), /longer than 1048576 bytes/);
 });
 
-Deno.test("call() rejects an answer that is not HTTP", SANITIZE, async () => {
+sanitized.test("call() rejects an answer that is not HTTP", async () => {
   const answers = [
     "",
     "SSH-2.0-OpenSSH\r\n",

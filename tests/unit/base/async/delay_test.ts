@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { delay, sleep } from "../../../../src/base/async/delay.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 
 const never = new AbortController().signal;
 
@@ -15,17 +16,12 @@ Deno.test("delay() rejects with the reason of an aborted signal", async () => {
   await assert.rejects(delay(60_000, { signal: AbortSignal.abort(reason) }), reason);
 });
 
-Deno.test({
-  name: "delay() rejects as soon as the signal aborts and leaves no timer",
-  sanitizeOps: true,
-  sanitizeResources: true,
-  async fn() {
-    const controller = new AbortController();
-    const waiting = delay(60_000, { signal: controller.signal });
-    const reason = new Error("enough");
-    controller.abort(reason);
-    await assert.rejects(waiting, reason);
-  },
+sanitized.test("delay() rejects as soon as the signal aborts and leaves no timer", async () => {
+  const controller = new AbortController();
+  const waiting = delay(60_000, { signal: controller.signal });
+  const reason = new Error("enough");
+  controller.abort(reason);
+  await assert.rejects(waiting, reason);
 });
 
 Deno.test("sleep() resolves as soon as its signal aborts", async () => {

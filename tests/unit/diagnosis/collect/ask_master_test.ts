@@ -9,8 +9,8 @@ import { PlainHttpServer, type PlainReply } from "../../../support/plain_http_se
 import { freePort } from "../../../support/ports.ts";
 import { RawServer, type Visit } from "../../../support/raw_server.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 
-const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 const OPTIONS: AskOptions = {
   clusterId: "/cluster_one",
   resolve: (host) => Promise.resolve([host]),
@@ -42,7 +42,7 @@ async function askRaw(say: (visit: Visit) => Promise<void>, options: Partial<Ask
   return await ask(server.port, options);
 }
 
-Deno.test("askMaster() returns the status of a master of this cluster", SANITIZE, async () => {
+sanitized.test("askMaster() returns the status of a master of this cluster", async () => {
   for (const status of [200, 503]) {
     await using server = serve({ status, body: statusText() });
     const answer = await ask(server.port);
@@ -50,12 +50,12 @@ Deno.test("askMaster() returns the status of a master of this cluster", SANITIZE
   }
 });
 
-Deno.test("askMaster() asks an IPv6 host", SANITIZE, async () => {
+sanitized.test("askMaster() asks an IPv6 host", async () => {
   await using server = serve({ status: 200, body: statusText() }, "::1");
   assert.equal((await askMaster({ host: "::1", port: server.port }, OPTIONS)).kind, "master");
 });
 
-Deno.test("askMaster() reports another server on that port", SANITIZE, async () => {
+sanitized.test("askMaster() reports another server on that port", async () => {
   await using other = serve({ status: 200, body: statusText("/cluster_two") });
   assert.deepEqual(await ask(other.port), {
     kind: "foreign",
@@ -68,23 +68,19 @@ Deno.test("askMaster() reports another server on that port", SANITIZE, async () 
   }
 });
 
-Deno.test(
-  "askMaster() recognizes a master of this cluster by any notation of the cluster ID",
-  SANITIZE,
-  async () => {
-    for (const clusterId of ["/soft\u00adhyphen", `/${"long".repeat(100)}`]) {
-      await using server = serve({ status: 200, body: statusText(clusterId) });
-      assert.equal((await ask(server.port, { clusterId })).kind, "master");
-    }
-  },
-);
+sanitized.test("askMaster() recognizes a master of this cluster by any notation of the cluster ID", async () => {
+  for (const clusterId of ["/soft\u00adhyphen", `/${"long".repeat(100)}`]) {
+    await using server = serve({ status: 200, body: statusText(clusterId) });
+    assert.equal((await ask(server.port, { clusterId })).kind, "master");
+  }
+});
 
-Deno.test("askMaster() treats an incomplete answer as none", SANITIZE, async () => {
+sanitized.test("askMaster() treats an incomplete answer as none", async () => {
   await using server = serve({ status: 200, body: statusText(), cutAfter: 40 });
   assert.equal((await ask(server.port)).kind, "foreign");
 });
 
-Deno.test("askMaster() reports why there is no answer", SANITIZE, async () => {
+sanitized.test("askMaster() reports why there is no answer", async () => {
   const refused = await ask(freePort());
   assert.deepEqual(refused, { kind: "unreachable", cause: "Connection refused" });
   const resolve = () => Promise.reject(new Error("getaddrinfo ENOTFOUND a"));
@@ -97,40 +93,32 @@ Deno.test("askMaster() reports why there is no answer", SANITIZE, async () => {
   assert.deepEqual(nowhere, { kind: "unreachable", cause: "it has no address" });
 });
 
-Deno.test(
-  "askMaster() rejects a server that sends nothing or something other than HTTP",
-  SANITIZE,
-  async () => {
-    const hungUp = await askRaw(async (visit) => void await visit.readUntil("\r\n\r\n"));
-    assert.deepEqual(hungUp, {
-      kind: "unreachable",
-      cause: "the server closed the connection without an answer; " +
-        "if the master runs, check whether it expects TLS (security.ssl.*)",
-    });
-    const garbage = await askRaw((visit) => visit.say("SSH-2.0-\x1b[2J\r\n"));
-    assert.equal(garbage.kind, "unreachable");
-  },
-);
+sanitized.test("askMaster() rejects a server that sends nothing or something other than HTTP", async () => {
+  const hungUp = await askRaw(async (visit) => void await visit.readUntil("\r\n\r\n"));
+  assert.deepEqual(hungUp, {
+    kind: "unreachable",
+    cause: "the server closed the connection without an answer; " +
+      "if the master runs, check whether it expects TLS (security.ssl.*)",
+  });
+  const garbage = await askRaw((visit) => visit.say("SSH-2.0-\x1b[2J\r\n"));
+  assert.equal(garbage.kind, "unreachable");
+});
 
-Deno.test(
-  "askMaster() stops waiting for a silent or slow server at its timeout",
-  SANITIZE,
-  async () => {
-    await using silent = SilentServer.start();
-    const late = { kind: "unreachable", cause: "no answer in time" };
-    assert.deepEqual(await ask(silent.port, { limitMs: 100 }), late);
-    const dripping = await askRaw(async (visit) => {
-      await visit.readUntil("\r\n\r\n");
-      while (true) {
-        await visit.say("H");
-        await new Promise((resolve) => setTimeout(resolve, 5));
-      }
-    }, { limitMs: 100 });
-    assert.deepEqual(dripping, late);
-  },
-);
+sanitized.test("askMaster() stops waiting for a silent or slow server at its timeout", async () => {
+  await using silent = SilentServer.start();
+  const late = { kind: "unreachable", cause: "no answer in time" };
+  assert.deepEqual(await ask(silent.port, { limitMs: 100 }), late);
+  const dripping = await askRaw(async (visit) => {
+    await visit.readUntil("\r\n\r\n");
+    while (true) {
+      await visit.say("H");
+      await new Promise((resolve) => setTimeout(resolve, 5));
+    }
+  }, { limitMs: 100 });
+  assert.deepEqual(dripping, late);
+});
 
-Deno.test("askMaster() limits the size of an answer", SANITIZE, async () => {
+sanitized.test("askMaster() limits the size of an answer", async () => {
   const endless = await askRaw(async (visit) => {
     await visit.readUntil("\r\n\r\n");
     await visit.say("HTTP/1.1 200 OK\r\n\r\n");
@@ -140,19 +128,15 @@ Deno.test("askMaster() limits the size of an answer", SANITIZE, async () => {
   assert.match(endless.kind === "unreachable" ? endless.cause : "", /longer than \d+ bytes/);
 });
 
-Deno.test(
-  "askMaster() finds a master that listens on one of several addresses",
-  SANITIZE,
-  async () => {
-    await using server = serve({ status: 200, body: statusText() }, "127.0.0.2");
-    // The kernel accepts connections, but no code reads them.
-    using _silent = Deno.listen({ hostname: "127.0.0.1", port: server.port });
-    const resolve = () => Promise.resolve(["127.0.0.3", "127.0.0.1", "127.0.0.2"]);
-    assert.equal((await ask(server.port, { resolve })).kind, "master");
-  },
-);
+sanitized.test("askMaster() finds a master that listens on one of several addresses", async () => {
+  await using server = serve({ status: 200, body: statusText() }, "127.0.0.2");
+  // The kernel accepts connections, but no code reads them.
+  using _silent = Deno.listen({ hostname: "127.0.0.1", port: server.port });
+  const resolve = () => Promise.resolve(["127.0.0.3", "127.0.0.1", "127.0.0.2"]);
+  assert.equal((await ask(server.port, { resolve })).kind, "master");
+});
 
-Deno.test("askMaster() rejects when it is interrupted", SANITIZE, async () => {
+sanitized.test("askMaster() rejects when it is interrupted", async () => {
   await using silent = SilentServer.start();
   const stop = new AbortController();
   const asking = ask(silent.port, { signal: stop.signal });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Connection } from "../../../../src/zookeeper/client/connection.ts";
 import { connectionTimeouts } from "../../../../src/zookeeper/client/timing.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { REQUEST } from "./frames.ts";
@@ -11,7 +12,6 @@ import { REQUEST } from "./frames.ts";
  * session would expire before its first ping.
  */
 const SHORT_MS = 1500;
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
 
 async function openConnection(server: FakeServer, timeoutMs: number) {
   const connection = new Connection(await Deno.connect({ port: server.port }), {
@@ -28,35 +28,27 @@ async function openConnection(server: FakeServer, timeoutMs: number) {
   return { connection, fake, [Symbol.dispose]: () => connection.end(new Error("end of test")) };
 }
 
-Deno.test(
-  "a connection pings only when it is idle",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    const startedAt = performance.now();
-    using opened = await openConnection(server, SHORT_MS);
-    for (let count = 0; count < 3; count++) await opened.fake.pings.next();
-    assert.ok(performance.now() - startedAt >= 2 * connectionTimeouts(SHORT_MS).pingAfterMs);
-  },
-);
+sanitized.test("a connection pings only when it is idle", async () => {
+  await using server = FakeServer.start();
+  const startedAt = performance.now();
+  using opened = await openConnection(server, SHORT_MS);
+  for (let count = 0; count < 3; count++) await opened.fake.pings.next();
+  assert.ok(performance.now() - startedAt >= 2 * connectionTimeouts(SHORT_MS).pingAfterMs);
+});
 
-Deno.test(
-  "a connection ends if the server is silent for its read timeout",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    const startedAt = performance.now();
-    using opened = await openConnection(server, SHORT_MS);
-    opened.fake.answersPings = false;
-    const reason = await opened.connection.ended;
-    assert.match(reason.message, /^Server 127\.0\.0\.1:\d+ was silent for \d+ ms$/);
-    assert.ok(performance.now() - startedAt >= connectionTimeouts(SHORT_MS).readTimeoutMs);
-    assert.ok(opened.fake.pings.count > 0, "it asked before");
-    await opened.fake.ended;
-  },
-);
+sanitized.test("a connection ends if the server is silent for its read timeout", async () => {
+  await using server = FakeServer.start();
+  const startedAt = performance.now();
+  using opened = await openConnection(server, SHORT_MS);
+  opened.fake.answersPings = false;
+  const reason = await opened.connection.ended;
+  assert.match(reason.message, /^Server 127\.0\.0\.1:\d+ was silent for \d+ ms$/);
+  assert.ok(performance.now() - startedAt >= connectionTimeouts(SHORT_MS).readTimeoutMs);
+  assert.ok(opened.fake.pings.count > 0, "it asked before");
+  await opened.fake.ended;
+});
 
-Deno.test("a connection pings even if the server keeps sending", sanitized, async () => {
+sanitized.test("a connection pings even if the server keeps sending", async () => {
   await using server = FakeServer.start();
   using opened = await openConnection(server, SHORT_MS);
   opened.fake.answersPings = false;
@@ -93,18 +85,14 @@ Deno.test("a connection does not ping while requests are sent often enough", asy
   assert.ok(fake.pings.count <= gaps, `${fake.pings.count} pings, ${gaps} gaps`);
 });
 
-Deno.test(
-  "a connection stays open beyond its read timeout while pings are answered",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    using opened = await openConnection(server, SHORT_MS);
-    const startedAt = performance.now();
-    let end: Error | undefined;
-    opened.connection.ended.then((reason) => end = reason);
-    while (performance.now() - startedAt < 2 * connectionTimeouts(SHORT_MS).readTimeoutMs) {
-      await opened.fake.pings.next();
-    }
-    assert.equal(end, undefined);
-  },
-);
+sanitized.test("a connection stays open beyond its read timeout while pings are answered", async () => {
+  await using server = FakeServer.start();
+  using opened = await openConnection(server, SHORT_MS);
+  const startedAt = performance.now();
+  let end: Error | undefined;
+  opened.connection.ended.then((reason) => end = reason);
+  while (performance.now() - startedAt < 2 * connectionTimeouts(SHORT_MS).readTimeoutMs) {
+    await opened.fake.pings.next();
+  }
+  assert.equal(end, undefined);
+});

@@ -8,11 +8,11 @@ import { isZkError } from "../../../../src/zookeeper/client/errors.ts";
 import type { Call } from "../../../../src/zookeeper/client/pending_calls.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { eventFrame, failsWith, replyFrame, REQUEST, STAT } from "./frames.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const LIMITS = { maxRequestBytes: 1000, maxResponseBytes: 1000 };
 
 /** A connection before its handshake, and its recorded events. */
@@ -52,7 +52,7 @@ Deno.test("nextXid() increases and never becomes negative", () => {
   assert.equal(nextXid(0x7fffffff), 1);
 });
 
-Deno.test("handshake() sends the request and returns the response", sanitized, async () => {
+sanitized.test("handshake() sends the request and returns the response", async () => {
   await using server = FakeServer.start();
   using opened = await newConnection(server);
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
@@ -62,37 +62,29 @@ Deno.test("handshake() sends the request and returns the response", sanitized, a
   assert.deepEqual([response.timeoutMs, response.sessionId], [4000, -5n]);
 });
 
-Deno.test(
-  "handshake() explains why a server may close the connection without a response",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    using opened = await newConnection(server);
-    const handshake = opened.connection.handshake(REQUEST, testTimeout());
-    const fake = await server.accept();
-    await fake.connectRequest;
-    fake.close();
-    await assert.rejects(handshake, /without a response: .*quorum.*not reached zxid 0x5/);
-  },
-);
+sanitized.test("handshake() explains why a server may close the connection without a response", async () => {
+  await using server = FakeServer.start();
+  using opened = await newConnection(server);
+  const handshake = opened.connection.handshake(REQUEST, testTimeout());
+  const fake = await server.accept();
+  await fake.connectRequest;
+  fake.close();
+  await assert.rejects(handshake, /without a response: .*quorum.*not reached zxid 0x5/);
+});
 
-Deno.test(
-  "handshake() rejects when its signal aborts, and closes the socket",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    using opened = await newConnection(server);
-    const controller = new AbortController();
-    const handshake = opened.connection.handshake(REQUEST, controller.signal);
-    const fake = await server.accept();
-    await fake.connectRequest;
-    controller.abort(new Error("stop"));
-    await assert.rejects(handshake, /stop/);
-    await fake.ended;
-  },
-);
+sanitized.test("handshake() rejects when its signal aborts, and closes the socket", async () => {
+  await using server = FakeServer.start();
+  using opened = await newConnection(server);
+  const controller = new AbortController();
+  const handshake = opened.connection.handshake(REQUEST, controller.signal);
+  const fake = await server.accept();
+  await fake.connectRequest;
+  controller.abort(new Error("stop"));
+  await assert.rejects(handshake, /stop/);
+  await fake.ended;
+});
 
-Deno.test("handshake() rejects a server other than ZooKeeper", sanitized, async () => {
+sanitized.test("handshake() rejects a server other than ZooKeeper", async () => {
   await using server = FakeServer.start();
   using opened = await newConnection(server);
   const handshake = opened.connection.handshake(REQUEST, testTimeout());

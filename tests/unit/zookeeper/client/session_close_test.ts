@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { isZkError, type WatchEvent } from "../../../../src/zookeeper/mod.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { connectResponseFrame } from "./frames.ts";
 import { openSession, serverAndSession, startSession } from "./opened_session.ts";
@@ -7,10 +8,9 @@ import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { abortable } from "../../../../src/base/async/abortable.ts";
 
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const isClosed = (error: unknown) => isZkError(error, "SessionClosed");
 
-Deno.test("close() sends closeSession and waits for the reply", sanitized, async () => {
+sanitized.test("close() sends closeSession and waits for the reply", async () => {
   await using opened = await serverAndSession();
   const { zk, connection, events } = opened;
   const states = traceStates(zk);
@@ -58,7 +58,7 @@ Deno.test("close() waits for the replies to earlier requests", async () => {
   await closing;
 });
 
-Deno.test("close() does not wait for a silent server beyond its limit", sanitized, async () => {
+sanitized.test("close() does not wait for a silent server beyond its limit", async () => {
   await using opened = await serverAndSession();
   const { zk, connection, events } = opened;
   await zk.close({ limitMs: 20 });
@@ -68,7 +68,7 @@ Deno.test("close() does not wait for a silent server beyond its limit", sanitize
   assert.match(String(failure?.kind === "close-failed" && failure.error), /within 20 ms/);
 });
 
-Deno.test("close() while connecting aborts the attempt", sanitized, async () => {
+sanitized.test("close() while connecting aborts the attempt", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const connection = await server.accept();
@@ -78,14 +78,14 @@ Deno.test("close() while connecting aborts the attempt", sanitized, async () => 
   await connection.ended;
 });
 
-Deno.test("close() before the first attempt prevents it", sanitized, async () => {
+sanitized.test("close() before the first attempt prevents it", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   await started.zk.close({ limitMs: 5000 });
   assert.equal(server.acceptedCount, 0);
 });
 
-Deno.test("close() while suspended ends within its limit", sanitized, async () => {
+sanitized.test("close() while suspended ends within its limit", async () => {
   await using opened = await serverAndSession();
   opened.connection.close();
   await reached(opened.zk, "suspended");
@@ -93,7 +93,7 @@ Deno.test("close() while suspended ends within its limit", sanitized, async () =
   assert.equal(opened.zk.state.kind, "closed");
 });
 
-Deno.test("close() while suspended sends closeSession after a reconnect", sanitized, async () => {
+sanitized.test("close() while suspended sends closeSession after a reconnect", async () => {
   await using server = FakeServer.start();
   await using opened = await openSession(server);
   opened.connection.close();
@@ -104,7 +104,7 @@ Deno.test("close() while suspended sends closeSession after a reconnect", saniti
   await closing;
 });
 
-Deno.test("close() uses another server if the first one disconnects", sanitized, async () => {
+sanitized.test("close() uses another server if the first one disconnects", async () => {
   await using opened = await serverAndSession();
   const { server, zk, connection, events } = opened;
   const closing = zk.close({ limitMs: 5000 });
@@ -117,7 +117,7 @@ Deno.test("close() uses another server if the first one disconnects", sanitized,
   assert.equal(events.some(({ kind }) => kind === "close-failed"), false);
 });
 
-Deno.test("close() resolves if the session has expired", sanitized, async () => {
+sanitized.test("close() resolves if the session has expired", async () => {
   await using opened = await serverAndSession();
   const { server, zk, connection, events } = opened;
   const closing = zk.close({ limitMs: 5000 });
@@ -129,7 +129,7 @@ Deno.test("close() resolves if the session has expired", sanitized, async () => 
   assert.equal(events.some(({ kind }) => kind === "close-failed"), false);
 });
 
-Deno.test("close() called twice closes the session once", sanitized, async () => {
+sanitized.test("close() called twice closes the session once", async () => {
   await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const closings = [zk.close({ limitMs: 5000 }), zk.close({ limitMs: 5000 })];
@@ -139,7 +139,7 @@ Deno.test("close() called twice closes the session once", sanitized, async () =>
   assert.equal(connection.requestsLeft, 0);
 });
 
-Deno.test("close() of an expired session sends nothing", sanitized, async () => {
+sanitized.test("close() of an expired session sends nothing", async () => {
   await using server = FakeServer.start();
   await using opened = await openSession(server);
   opened.connection.close();
@@ -176,7 +176,7 @@ Deno.test("close() notifies watchers that the session ended", async () => {
   assert.deepEqual(received, [{ kind: "sessionEnded", path: "/w" }]);
 });
 
-Deno.test("close() at any moment of the handshake leaves nothing open", sanitized, async () => {
+sanitized.test("close() at any moment of the handshake leaves nothing open", async () => {
   for (let turns = 0; turns < 30; turns++) {
     let isOpen = true;
     const answer = connectResponseFrame();

@@ -2,53 +2,49 @@ import assert from "node:assert/strict";
 import { connect, isZkError, openTcpSocket } from "../../../../src/zookeeper/mod.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { openSession, startSession } from "./opened_session.ts";
 import { failedAttempts, reached } from "./session_trace.ts";
 
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const signal = () => testTimeout();
 const PASSWORD = new Uint8Array(16).fill(3);
 
-Deno.test(
-  "connect() opens a session and returns its ID, timeout and server",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    const connecting = connect(server.address, {
-      sessionTimeoutMs: 7000,
-      closeTimeoutMs: 0,
-      signal: signal(),
-    });
-    const startedAt = performance.now();
-    const connection = await server.establish({
-      sessionId: -9n,
-      timeoutMs: 4000,
-      password: PASSWORD,
-    });
-    await using zk = await connecting;
-    assert.ok(zk.state.kind === "connected");
-    const { attachSentAt, ...state } = zk.state;
-    assert.deepEqual(state, {
-      kind: "connected",
-      sessionId: -9n,
-      negotiatedTimeoutMs: 4000,
-      server: server.address,
-    });
-    assert.ok(attachSentAt >= startedAt && attachSentAt <= performance.now());
-    assert.deepEqual(zk.credentials, { id: -9n, password: PASSWORD });
-    assert.deepEqual(await connection.connectRequest, {
-      protocolVersion: 0,
-      lastZxidSeen: 0n,
-      timeoutMs: 7000,
-      sessionId: 0n,
-      password: new Uint8Array(16),
-      isReadOnlyAllowed: false,
-    });
-  },
-);
+sanitized.test("connect() opens a session and returns its ID, timeout and server", async () => {
+  await using server = FakeServer.start();
+  const connecting = connect(server.address, {
+    sessionTimeoutMs: 7000,
+    closeTimeoutMs: 0,
+    signal: signal(),
+  });
+  const startedAt = performance.now();
+  const connection = await server.establish({
+    sessionId: -9n,
+    timeoutMs: 4000,
+    password: PASSWORD,
+  });
+  await using zk = await connecting;
+  assert.ok(zk.state.kind === "connected");
+  const { attachSentAt, ...state } = zk.state;
+  assert.deepEqual(state, {
+    kind: "connected",
+    sessionId: -9n,
+    negotiatedTimeoutMs: 4000,
+    server: server.address,
+  });
+  assert.ok(attachSentAt >= startedAt && attachSentAt <= performance.now());
+  assert.deepEqual(zk.credentials, { id: -9n, password: PASSWORD });
+  assert.deepEqual(await connection.connectRequest, {
+    protocolVersion: 0,
+    lastZxidSeen: 0n,
+    timeoutMs: 7000,
+    sessionId: 0n,
+    password: new Uint8Array(16),
+    isReadOnlyAllowed: false,
+  });
+});
 
-Deno.test("connect() aborted leaves nothing open", sanitized, async () => {
+sanitized.test("connect() aborted leaves nothing open", async () => {
   await using server = FakeServer.start();
   const controller = new AbortController();
   const connecting = connect(server.address, { signal: controller.signal });
@@ -59,13 +55,13 @@ Deno.test("connect() aborted leaves nothing open", sanitized, async () => {
   await connection.ended;
 });
 
-Deno.test("connect() aborted before it begins leaves nothing open", sanitized, async () => {
+sanitized.test("connect() aborted before it begins leaves nothing open", async () => {
   await using server = FakeServer.start();
   const aborted = AbortSignal.abort(new Error("stop"));
   await assert.rejects(connect(server.address, { signal: aborted }), /stop/);
 });
 
-Deno.test("connect() reattaches to the session of given credentials", sanitized, async () => {
+sanitized.test("connect() reattaches to the session of given credentials", async () => {
   await using server = FakeServer.start();
   const credentials = { id: 77n, password: PASSWORD };
   await using opened = await openSession(server, {
@@ -83,7 +79,7 @@ for (
     ["another session", { sessionId: 78n }],
   ] as const
 ) {
-  Deno.test(`connect() treats ${what} as an expired session`, sanitized, async () => {
+  sanitized.test(`connect() treats ${what} as an expired session`, async () => {
     await using server = FakeServer.start();
     const connecting = connect(server.address, {
       credentials: { id: 77n, password: PASSWORD },
@@ -97,23 +93,19 @@ for (
   });
 }
 
-Deno.test(
-  "the next server is tried if one closes the connection without a response",
-  sanitized,
-  async () => {
-    await using closing = FakeServer.start();
-    await using good = FakeServer.start();
-    await using started = startSession(`${closing.address},${good.address}`);
-    const connection = await closing.accept();
-    await connection.connectRequest;
-    connection.close();
-    await good.establish();
-    await started.zk.connected({ signal: signal() });
-    assert.match(failedAttempts(started.events)[0]!, /closed the connection without a response/);
-  },
-);
+sanitized.test("the next server is tried if one closes the connection without a response", async () => {
+  await using closing = FakeServer.start();
+  await using good = FakeServer.start();
+  await using started = startSession(`${closing.address},${good.address}`);
+  const connection = await closing.accept();
+  await connection.connectRequest;
+  connection.close();
+  await good.establish();
+  await started.zk.connected({ signal: signal() });
+  assert.match(failedAttempts(started.events)[0]!, /closed the connection without a response/);
+});
 
-Deno.test("the next server is tried in time if one does not answer", sanitized, async () => {
+sanitized.test("the next server is tried in time if one does not answer", async () => {
   await using silent = FakeServer.start();
   await using good = FakeServer.start();
   await using started = startSession(`${silent.address},${good.address}`, {
@@ -128,7 +120,7 @@ Deno.test("the next server is tried in time if one does not answer", sanitized, 
   await connection.ended;
 });
 
-Deno.test("each server gets an equal part of the session timeout", sanitized, async () => {
+sanitized.test("each server gets an equal part of the session timeout", async () => {
   await using silent = FakeServer.start();
   await using started = startSession(`${silent.address},${silent.address}`, {
     sessionTimeoutMs: 100,
@@ -138,7 +130,7 @@ Deno.test("each server gets an equal part of the session timeout", sanitized, as
   assert.match(failedAttempts(started.events)[0]!, /did not respond within 25 ms/);
 });
 
-Deno.test("the next server is tried if one refuses a new session", sanitized, async () => {
+sanitized.test("the next server is tried if one refuses a new session", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   await server.establish({ timeoutMs: 0, sessionId: 0n });
@@ -147,14 +139,14 @@ Deno.test("the next server is tried if one refuses a new session", sanitized, as
   assert.match(failedAttempts(started.events)[0]!, /refused to open a session/);
 });
 
-Deno.test("a server that refuses connections is retried", sanitized, async () => {
+sanitized.test("a server that refuses connections is retried", async () => {
   const port = closedPort();
   await using started = startSession(`127.0.0.1:${port}`);
   await until(() => failedAttempts(started.events).length, (count) => count >= 3);
   assert.equal(started.zk.state.kind, "connecting");
 });
 
-Deno.test("connect() works if one of three host names cannot be resolved", sanitized, async () => {
+sanitized.test("connect() works if one of three host names cannot be resolved", async () => {
   await using server = FakeServer.start();
   const asked: string[] = [];
   await using started = startSession(`good:${server.port},bad:1,ugly:2`, {
@@ -172,7 +164,7 @@ Deno.test("connect() works if one of three host names cannot be resolved", sanit
   assert.equal(state.server, `good:${server.port}`);
 });
 
-Deno.test("a host name is resolved again at each attempt", sanitized, async () => {
+sanitized.test("a host name is resolved again at each attempt", async () => {
   await using server = FakeServer.start();
   const answers = [["127.0.0.2"], ["127.0.0.1"]];
   await using started = startSession(`zk:${server.port}`, {
@@ -184,7 +176,7 @@ Deno.test("a host name is resolved again at each attempt", sanitized, async () =
   assert.equal(answers.length, 0);
 });
 
-Deno.test("all addresses of a host name are tried in order", sanitized, async () => {
+sanitized.test("all addresses of a host name are tried in order", async () => {
   await using server = FakeServer.start();
   const tried: string[] = [];
   await using started = startSession(`zk:${server.port}`, {
@@ -200,7 +192,7 @@ Deno.test("all addresses of a host name are tried in order", sanitized, async ()
   assert.deepEqual(failedAttempts(started.events), []);
 });
 
-Deno.test("a silent address leaves time for the host's other address", sanitized, async () => {
+sanitized.test("a silent address leaves time for the host's other address", async () => {
   await using silent = FakeServer.start();
   await using server = FakeServer.start();
   await using started = startSession("zk:1", {
@@ -217,7 +209,7 @@ Deno.test("a silent address leaves time for the host's other address", sanitized
   assert.deepEqual(failedAttempts(started.events), []);
 });
 
-Deno.test("a DNS lookup that never ends is limited by a timeout", sanitized, async () => {
+sanitized.test("a DNS lookup that never ends is limited by a timeout", async () => {
   await using server = FakeServer.start();
   let isFirst = true;
   await using started = startSession(`zk:${server.port}`, {
@@ -233,7 +225,7 @@ Deno.test("a DNS lookup that never ends is limited by a timeout", sanitized, asy
   assert.match(failedAttempts(started.events)[0]!, /did not respond within 200 ms/);
 });
 
-Deno.test("a socket that opens after its timeout is closed", sanitized, async () => {
+sanitized.test("a socket that opens after its timeout is closed", async () => {
   await using server = FakeServer.start();
   let isFirst = true;
   await using started = startSession(server, {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { openTcpSocket } from "../../../../src/zookeeper/mod.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { type FakeConnection, FakeServer } from "./fake_server.ts";
 import {
   type OpenedSession,
@@ -9,7 +10,6 @@ import {
 } from "./opened_session.ts";
 import { failedAttempts, reached } from "./session_trace.ts";
 
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
 /** Long enough for a response of this process on a busy machine. */
 const LIMIT = { connectTimeoutMs: 250 };
 const OTHER_ID = 0x99n;
@@ -31,83 +31,67 @@ async function acceptProbe(server: FakeServer): Promise<FakeConnection> {
   return probe;
 }
 
-Deno.test(
-  "after an unanswered reconnect, the session is not renewed until another session is answered",
-  sanitized,
-  async () => {
-    await using opened = await serverAndSession(LIMIT);
-    const { server, zk } = opened;
-    const { credentials } = zk;
-    await leaveUnanswered(server, opened);
-    for (let attempt = 0; attempt < 3; attempt++) await (await acceptProbe(server)).ended;
-    assert.equal(zk.state.kind, "suspended");
+sanitized.test("after an unanswered reconnect, the session is not renewed until another session is answered", async () => {
+  await using opened = await serverAndSession(LIMIT);
+  const { server, zk } = opened;
+  const { credentials } = zk;
+  await leaveUnanswered(server, opened);
+  for (let attempt = 0; attempt < 3; attempt++) await (await acceptProbe(server)).ended;
+  assert.equal(zk.state.kind, "suspended");
 
-    const probe = await server.establish({ sessionId: OTHER_ID });
-    await probe.answer("closeSession");
-    const again = await server.establish();
-    const { sessionId: id, password } = await again.connectRequest;
-    assert.deepEqual({ id, password }, credentials);
-    await reached(zk, "connected");
-    await probe.ended;
-    assert.deepEqual(zk.credentials, credentials);
-    assert.equal(failedAttempts(opened.events).length, 4);
+  const probe = await server.establish({ sessionId: OTHER_ID });
+  await probe.answer("closeSession");
+  const again = await server.establish();
+  const { sessionId: id, password } = await again.connectRequest;
+  assert.deepEqual({ id, password }, credentials);
+  await reached(zk, "connected");
+  await probe.ended;
+  assert.deepEqual(zk.credentials, credentials);
+  assert.equal(failedAttempts(opened.events).length, 4);
 
-    // The reconnect was answered, so that the next one needs no test session.
-    again.close();
-    const next = await server.establish();
-    assert.equal((await next.connectRequest).sessionId, credentials.id);
-  },
-);
+  // The reconnect was answered, so that the next one needs no test session.
+  again.close();
+  const next = await server.establish();
+  assert.equal((await next.connectRequest).sessionId, credentials.id);
+});
 
-Deno.test(
-  "a session that expired meanwhile is reported once servers answer again",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    await using opened = await openSession(server, LIMIT);
-    await leaveUnanswered(server, opened);
-    const probe = await server.establish({ sessionId: OTHER_ID });
-    await probe.answer("closeSession");
-    await server.establish({ timeoutMs: 0, sessionId: 0n });
-    await reached(opened.zk, "expired");
-  },
-);
+sanitized.test("a session that expired meanwhile is reported once servers answer again", async () => {
+  await using server = FakeServer.start();
+  await using opened = await openSession(server, LIMIT);
+  await leaveUnanswered(server, opened);
+  const probe = await server.establish({ sessionId: OTHER_ID });
+  await probe.answer("closeSession");
+  await server.establish({ timeoutMs: 0, sessionId: 0n });
+  await reached(opened.zk, "expired");
+});
 
-Deno.test(
-  "after an unanswered reconnect, the next server is first tested with another session",
-  sanitized,
-  async () => {
-    await using silent = FakeServer.start();
-    await using good = FakeServer.start();
-    await using started = startSession(`${good.address},${silent.address}`, LIMIT);
-    const first = await good.establish();
-    await reached(started.zk, "connected");
-    first.close();
-    await silent.accept();
-    await (await good.establish({ sessionId: OTHER_ID })).answer("closeSession");
-    await good.establish();
-    await reached(started.zk, "connected");
-  },
-);
+sanitized.test("after an unanswered reconnect, the next server is first tested with another session", async () => {
+  await using silent = FakeServer.start();
+  await using good = FakeServer.start();
+  await using started = startSession(`${good.address},${silent.address}`, LIMIT);
+  const first = await good.establish();
+  await reached(started.zk, "connected");
+  first.close();
+  await silent.accept();
+  await (await good.establish({ sessionId: OTHER_ID })).answer("closeSession");
+  await good.establish();
+  await reached(started.zk, "connected");
+});
 
-Deno.test(
-  "no test session is needed if the server closed the connection",
-  sanitized,
-  async () => {
-    await using opened = await serverAndSession(LIMIT);
-    const { server, zk, connection } = opened;
-    connection.close();
-    for (let attempt = 0; attempt < 3; attempt++) {
-      const refused = await server.accept();
-      assert.equal((await refused.connectRequest).sessionId, zk.credentials.id);
-      refused.close();
-    }
-    await server.establish();
-    await reached(zk, "connected");
-  },
-);
+sanitized.test("no test session is needed if the server closed the connection", async () => {
+  await using opened = await serverAndSession(LIMIT);
+  const { server, zk, connection } = opened;
+  connection.close();
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const refused = await server.accept();
+    assert.equal((await refused.connectRequest).sessionId, zk.credentials.id);
+    refused.close();
+  }
+  await server.establish();
+  await reached(zk, "connected");
+});
 
-Deno.test("no test session is needed if the socket did not open", sanitized, async () => {
+sanitized.test("no test session is needed if the socket did not open", async () => {
   await using server = FakeServer.start();
   let blocked = 0;
   await using opened = await openSession(server, {
@@ -129,52 +113,40 @@ Deno.test("no test session is needed if the socket did not open", sanitized, asy
   assert.equal(failedAttempts(opened.events).length, 2);
 });
 
-Deno.test(
-  "a test session is needed if one address did not answer and another was refused",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    let addresses = ["127.0.0.1"];
-    await using opened = await openSession(server, {
-      connectTimeoutMs: 500,
-      resolveHost: () => Promise.resolve(addresses),
-    });
-    // The port is closed on the second address.
-    addresses = ["127.0.0.1", "127.0.0.2"];
-    await leaveUnanswered(server, opened);
-    await acceptProbe(server);
-  },
-);
+sanitized.test("a test session is needed if one address did not answer and another was refused", async () => {
+  await using server = FakeServer.start();
+  let addresses = ["127.0.0.1"];
+  await using opened = await openSession(server, {
+    connectTimeoutMs: 500,
+    resolveHost: () => Promise.resolve(addresses),
+  });
+  // The port is closed on the second address.
+  addresses = ["127.0.0.1", "127.0.0.2"];
+  await leaveUnanswered(server, opened);
+  await acceptProbe(server);
+});
 
-Deno.test(
-  "a new session needs no test session, whether or not the last attempt was answered",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    await using started = startSession(server, { ...LIMIT, sessionTimeoutMs: 7000 });
-    await (await server.accept()).ended;
-    const again = await server.establish();
-    assert.equal((await again.connectRequest).timeoutMs, 7000);
-    await reached(started.zk, "connected");
-  },
-);
+sanitized.test("a new session needs no test session, whether or not the last attempt was answered", async () => {
+  await using server = FakeServer.start();
+  await using started = startSession(server, { ...LIMIT, sessionTimeoutMs: 7000 });
+  await (await server.accept()).ended;
+  const again = await server.establish();
+  assert.equal((await again.connectRequest).timeoutMs, 7000);
+  await reached(started.zk, "connected");
+});
 
-Deno.test(
-  "a test session that the server does not close is left to expire",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    await using opened = await openSession(server, LIMIT);
-    await leaveUnanswered(server, opened);
-    const probe = await server.establish({ sessionId: OTHER_ID });
-    await probe.request();
-    await server.establish();
-    await reached(opened.zk, "connected");
-    await probe.ended;
-  },
-);
+sanitized.test("a test session that the server does not close is left to expire", async () => {
+  await using server = FakeServer.start();
+  await using opened = await openSession(server, LIMIT);
+  await leaveUnanswered(server, opened);
+  const probe = await server.establish({ sessionId: OTHER_ID });
+  await probe.request();
+  await server.establish();
+  await reached(opened.zk, "connected");
+  await probe.ended;
+});
 
-Deno.test("close() aborts the opening of a test session", sanitized, async () => {
+sanitized.test("close() aborts the opening of a test session", async () => {
   await using server = FakeServer.start();
   await using opened = await openSession(server, LIMIT);
   await leaveUnanswered(server, opened);

@@ -6,16 +6,16 @@ import {
   type WatchEvent,
   ZkError,
 } from "../../../../src/zookeeper/mod.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { eventFrame, replyFrame } from "./frames.ts";
 import { openSession, serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
 const signal = () => testTimeout();
 
-Deno.test("a lost connection is replaced within the same session", sanitized, async () => {
+sanitized.test("a lost connection is replaced within the same session", async () => {
   await using opened = await serverAndSession({ sessionTimeoutMs: 7000 });
   const { server, zk, connection } = opened;
   const states = traceStates(zk);
@@ -35,7 +35,7 @@ Deno.test("a lost connection is replaced within the same session", sanitized, as
   assert.equal(opened.events.filter(({ kind }) => kind === "connection-lost").length, 1);
 });
 
-Deno.test("reconnect() switches to the next server", sanitized, async () => {
+sanitized.test("reconnect() switches to the next server", async () => {
   await using useless = FakeServer.start();
   await using useful = FakeServer.start();
   await using started = startSession(`${useless.address},${useful.address}`);
@@ -56,7 +56,7 @@ Deno.test("reconnect() switches to the next server", sanitized, async () => {
   await first.ended;
 });
 
-Deno.test("reconnect() without a connection does nothing", sanitized, async () => {
+sanitized.test("reconnect() without a connection does nothing", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const accepting = server.accept();
@@ -66,7 +66,7 @@ Deno.test("reconnect() without a connection does nothing", sanitized, async () =
   assert.equal(server.acceptedCount, 1);
 });
 
-Deno.test("timeouts are those of the current connection", sanitized, async () => {
+sanitized.test("timeouts are those of the current connection", async () => {
   await using server = FakeServer.start();
   await using opened = await openSession(server, { response: { timeoutMs: 60_000 } });
   opened.connection.close();
@@ -79,25 +79,21 @@ Deno.test("timeouts are those of the current connection", sanitized, async () =>
   await second.ended;
 });
 
-Deno.test(
-  "the next server gets its part of the negotiated timeout",
-  sanitized,
-  async () => {
-    await using good = FakeServer.start();
-    await using silent = FakeServer.start();
-    await using started = startSession(`${good.address},${silent.address}`, {
-      sessionTimeoutMs: 600_000,
-    });
-    const first = await good.establish({ timeoutMs: 3000 });
-    await reached(started.zk, "connected");
-    first.close();
-    await silent.accept();
-    // The client first opens a test session to check whether the server answers.
-    await (await good.establish()).answer("closeSession");
-    await good.establish();
-    await reached(started.zk, "connected");
-  },
-);
+sanitized.test("the next server gets its part of the negotiated timeout", async () => {
+  await using good = FakeServer.start();
+  await using silent = FakeServer.start();
+  await using started = startSession(`${good.address},${silent.address}`, {
+    sessionTimeoutMs: 600_000,
+  });
+  const first = await good.establish({ timeoutMs: 3000 });
+  await reached(started.zk, "connected");
+  first.close();
+  await silent.accept();
+  // The client first opens a test session to check whether the server answers.
+  await (await good.establish()).answer("closeSession");
+  await good.establish();
+  await reached(started.zk, "connected");
+});
 
 Deno.test("a pending request fails with ConnectionLoss while the session is suspended", async () => {
   await using opened = await serverAndSession();
@@ -116,7 +112,7 @@ Deno.test("a pending request fails with ConnectionLoss while the session is susp
   assert.equal(state?.kind, "suspended");
 });
 
-Deno.test("watches are set again before any other request", sanitized, async () => {
+sanitized.test("watches are set again before any other request", async () => {
   await using opened = await serverAndSession({ chroot: "/app" });
   const { server, zk, connection } = opened;
   const watch = () => {};
@@ -181,7 +177,7 @@ Deno.test("persistent watches are set again with setWatches2", async () => {
   await reached(zk, "connected");
 });
 
-Deno.test("watches are set again in packets that a server accepts", sanitized, async () => {
+sanitized.test("watches are set again in packets that a server accepts", async () => {
   await using opened = await serverAndSession();
   const { server, zk, connection } = opened;
   const paths = Array.from({ length: 50 }, (_, index) => `/${index}`.padEnd(8000, "x"));
@@ -217,7 +213,7 @@ Deno.test("watches are set again in packets below the configured limit", async (
   await reached(zk, "connected");
 });
 
-Deno.test("credentials are sent on each connection, before anything else", sanitized, async () => {
+sanitized.test("credentials are sent on each connection, before anything else", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, {
     authentications: [digestAuthentication("bob", "pass"), digestAuthentication("eve", "word")],
@@ -243,37 +239,29 @@ Deno.test("credentials are sent on each connection, before anything else", sanit
   await reached(zk, "connected");
 });
 
-Deno.test(
-  "the next server is tried if one disconnects during authentication",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    await using started = startSession(server, {
-      authentications: [digestAuthentication("bob", "pass")],
-    });
-    const first = await server.establish();
-    await first.request();
-    first.close();
-    const second = await server.establish();
-    await second.answer("auth");
-    await reached(started.zk, "connected");
-  },
-);
+sanitized.test("the next server is tried if one disconnects during authentication", async () => {
+  await using server = FakeServer.start();
+  await using started = startSession(server, {
+    authentications: [digestAuthentication("bob", "pass")],
+  });
+  const first = await server.establish();
+  await first.request();
+  first.close();
+  const second = await server.establish();
+  await second.answer("auth");
+  await reached(started.zk, "connected");
+});
 
-Deno.test(
-  "an authentication that never ends stops with its connection",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    const authentication = { authenticate: () => new Promise<void>(() => {}) };
-    await using started = startSession(server, { authentications: [authentication] });
-    const connection = await server.establish();
-    connection.close();
-    await server.establish();
-    await started.zk.close();
-    assert.equal(started.zk.state.kind, "closed");
-  },
-);
+sanitized.test("an authentication that never ends stops with its connection", async () => {
+  await using server = FakeServer.start();
+  const authentication = { authenticate: () => new Promise<void>(() => {}) };
+  await using started = startSession(server, { authentications: [authentication] });
+  const connection = await server.establish();
+  connection.close();
+  await server.establish();
+  await started.zk.close();
+  assert.equal(started.zk.state.kind, "closed");
+});
 
 Deno.test("the next server is tried if one stops answering during authentication", async () => {
   await using server = FakeServer.start();
@@ -288,7 +276,7 @@ Deno.test("the next server is tried if one stops answering during authentication
   await reached(started.zk, "connected");
 });
 
-Deno.test("a failed authentication ends the session", sanitized, async () => {
+sanitized.test("a failed authentication ends the session", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, {
     authentications: [digestAuthentication("bob", "wrong")],
@@ -316,30 +304,26 @@ for (
     ["another session", { sessionId: 0x9999n }],
   ] as const
 ) {
-  Deno.test(
-    `${what} on a reconnect ends the session and fails waiting requests`,
-    sanitized,
-    async () => {
-      await using opened = await serverAndSession();
-      const { server, zk, connection } = opened;
-      const { id } = zk.credentials;
-      const received: WatchEvent[] = [];
-      const reply = zk.getData("/w", { watch: (event) => received.push(event) });
-      await connection.answer("getData");
-      await reply;
-      connection.close();
-      await reached(zk, "suspended");
-      const waiting = assert.rejects(
-        zk.getData("/a"),
-        (error) => error instanceof ZkError && error.code === "SessionExpired",
-      );
-      const again = await server.establish(response);
-      await waiting;
-      assert.deepEqual(zk.state, { kind: "expired", sessionId: id });
-      assert.deepEqual(received, [{ kind: "sessionEnded", path: "/w" }]);
-      await again.ended;
-      await assert.rejects(zk.getData("/a"), (error) => isZkError(error, "SessionExpired"));
-      assert.equal(server.acceptedCount, 2);
-    },
-  );
+  sanitized.test(`${what} on a reconnect ends the session and fails waiting requests`, async () => {
+    await using opened = await serverAndSession();
+    const { server, zk, connection } = opened;
+    const { id } = zk.credentials;
+    const received: WatchEvent[] = [];
+    const reply = zk.getData("/w", { watch: (event) => received.push(event) });
+    await connection.answer("getData");
+    await reply;
+    connection.close();
+    await reached(zk, "suspended");
+    const waiting = assert.rejects(
+      zk.getData("/a"),
+      (error) => error instanceof ZkError && error.code === "SessionExpired",
+    );
+    const again = await server.establish(response);
+    await waiting;
+    assert.deepEqual(zk.state, { kind: "expired", sessionId: id });
+    assert.deepEqual(received, [{ kind: "sessionEnded", path: "/w" }]);
+    await again.ended;
+    await assert.rejects(zk.getData("/a"), (error) => isZkError(error, "SessionExpired"));
+    assert.equal(server.acceptedCount, 2);
+  });
 }

@@ -1,14 +1,13 @@
 import assert from "node:assert/strict";
 import { isZkError } from "../../../../src/zookeeper/mod.ts";
+import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { failsWith, replyFrame, STAT } from "./frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
-
-Deno.test("requests that wait for a connection are sent in order", sanitized, async () => {
+sanitized.test("requests that wait for a connection are sent in order", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const { zk } = started;
@@ -23,25 +22,21 @@ Deno.test("requests that wait for a connection are sent in order", sanitized, as
   await Promise.all(replies);
 });
 
-Deno.test(
-  "a request that waits for a connection is not sent if its signal aborts",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    await using started = startSession(server);
-    const { zk } = started;
-    const controller = new AbortController();
-    const aborted = zk.getData("/aborted", { signal: controller.signal });
-    const other = zk.getData("/other");
-    controller.abort(new Error("stop"));
-    await assert.rejects(aborted, /stop/);
-    const connection = await server.establish();
-    const request = await connection.answer("getData");
-    assert.equal(request.body.path, "/other");
-    await other;
-    assert.equal(connection.requestsLeft, 0);
-  },
-);
+sanitized.test("a request that waits for a connection is not sent if its signal aborts", async () => {
+  await using server = FakeServer.start();
+  await using started = startSession(server);
+  const { zk } = started;
+  const controller = new AbortController();
+  const aborted = zk.getData("/aborted", { signal: controller.signal });
+  const other = zk.getData("/other");
+  controller.abort(new Error("stop"));
+  await assert.rejects(aborted, /stop/);
+  const connection = await server.establish();
+  const request = await connection.answer("getData");
+  assert.equal(request.body.path, "/other");
+  await other;
+  assert.equal(connection.requestsLeft, 0);
+});
 
 Deno.test("a request with an aborted signal is not sent", async () => {
   await using opened = await serverAndSession();
@@ -53,22 +48,18 @@ Deno.test("a request with an aborted signal is not sent", async () => {
   await reply;
 });
 
-Deno.test(
-  "a request waits for a connection no longer than the session timeout",
-  sanitized,
-  async () => {
-    await using server = FakeServer.start();
-    await using started = startSession(server, { sessionTimeoutMs: 40 });
-    const startedAt = performance.now();
-    await assert.rejects(started.zk.getData("/a"), (error: Error) => {
-      assert.match(error.message, /not sent: no connection for 40 ms/);
-      return isZkError(error, "ConnectionLoss");
-    });
-    assert.ok(performance.now() - startedAt >= 39);
-  },
-);
+sanitized.test("a request waits for a connection no longer than the session timeout", async () => {
+  await using server = FakeServer.start();
+  await using started = startSession(server, { sessionTimeoutMs: 40 });
+  const startedAt = performance.now();
+  await assert.rejects(started.zk.getData("/a"), (error: Error) => {
+    assert.match(error.message, /not sent: no connection for 40 ms/);
+    return isZkError(error, "ConnectionLoss");
+  });
+  assert.ok(performance.now() - startedAt >= 39);
+});
 
-Deno.test("a request waits no longer than the negotiated timeout", sanitized, async () => {
+sanitized.test("a request waits no longer than the negotiated timeout", async () => {
   await using opened = await serverAndSession({
     sessionTimeoutMs: 60_000,
     response: { timeoutMs: 40 },
@@ -79,7 +70,7 @@ Deno.test("a request waits no longer than the negotiated timeout", sanitized, as
   await assert.rejects(reply, /not sent: no connection for 40 ms/);
 });
 
-Deno.test("the reply to an aborted request does not disturb the order", sanitized, async () => {
+sanitized.test("the reply to an aborted request does not disturb the order", async () => {
   await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const controller = new AbortController();

@@ -3,8 +3,7 @@ import { openTcpSocket, resolveHost } from "../../../../src/zookeeper/client/tra
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { RawServer } from "../../../support/raw_server.ts";
 import { until } from "../../../support/until.ts";
-
-const sanitized = { sanitizeOps: true, sanitizeResources: true };
+import { sanitized } from "../../../support/sanitized.ts";
 
 Deno.test("resolveHost() returns an IP address unchanged", async () => {
   assert.deepEqual(await resolveHost("127.0.0.1"), ["127.0.0.1"]);
@@ -16,7 +15,7 @@ Deno.test("resolveHost() returns every address of a host name", async () => {
   assert.ok(addresses.includes("127.0.0.1") || addresses.includes("::1"), `${addresses}`);
 });
 
-Deno.test("openTcpSocket() reads, writes and closes", sanitized, async () => {
+sanitized.test("openTcpSocket() reads, writes and closes", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const [socket, peer] = await Promise.all([
     openTcpSocket({ hostname: "127.0.0.1", port: listener.addr.port }, {
@@ -35,7 +34,7 @@ Deno.test("openTcpSocket() reads, writes and closes", sanitized, async () => {
   peer.close();
 });
 
-Deno.test("openTcpSocket() rejects if the port is closed", sanitized, async () => {
+sanitized.test("openTcpSocket() rejects if the port is closed", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr;
   listener.close();
@@ -48,50 +47,42 @@ Deno.test("openTcpSocket() rejects if the port is closed", sanitized, async () =
   );
 });
 
-Deno.test(
-  "openTcpSocket() closes a socket that opens while its signal aborts",
-  sanitized,
-  async () => {
-    let ended = 0;
-    await using server = RawServer.start(async (visit) => {
-      await visit.count(1);
-      ended++;
-    });
-    const address = { hostname: "127.0.0.1", port: server.port };
-    for (let count = 0; count < 20; count++) {
-      const controller = new AbortController();
-      const timer = setTimeout(() => controller.abort(new Error("too late")), 1);
-      const opening = openTcpSocket(address, { serverName: "zk", signal: controller.signal });
-      // Now both the kernel and the timer are done, but no callback has run.
-      blockFor(5);
-      await opening.then((socket) => socket.close(), () => {});
-      clearTimeout(timer);
-    }
-    await until(() => ended, (count) => count === 20);
-  },
-);
+sanitized.test("openTcpSocket() closes a socket that opens while its signal aborts", async () => {
+  let ended = 0;
+  await using server = RawServer.start(async (visit) => {
+    await visit.count(1);
+    ended++;
+  });
+  const address = { hostname: "127.0.0.1", port: server.port };
+  for (let count = 0; count < 20; count++) {
+    const controller = new AbortController();
+    const timer = setTimeout(() => controller.abort(new Error("too late")), 1);
+    const opening = openTcpSocket(address, { serverName: "zk", signal: controller.signal });
+    // Now both the kernel and the timer are done, but no callback has run.
+    blockFor(5);
+    await opening.then((socket) => socket.close(), () => {});
+    clearTimeout(timer);
+  }
+  await until(() => ended, (count) => count === 20);
+});
 
 function blockFor(milliseconds: number): void {
   const end = performance.now() + milliseconds;
   while (performance.now() < end);
 }
 
-Deno.test(
-  "openTcpSocket() rejects when its signal aborts during the TCP handshake",
-  sanitized,
-  async () => {
-    // A full queue of unaccepted connections: the kernel then ignores new ones.
-    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0, tcpBacklog: 1 });
-    const open = (signal: AbortSignal) =>
-      openTcpSocket({ hostname: "127.0.0.1", port: listener.addr.port }, {
-        serverName: "zk",
-        signal,
-      });
-    const queued = [await open(testTimeout()), await open(testTimeout())];
-    const controller = new AbortController();
-    const opening = open(controller.signal);
-    controller.abort(new Error("stop"));
-    await assert.rejects(opening, /stop/);
-    for (const socket of queued) socket.close();
-  },
-);
+sanitized.test("openTcpSocket() rejects when its signal aborts during the TCP handshake", async () => {
+  // A full queue of unaccepted connections: the kernel then ignores new ones.
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0, tcpBacklog: 1 });
+  const open = (signal: AbortSignal) =>
+    openTcpSocket({ hostname: "127.0.0.1", port: listener.addr.port }, {
+      serverName: "zk",
+      signal,
+    });
+  const queued = [await open(testTimeout()), await open(testTimeout())];
+  const controller = new AbortController();
+  const opening = open(controller.signal);
+  controller.abort(new Error("stop"));
+  await assert.rejects(opening, /stop/);
+  for (const socket of queued) socket.close();
+});

@@ -6,12 +6,12 @@ import {
 } from "../../../../../src/net/http/server/server.ts";
 import { createLogger } from "../../../../../src/base/log/logger.ts";
 import { libc } from "../../../../../src/os/libc.ts";
+import { sanitized } from "../../../../support/sanitized.ts";
 
 // The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
 libc();
 
 const logger = createLogger("test", { write: () => {} });
-const SANITIZE = { sanitizeOps: true, sanitizeResources: true };
 
 function start(options: Partial<HttpServerOptions> = {}): HttpServer {
   return new HttpServer({
@@ -30,47 +30,43 @@ async function exchange(port: number, text: string, hostname = "127.0.0.1"): Pro
   return await new Response(connection.readable).text();
 }
 
-Deno.test("HttpServer serves requests as soon as it is created", SANITIZE, async () => {
+sanitized.test("HttpServer serves requests as soon as it is created", async () => {
   await using server = start();
   const answer = await exchange(server.port, "GET / HTTP/1.0\r\n\r\n");
   assert.match(answer, /^HTTP\/1\.0 200 OK\r\n[^]*\r\n\r\nhello$/);
 });
 
-Deno.test("HttpServer answers HEAD without the body", SANITIZE, async () => {
+sanitized.test("HttpServer answers HEAD without the body", async () => {
   await using server = start();
   const answer = await exchange(server.port, "HEAD / HTTP/1.0\r\n\r\n");
   assert.match(answer, /content-length: 5[^]*\r\n\r\n$/);
 });
 
-Deno.test("HttpServer listens on IPv4 and IPv6 by default", SANITIZE, async () => {
+sanitized.test("HttpServer listens on IPv4 and IPv6 by default", async () => {
   await using server = start({ hostname: undefined });
   for (const hostname of ["127.0.0.1", "::1"]) {
     assert.match(await exchange(server.port, "GET / HTTP/1.0\r\n\r\n", hostname), /hello$/);
   }
 });
 
-Deno.test(
-  "clientAddress() returns the address of the client, also of IPv4 clients of an IPv6 socket",
-  SANITIZE,
-  async () => {
-    const answer = (request: Request) => new Response(clientAddress(request));
-    await using server = start({ hostname: undefined, answer });
-    for (const hostname of ["127.0.0.1", "::1"]) {
-      const text = await exchange(server.port, "GET / HTTP/1.0\r\n\r\n", hostname);
-      assert.equal(text.split("\r\n\r\n")[1], hostname);
-    }
-    assert.equal(clientAddress(new Request("http://a/")), undefined);
-  },
-);
+sanitized.test("clientAddress() returns the address of the client, also of IPv4 clients of an IPv6 socket", async () => {
+  const answer = (request: Request) => new Response(clientAddress(request));
+  await using server = start({ hostname: undefined, answer });
+  for (const hostname of ["127.0.0.1", "::1"]) {
+    const text = await exchange(server.port, "GET / HTTP/1.0\r\n\r\n", hostname);
+    assert.equal(text.split("\r\n\r\n")[1], hostname);
+  }
+  assert.equal(clientAddress(new Request("http://a/")), undefined);
+});
 
-Deno.test("HttpServer throws AddrInUse for a port in use", SANITIZE, async () => {
+sanitized.test("HttpServer throws AddrInUse for a port in use", async () => {
   for (const hostname of [undefined, "127.0.0.1", "::1"]) {
     await using server = start({ hostname: undefined });
     assert.throws(() => start({ hostname, port: server.port }), Deno.errors.AddrInUse);
   }
 });
 
-Deno.test("HttpServer answers 500 and logs when a handler throws", SANITIZE, async () => {
+sanitized.test("HttpServer answers 500 and logs when a handler throws", async () => {
   const lines: string[] = [];
   await using server = start({
     answer: () => {
@@ -84,7 +80,7 @@ Deno.test("HttpServer answers 500 and logs when a handler throws", SANITIZE, asy
   assert.match(lines.join(""), /request failed.*a defect/);
 });
 
-Deno.test("HttpServer frees the port when it is disposed", SANITIZE, async () => {
+sanitized.test("HttpServer frees the port when it is disposed", async () => {
   const first = start();
   await first[Symbol.asyncDispose]();
   await first[Symbol.asyncDispose]();
@@ -92,7 +88,7 @@ Deno.test("HttpServer frees the port when it is disposed", SANITIZE, async () =>
   assert.equal(second.port, first.port);
 });
 
-Deno.test("HttpServer survives invalid requests", SANITIZE, async () => {
+sanitized.test("HttpServer survives invalid requests", async () => {
   await using server = start();
   assert.match(await exchange(server.port, "\x16\x03\x01garbage\r\n\r\n"), /^HTTP\/1\.1 400 /);
   assert.match(await exchange(server.port, "GET / HTTP/1.0\r\n\r\n"), /hello$/);
