@@ -1,11 +1,8 @@
 import assert from "node:assert/strict";
-import { Connection } from "../../../../src/zookeeper/client/connection.ts";
 import { connectionTimeouts } from "../../../../src/zookeeper/client/timing.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { FakeServer } from "./fake_server.ts";
-import { testTimeout } from "../../../support/test_timeout.ts";
-import { REQUEST } from "./frames.ts";
+import { openConnection } from "./opened_connection.ts";
 
 /**
  * Long, because a busy machine may stall for hundreds of milliseconds, after which a shorter
@@ -13,33 +10,16 @@ import { REQUEST } from "./frames.ts";
  */
 const SHORT_MS = 1500;
 
-async function openConnection(server: FakeServer, timeoutMs: number) {
-  const connection = new Connection(await Deno.connect({ port: server.port }), {
-    server: { hostname: "127.0.0.1", port: server.port },
-    limits: { maxRequestBytes: 1000, maxResponseBytes: 1000 },
-    lastZxid: 0n,
-    onNotification: () => {},
-  });
-  const [, fake] = await Promise.all([
-    connection.handshake(REQUEST, testTimeout()),
-    server.establish(),
-  ]);
-  connection.start(timeoutMs);
-  return { connection, fake, [Symbol.dispose]: () => connection.end(new Error("end of test")) };
-}
-
 sanitized.test("a connection pings only when it is idle", async () => {
-  await using server = FakeServer.start();
   const startedAt = performance.now();
-  using opened = await openConnection(server, SHORT_MS);
+  await using opened = await openConnection(SHORT_MS);
   for (let count = 0; count < 3; count++) await opened.fake.pings.next();
   assert.ok(performance.now() - startedAt >= 2 * connectionTimeouts(SHORT_MS).pingAfterMs);
 });
 
 sanitized.test("a connection ends if the server is silent for its read timeout", async () => {
-  await using server = FakeServer.start();
   const startedAt = performance.now();
-  using opened = await openConnection(server, SHORT_MS);
+  await using opened = await openConnection(SHORT_MS);
   opened.fake.answersPings = false;
   const reason = await opened.connection.ended;
   assert.match(reason.message, /^Server 127\.0\.0\.1:\d+ was silent for \d+ ms$/);
@@ -49,8 +29,7 @@ sanitized.test("a connection ends if the server is silent for its read timeout",
 });
 
 sanitized.test("a connection pings even if the server keeps sending", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server, SHORT_MS);
+  await using opened = await openConnection(SHORT_MS);
   opened.fake.answersPings = false;
   let hasPing = false;
   const pinged = opened.fake.pings.next().then(() => {
@@ -65,8 +44,7 @@ sanitized.test("a connection pings even if the server keeps sending", async () =
 });
 
 Deno.test("a connection does not ping while requests are sent often enough", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server, 120);
+  await using opened = await openConnection(120);
   const { connection, fake } = opened;
   const { pingAfterMs } = connectionTimeouts(120);
   const until = performance.now() + 2 * pingAfterMs;
@@ -86,8 +64,7 @@ Deno.test("a connection does not ping while requests are sent often enough", asy
 });
 
 sanitized.test("a connection stays open beyond its read timeout while pings are answered", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server, SHORT_MS);
+  await using opened = await openConnection(SHORT_MS);
   const startedAt = performance.now();
   let end: Error | undefined;
   opened.connection.ended.then((reason) => end = reason);

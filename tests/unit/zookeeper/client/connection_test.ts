@@ -1,46 +1,13 @@
 import assert from "node:assert/strict";
-import {
-  Connection,
-  nextXid,
-  type Notification,
-} from "../../../../src/zookeeper/client/connection.ts";
+import { nextXid } from "../../../../src/zookeeper/client/connection.ts";
 import { isZkError } from "../../../../src/zookeeper/client/errors.ts";
 import type { Call } from "../../../../src/zookeeper/client/pending_calls.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { FakeServer } from "./fake_server.ts";
 import { eventFrame, failsWith, replyFrame, REQUEST, STAT } from "./frames.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
-
-const LIMITS = { maxRequestBytes: 1000, maxResponseBytes: 1000 };
-
-/** A connection before its handshake, and its recorded events. */
-async function newConnection(server: FakeServer) {
-  const notifications: Notification[] = [];
-  const connection = new Connection(await Deno.connect({ port: server.port }), {
-    server: { hostname: "127.0.0.1", port: server.port },
-    limits: LIMITS,
-    lastZxid: 5n,
-    onNotification: (notification) => notifications.push(notification),
-  });
-  return {
-    connection,
-    notifications,
-    [Symbol.dispose]: () => connection.end(new Error("end of test")),
-  };
-}
-
-/** An established connection, and the server's end of it. */
-async function openConnection(server: FakeServer, options: { timeoutMs?: number } = {}) {
-  const opened = await newConnection(server);
-  const [response, fake] = await Promise.all([
-    opened.connection.handshake(REQUEST, testTimeout()),
-    server.establish(options),
-  ]);
-  opened.connection.start(response.timeoutMs);
-  return { ...opened, fake };
-}
+import { LIMITS, newConnection, openConnection } from "./opened_connection.ts";
 
 function getData(path: string): Call<{ path: string; watch: boolean }, unknown> {
   return { operation: operations.getData, body: { path, watch: false }, path };
@@ -53,31 +20,28 @@ Deno.test("nextXid() increases and never becomes negative", () => {
 });
 
 sanitized.test("handshake() sends the request and returns the response", async () => {
-  await using server = FakeServer.start();
-  using opened = await newConnection(server);
+  await using opened = await newConnection();
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
-  const fake = await server.establish({ timeoutMs: 4000, sessionId: -5n });
+  const fake = await opened.server.establish({ timeoutMs: 4000, sessionId: -5n });
   assert.deepEqual(await fake.connectRequest, REQUEST);
   const response = await handshake;
   assert.deepEqual([response.timeoutMs, response.sessionId], [4000, -5n]);
 });
 
 sanitized.test("handshake() explains why a server may close the connection without a response", async () => {
-  await using server = FakeServer.start();
-  using opened = await newConnection(server);
+  await using opened = await newConnection();
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
-  const fake = await server.accept();
+  const fake = await opened.server.accept();
   await fake.connectRequest;
   fake.close();
   await assert.rejects(handshake, /without a response: .*quorum.*not reached zxid 0x5/);
 });
 
 sanitized.test("handshake() rejects when its signal aborts, and closes the socket", async () => {
-  await using server = FakeServer.start();
-  using opened = await newConnection(server);
+  await using opened = await newConnection();
   const controller = new AbortController();
   const handshake = opened.connection.handshake(REQUEST, controller.signal);
-  const fake = await server.accept();
+  const fake = await opened.server.accept();
   await fake.connectRequest;
   controller.abort(new Error("stop"));
   await assert.rejects(handshake, /stop/);
@@ -85,18 +49,16 @@ sanitized.test("handshake() rejects when its signal aborts, and closes the socke
 });
 
 sanitized.test("handshake() rejects a server other than ZooKeeper", async () => {
-  await using server = FakeServer.start();
-  using opened = await newConnection(server);
+  await using opened = await newConnection();
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
-  const fake = await server.accept();
+  const fake = await opened.server.accept();
   await fake.send(new TextEncoder().encode("HTTP/1.1 400 Bad Request\r\n\r\n"));
   await assert.rejects(handshake, /Cannot read frame/);
   await fake.ended;
 });
 
 Deno.test("call() sends requests in order, numbered from 1", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const replies = ["/a", "/b", "/c"].map((path) => connection.call(getData(path)));
   const requests = await fake.requests(3);
@@ -109,8 +71,7 @@ Deno.test("call() sends requests in order, numbered from 1", async () => {
 });
 
 Deno.test("call() fails with the server's error code, known or unknown", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const failures = [connection.call(getData("/a")), connection.call(getData("/b"))];
   await fake.answer("getData", { error: -101 });
@@ -120,8 +81,7 @@ Deno.test("call() fails with the server's error code, known or unknown", async (
 });
 
 Deno.test("a SessionMoved reply ends the connection", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const pending = ["/a", "/b"].map((path) => connection.call(getData(path)));
   await fake.answer("getData", { error: -118 });
@@ -131,8 +91,7 @@ Deno.test("a SessionMoved reply ends the connection", async () => {
 });
 
 Deno.test("a reply with the wrong xid ends the connection and fails all requests", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const pending = ["/a", "/b"].map((path) => connection.call(getData(path)));
   const [first] = await fake.requests(2);
@@ -144,16 +103,14 @@ Deno.test("a reply with the wrong xid ends the connection and fails all requests
 
 for (const xid of [0, 1, 99, SpecialXid.auth, SpecialXid.setWatches, -3]) {
   Deno.test(`an unexpected reply with xid ${xid} ends the connection`, async () => {
-    await using server = FakeServer.start();
-    using opened = await openConnection(server);
+    await using opened = await openConnection();
     await opened.fake.send(replyFrame({ xid, operation: "delete", body: {} }));
     assert.match((await opened.connection.ended).message, /Unexpected reply/);
   });
 }
 
 Deno.test("replies to special packets can arrive out of order", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const ordinary = connection.call(getData("/a"));
   const auth = connection.call({
@@ -170,8 +127,7 @@ Deno.test("replies to special packets can arrive out of order", async () => {
 });
 
 Deno.test("onReply runs before the next packet is read", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake, notifications } = opened;
   const seen: [number, number][] = [];
   const reply = connection.call({
@@ -188,8 +144,7 @@ Deno.test("onReply runs before the next packet is read", async () => {
 });
 
 Deno.test("call() refuses a request that is too large, and the connection continues", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   // The frame also contains the xid, the operation, the length of the path, and the watch flag.
   const overhead = 4 + 4 + 4 + 1;
@@ -203,8 +158,7 @@ Deno.test("call() refuses a request that is too large, and the connection contin
 });
 
 Deno.test("a reply that is too large fails its request, and others with an unknown outcome", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const pending = ["/large", "/other"].map((path) => connection.call(getData(path)));
   const [first] = await fake.requests(2);
@@ -215,8 +169,7 @@ Deno.test("a reply that is too large fails its request, and others with an unkno
 });
 
 Deno.test("an event that is too large ends the connection, without an error for one request", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const pending = opened.connection.call(getData("/a"));
   await opened.fake.request();
   await opened.fake.send(eventFrame(3, "/".padEnd(1000, "x")));
@@ -224,8 +177,7 @@ Deno.test("an event that is too large ends the connection, without an error for 
 });
 
 Deno.test("an invalid reply fails its request and ends the connection", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   const pending = ["/a", "/b"].map((path) => connection.call(getData(path)));
   const [first] = await fake.requests(2);
@@ -237,15 +189,13 @@ Deno.test("an invalid reply fails its request and ends the connection", async ()
 });
 
 Deno.test("a frame with an incomplete header ends the connection", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   await opened.fake.send(new Uint8Array([0, 0, 0, 2, 0, 0]));
   assert.match((await opened.connection.ended).message, /Cannot decode record/);
 });
 
 Deno.test("end() fails pending and later requests with the reason", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection } = opened;
   const order: string[] = [];
   const reason = new Error("enough");
@@ -266,8 +216,7 @@ Deno.test("end() fails pending and later requests with the reason", async () => 
 });
 
 Deno.test("lastZxid increases only with ordinary replies", async () => {
-  await using server = FakeServer.start();
-  using opened = await openConnection(server);
+  await using opened = await openConnection();
   const { connection, fake } = opened;
   assert.equal(connection.lastZxid, 5n);
   const read = async (zxid: bigint) => {

@@ -3,7 +3,7 @@ import { isZkError, type WatchEvent } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
 import { connectResponseFrame } from "./frames.ts";
-import { openSession, serverAndSession, startSession } from "./opened_session.ts";
+import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { abortable } from "../../../../src/base/async/abortable.ts";
@@ -94,12 +94,11 @@ sanitized.test("close() while suspended ends within its limit", async () => {
 });
 
 sanitized.test("close() while suspended sends closeSession after a reconnect", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   opened.connection.close();
   await reached(opened.zk, "suspended");
   const closing = opened.zk.close({ limitMs: 5000 });
-  const again = await server.establish();
+  const again = await opened.server.establish();
   await again.answer("closeSession");
   await closing;
 });
@@ -140,14 +139,13 @@ sanitized.test("close() called twice closes the session once", async () => {
 });
 
 sanitized.test("close() of an expired session sends nothing", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server);
+  await using opened = await serverAndSession();
   opened.connection.close();
-  await server.establish({ timeoutMs: 0, sessionId: 0n });
+  await opened.server.establish({ timeoutMs: 0, sessionId: 0n });
   await reached(opened.zk, "expired");
   await opened.zk.close({ limitMs: 5000 });
   assert.equal(opened.zk.state.kind, "expired");
-  assert.equal(server.acceptedCount, 2);
+  assert.equal(opened.server.acceptedCount, 2);
 });
 
 Deno.test("close() fails requests that wait for a connection, and later ones", async () => {

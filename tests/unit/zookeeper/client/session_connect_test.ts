@@ -1,13 +1,14 @@
 import assert from "node:assert/strict";
 import { connect, isZkError, openTcpSocket } from "../../../../src/zookeeper/mod.ts";
+import { aborted } from "../../../../src/base/async/abortable.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { sanitized } from "../../../support/sanitized.ts";
+import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "./fake_server.ts";
-import { openSession, startSession } from "./opened_session.ts";
+import { serverAndSession, startSession } from "./opened_session.ts";
 import { failedAttempts, reached } from "./session_trace.ts";
 
-const signal = () => testTimeout();
 const PASSWORD = new Uint8Array(16).fill(3);
 
 sanitized.test("connect() opens a session and returns its ID, timeout and server", async () => {
@@ -15,7 +16,7 @@ sanitized.test("connect() opens a session and returns its ID, timeout and server
   const connecting = connect(server.address, {
     sessionTimeoutMs: 7000,
     closeTimeoutMs: 0,
-    signal: signal(),
+    signal: testTimeout(),
   });
   const startedAt = performance.now();
   const connection = await server.establish({
@@ -57,14 +58,13 @@ sanitized.test("connect() aborted leaves nothing open", async () => {
 
 sanitized.test("connect() aborted before it begins leaves nothing open", async () => {
   await using server = FakeServer.start();
-  const aborted = AbortSignal.abort(new Error("stop"));
-  await assert.rejects(connect(server.address, { signal: aborted }), /stop/);
+  const signal = AbortSignal.abort(new Error("stop"));
+  await assert.rejects(connect(server.address, { signal }), /stop/);
 });
 
 sanitized.test("connect() reattaches to the session of given credentials", async () => {
-  await using server = FakeServer.start();
   const credentials = { id: 77n, password: PASSWORD };
-  await using opened = await openSession(server, {
+  await using opened = await serverAndSession({
     credentials,
     response: { sessionId: 77n, password: PASSWORD },
   });
@@ -83,7 +83,7 @@ for (
     await using server = FakeServer.start();
     const connecting = connect(server.address, {
       credentials: { id: 77n, password: PASSWORD },
-      signal: signal(),
+      signal: testTimeout(),
     });
     const expiry = assert.rejects(connecting, (error) => isZkError(error, "SessionExpired"));
     const connection = await server.establish(response);
@@ -101,7 +101,7 @@ sanitized.test("the next server is tried if one closes the connection without a 
   await connection.connectRequest;
   connection.close();
   await good.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.match(failedAttempts(started.events)[0]!, /closed the connection without a response/);
 });
 
@@ -113,7 +113,7 @@ sanitized.test("the next server is tried in time if one does not answer", async 
   });
   const connection = await silent.accept();
   await good.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.deepEqual(failedAttempts(started.events), [
     `Server ${silent.address} did not respond within 200 ms`,
   ]);
@@ -135,13 +135,12 @@ sanitized.test("the next server is tried if one refuses a new session", async ()
   await using started = startSession(server);
   await server.establish({ timeoutMs: 0, sessionId: 0n });
   await server.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.match(failedAttempts(started.events)[0]!, /refused to open a session/);
 });
 
 sanitized.test("a server that refuses connections is retried", async () => {
-  const port = closedPort();
-  await using started = startSession(`127.0.0.1:${port}`);
+  await using started = startSession(`127.0.0.1:${freePort()}`);
   await until(() => failedAttempts(started.events).length, (count) => count >= 3);
   assert.equal(started.zk.state.kind, "connecting");
 });
@@ -158,7 +157,7 @@ sanitized.test("connect() works if one of three host names cannot be resolved", 
     },
   });
   await server.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.equal(asked.at(-1), "good");
   const state = await reached(started.zk, "connected");
   assert.equal(state.server, `good:${server.port}`);
@@ -171,7 +170,7 @@ sanitized.test("a host name is resolved again at each attempt", async () => {
     resolveHost: () => Promise.resolve(answers.shift() ?? assert.fail("asked too often")),
   });
   await server.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.equal(failedAttempts(started.events).length, 1);
   assert.equal(answers.length, 0);
 });
@@ -187,7 +186,7 @@ sanitized.test("all addresses of a host name are tried in order", async () => {
     },
   });
   await server.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.deepEqual(tried, ["127.0.0.2 of zk", "127.0.0.1 of zk"]);
   assert.deepEqual(failedAttempts(started.events), []);
 });
@@ -204,7 +203,7 @@ sanitized.test("a silent address leaves time for the host's other address", asyn
     },
   });
   await server.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.equal(silent.acceptedCount, 1);
   assert.deepEqual(failedAttempts(started.events), []);
 });
@@ -221,7 +220,7 @@ sanitized.test("a DNS lookup that never ends is limited by a timeout", async () 
     },
   });
   await server.establish();
-  await started.zk.connected({ signal: signal() });
+  await started.zk.connected({ signal: testTimeout() });
   assert.match(failedAttempts(started.events)[0]!, /did not respond within 200 ms/);
 });
 
@@ -233,7 +232,7 @@ sanitized.test("a socket that opens after its timeout is closed", async () => {
     openSocket: async (address, options) => {
       if (isFirst) await aborted(options.signal);
       isFirst = false;
-      return await openTcpSocket(address, { ...options, signal: signal() });
+      return await openTcpSocket(address, { ...options, signal: testTimeout() });
     },
   });
   const late = await server.accept();
@@ -241,14 +240,3 @@ sanitized.test("a socket that opens after its timeout is closed", async () => {
   await late.ended;
   assert.equal(failedAttempts(started.events).length, 1);
 });
-
-function aborted(signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => signal.addEventListener("abort", () => resolve()));
-}
-
-/** A closed port. */
-function closedPort(): number {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  listener.close();
-  return listener.addr.port;
-}

@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import { openTcpSocket } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
 import { type FakeConnection, FakeServer } from "./fake_server.ts";
-import {
-  type OpenedSession,
-  openSession,
-  serverAndSession,
-  startSession,
-} from "./opened_session.ts";
+import { type OpenedSession, serverAndSession, startSession } from "./opened_session.ts";
 import { failedAttempts, reached } from "./session_trace.ts";
 
 /** Long enough for a response of this process on a busy machine. */
@@ -15,7 +10,7 @@ const LIMIT = { connectTimeoutMs: 250 };
 const OTHER_ID = 0x99n;
 
 /** Closes the first connection, and does not answer the following reconnect. */
-async function leaveUnanswered(server: FakeServer, { zk, connection }: OpenedSession) {
+async function leaveUnanswered({ server, zk, connection }: OpenedSession & { server: FakeServer }) {
   connection.close();
   const attempt = await server.accept();
   assert.equal((await attempt.connectRequest).sessionId, zk.credentials.id);
@@ -35,7 +30,7 @@ sanitized.test("after an unanswered reconnect, the session is not renewed until 
   await using opened = await serverAndSession(LIMIT);
   const { server, zk } = opened;
   const { credentials } = zk;
-  await leaveUnanswered(server, opened);
+  await leaveUnanswered(opened);
   for (let attempt = 0; attempt < 3; attempt++) await (await acceptProbe(server)).ended;
   assert.equal(zk.state.kind, "suspended");
 
@@ -56,12 +51,11 @@ sanitized.test("after an unanswered reconnect, the session is not renewed until 
 });
 
 sanitized.test("a session that expired meanwhile is reported once servers answer again", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, LIMIT);
-  await leaveUnanswered(server, opened);
-  const probe = await server.establish({ sessionId: OTHER_ID });
+  await using opened = await serverAndSession(LIMIT);
+  await leaveUnanswered(opened);
+  const probe = await opened.server.establish({ sessionId: OTHER_ID });
   await probe.answer("closeSession");
-  await server.establish({ timeoutMs: 0, sessionId: 0n });
+  await opened.server.establish({ timeoutMs: 0, sessionId: 0n });
   await reached(opened.zk, "expired");
 });
 
@@ -92,9 +86,8 @@ sanitized.test("no test session is needed if the server closed the connection", 
 });
 
 sanitized.test("no test session is needed if the socket did not open", async () => {
-  await using server = FakeServer.start();
   let blocked = 0;
-  await using opened = await openSession(server, {
+  await using opened = await serverAndSession({
     ...LIMIT,
     openSocket: (address, options) => {
       if (blocked === 0) return openTcpSocket(address, options);
@@ -107,23 +100,22 @@ sanitized.test("no test session is needed if the socket did not open", async () 
   const { zk, connection } = opened;
   blocked = 2;
   connection.close();
-  const again = await server.establish();
+  const again = await opened.server.establish();
   assert.equal((await again.connectRequest).sessionId, zk.credentials.id);
   await reached(zk, "connected");
   assert.equal(failedAttempts(opened.events).length, 2);
 });
 
 sanitized.test("a test session is needed if one address did not answer and another was refused", async () => {
-  await using server = FakeServer.start();
   let addresses = ["127.0.0.1"];
-  await using opened = await openSession(server, {
+  await using opened = await serverAndSession({
     connectTimeoutMs: 500,
     resolveHost: () => Promise.resolve(addresses),
   });
   // The port is closed on the second address.
   addresses = ["127.0.0.1", "127.0.0.2"];
-  await leaveUnanswered(server, opened);
-  await acceptProbe(server);
+  await leaveUnanswered(opened);
+  await acceptProbe(opened.server);
 });
 
 sanitized.test("a new session needs no test session, whether or not the last attempt was answered", async () => {
@@ -136,21 +128,19 @@ sanitized.test("a new session needs no test session, whether or not the last att
 });
 
 sanitized.test("a test session that the server does not close is left to expire", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, LIMIT);
-  await leaveUnanswered(server, opened);
-  const probe = await server.establish({ sessionId: OTHER_ID });
+  await using opened = await serverAndSession(LIMIT);
+  await leaveUnanswered(opened);
+  const probe = await opened.server.establish({ sessionId: OTHER_ID });
   await probe.request();
-  await server.establish();
+  await opened.server.establish();
   await reached(opened.zk, "connected");
   await probe.ended;
 });
 
 sanitized.test("close() aborts the opening of a test session", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, LIMIT);
-  await leaveUnanswered(server, opened);
-  const probe = await acceptProbe(server);
+  await using opened = await serverAndSession(LIMIT);
+  await leaveUnanswered(opened);
+  const probe = await acceptProbe(opened.server);
   await opened.zk.close();
   await probe.ended;
   assert.equal(opened.zk.state.kind, "closed");

@@ -4,16 +4,13 @@ import {
   isZkError,
   type SessionState,
   type WatchEvent,
-  ZkError,
 } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "./fake_server.ts";
-import { eventFrame, replyFrame } from "./frames.ts";
-import { openSession, serverAndSession, startSession } from "./opened_session.ts";
+import { eventFrame, failsWith, replyFrame } from "./frames.ts";
+import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "./session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
-
-const signal = () => testTimeout();
 
 sanitized.test("a lost connection is replaced within the same session", async () => {
   await using opened = await serverAndSession({ sessionTimeoutMs: 7000 });
@@ -67,15 +64,14 @@ sanitized.test("reconnect() without a connection does nothing", async () => {
 });
 
 sanitized.test("timeouts are those of the current connection", async () => {
-  await using server = FakeServer.start();
-  await using opened = await openSession(server, { response: { timeoutMs: 60_000 } });
+  await using opened = await serverAndSession({ response: { timeoutMs: 60_000 } });
   opened.connection.close();
   // Long enough that even a busy machine sends a ping before it expires.
-  const second = await server.establish({ timeoutMs: 1500 });
+  const second = await opened.server.establish({ timeoutMs: 1500 });
   second.answersPings = false;
   await second.pings.next();
   // The read timeout of the first connection would be forty seconds.
-  await server.establish({ timeoutMs: 60_000 });
+  await opened.server.establish({ timeoutMs: 60_000 });
   await second.ended;
 });
 
@@ -199,16 +195,15 @@ sanitized.test("watches are set again in packets that a server accepts", async (
 });
 
 Deno.test("watches are set again in packets below the configured limit", async () => {
-  await using server = FakeServer.start();
   const maxRequestBytes = 500;
-  await using opened = await openSession(server, { maxRequestBytes });
+  await using opened = await serverAndSession({ maxRequestBytes });
   const { zk, connection } = opened;
   const paths = ["/a", "/b", "/c"].map((path) => path.padEnd(300, "x"));
   const replies = paths.map((path) => zk.getData(path, { watch: () => {} }));
   for (const request of await connection.requests(paths.length)) await connection.reply(request);
   await Promise.all(replies);
   connection.close();
-  const again = await server.establish();
+  const again = await opened.server.establish();
   for (let count = 0; count < paths.length; count++) await again.answer("setWatches");
   await reached(zk, "connected");
 });
@@ -286,7 +281,7 @@ sanitized.test("a failed authentication ends the session", async () => {
     isZkError(error, "AuthFailed") && isZkError(error.cause, "AuthFailed");
   const waiting = [
     assert.rejects(zk.getData("/a"), refused),
-    assert.rejects(zk.connected({ signal: signal() }), refused),
+    assert.rejects(zk.connected({ signal: testTimeout() }), refused),
   ];
   const connection = await server.establish();
   await connection.answer("auth", { error: -115 });
@@ -314,16 +309,13 @@ for (
     await reply;
     connection.close();
     await reached(zk, "suspended");
-    const waiting = assert.rejects(
-      zk.getData("/a"),
-      (error) => error instanceof ZkError && error.code === "SessionExpired",
-    );
+    const waiting = assert.rejects(zk.getData("/a"), failsWith("SessionExpired"));
     const again = await server.establish(response);
     await waiting;
     assert.deepEqual(zk.state, { kind: "expired", sessionId: id });
     assert.deepEqual(received, [{ kind: "sessionEnded", path: "/w" }]);
     await again.ended;
-    await assert.rejects(zk.getData("/a"), (error) => isZkError(error, "SessionExpired"));
+    await assert.rejects(zk.getData("/a"), failsWith("SessionExpired"));
     assert.equal(server.acceptedCount, 2);
   });
 }

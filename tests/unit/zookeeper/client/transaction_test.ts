@@ -9,22 +9,10 @@ import {
   type TransactionStep,
 } from "../../../../src/zookeeper/client/transaction.ts";
 import type { MultiReply } from "../../../../src/zookeeper/wire/multi.ts";
+import { STAT } from "./frames.ts";
 
 const CHROOT = new Chroot("/app");
 const DATA = new Uint8Array([1]);
-const STAT = {
-  czxid: 1n,
-  mzxid: 1n,
-  ctime: 1n,
-  mtime: 1n,
-  version: 0,
-  cversion: 0,
-  aversion: 0,
-  ephemeralOwner: 0n,
-  dataLength: 0,
-  numChildren: 0,
-  pzxid: 1n,
-};
 const STEPS: TransactionStep[] = [
   { kind: "create", path: "/a-", data: DATA, mode: "ephemeralSequential", acl: CREATOR_ACL },
   { kind: "check", path: "/b", version: 3 },
@@ -110,12 +98,9 @@ Deno.test("stepResults() reports the failed step even if the header reports succ
 });
 
 Deno.test("stepResults() reports the first and the last step correctly", () => {
-  assert.deepEqual([failureOf(errors(-101, -2, -2, -2))].map(({ index, code }) => [index, code]), [
-    [0, "NoNode"],
-  ]);
-  assert.deepEqual([failureOf(errors(0, 0, 0, -111))].map(({ index, code }) => [index, code]), [
-    [3, "NotEmpty"],
-  ]);
+  const [first, last] = [failureOf(errors(-101, -2, -2, -2)), failureOf(errors(0, 0, 0, -111))];
+  assert.deepEqual([first.index, first.code], [0, "NoNode"]);
+  assert.deepEqual([last.index, last.code], [3, "NotEmpty"]);
 });
 
 Deno.test("stepResults() never treats a list of errors as success", () => {
