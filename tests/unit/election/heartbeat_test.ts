@@ -2,17 +2,16 @@ import assert from "node:assert/strict";
 import {
   CREATOR_ACL,
   isFinal,
-  type SessionState,
   TransactionError,
   type TransactionStep,
   ZkError,
   type ZkErrorCode,
-  type ZooKeeper,
 } from "zookeeper";
 import { Heartbeat, type HeartbeatObserver } from "../../../src/election/heartbeat.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
+import { FakeSession } from "./fake_session.ts";
 
 const LAYOUT = electionLayout("/cluster");
 const LATCH_PATH = `${LAYOUT.latch}/own`;
@@ -20,36 +19,24 @@ const SESSION_TIMEOUT_MS = 600;
 const signal = testTimeout();
 
 /** A session whose writes the test answers; its own registration may or may not exist. */
-class FakeZooKeeper {
+class FakeZooKeeper extends FakeSession {
   readonly created: { path: string; data: string; options: unknown }[] = [];
   readonly writes: string[][] = [];
   readonly reconnects: Error[] = [];
-  readonly #listeners = new Set<(state: SessionState) => void>();
-  state: SessionState = { kind: "connecting" };
   hasLatchNode = true;
   hasRegistration = false;
   /** Called before each write is answered. */
   onWrite: (count: number) => Promise<void> | void = () => {};
 
-  onStateChange(listener: (state: SessionState) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  change(state: SessionState): void {
-    this.state = state;
-    for (const listener of [...this.#listeners]) listener(state);
-  }
-
   connect(attachSentAt = performance.now()): void {
     const negotiatedTimeoutMs = SESSION_TIMEOUT_MS;
     const connection = { sessionId: 1n, negotiatedTimeoutMs, server: "a:1", attachSentAt };
-    this.change({ kind: "connected", ...connection });
+    this.changeState({ kind: "connected", ...connection });
   }
 
   suspend(): void {
     const negotiatedTimeoutMs = SESSION_TIMEOUT_MS;
-    this.change({ kind: "suspended", sessionId: 1n, negotiatedTimeoutMs });
+    this.changeState({ kind: "suspended", sessionId: 1n, negotiatedTimeoutMs });
   }
 
   async connected({ signal }: { signal: AbortSignal }): Promise<void> {
@@ -93,7 +80,7 @@ function start(
 ) {
   const fake = new FakeZooKeeper();
   const log: string[] = [];
-  const heartbeat = new Heartbeat(fake as unknown as ZooKeeper, {
+  const heartbeat = new Heartbeat(fake.asZooKeeper, {
     layout: LAYOUT,
     participant: "host-1:8081",
     version: "1.2.3",
@@ -103,6 +90,14 @@ function start(
     logger: createLogger("test", { write: (line) => log.push(line) }),
   });
   return { fake, heartbeat, log, [Symbol.asyncDispose]: () => heartbeat[Symbol.asyncDispose]() };
+}
+
+/** A heartbeat whose first write is acknowledged. */
+async function confirmed() {
+  const started = start();
+  started.fake.connect();
+  await started.heartbeat.confirm(signal);
+  return started;
 }
 
 function lost(code: ZkErrorCode = "ConnectionLoss"): never {
@@ -120,11 +115,8 @@ function renewed(heartbeat: Heartbeat): Promise<void> {
 }
 
 Deno.test("Heartbeat registers its master with an ephemeral node", async () => {
-  await using started = start();
-  const { fake, heartbeat } = started;
-  fake.connect();
-  await heartbeat.confirm(signal);
-  const [{ path, data, options }] = fake.created as [typeof fake.created[number]];
+  await using started = await confirmed();
+  const { path, data, options } = started.fake.created[0]!;
   assert.match(path, /^\/cluster\/masterd\/masters\/[0-9a-f-]{36}$/);
   assert.deepEqual(JSON.parse(data), { participant: "host-1:8081", version: "1.2.3" });
   const { mode, acl } = options as { mode: string; acl: unknown };
@@ -186,10 +178,8 @@ Deno.test("Heartbeat.confirm() resolves with the first write if the lease is lon
 });
 
 Deno.test("Heartbeat checks the leader's latch node, and writes only its own node", async () => {
-  await using started = start();
+  await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.connect();
-  await heartbeat.confirm(signal);
   const own = `setData ${fake.created[0]!.path}`;
   let count = fake.writes.length;
   const releaseLatch = heartbeat.holdLatch({ latchPath: LATCH_PATH, onGone: () => {} });
@@ -203,10 +193,8 @@ Deno.test("Heartbeat checks the leader's latch node, and writes only its own nod
 });
 
 Deno.test("Heartbeat reports a missing latch node immediately, and continues without it", async () => {
-  await using started = start();
+  await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.connect();
-  await heartbeat.confirm(signal);
   fake.hasLatchNode = false;
   let gone = 0;
   heartbeat.holdLatch({ latchPath: LATCH_PATH, onGone: () => gone++ });
@@ -217,10 +205,8 @@ Deno.test("Heartbeat reports a missing latch node immediately, and continues wit
 });
 
 Deno.test("Heartbeat restores its registration if it was deleted", async () => {
-  await using started = start();
+  await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.connect();
-  await heartbeat.confirm(signal);
   fake.hasRegistration = false;
   await heartbeat.confirm(signal);
   assert.equal(fake.created.length, 2);
@@ -228,10 +214,8 @@ Deno.test("Heartbeat restores its registration if it was deleted", async () => {
 });
 
 Deno.test("Heartbeat does not extend the lease after a write with unknown outcome", async () => {
-  await using started = start();
+  await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.connect();
-  await heartbeat.confirm(signal);
   const before = heartbeat.deadline();
   fake.onWrite = () => {
     fake.suspend();
@@ -247,10 +231,8 @@ Deno.test("Heartbeat does not extend the lease after a write with unknown outcom
 });
 
 Deno.test("Heartbeat ignores an answer received after its connection was replaced", async () => {
-  await using started = start();
+  await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.connect();
-  await heartbeat.confirm(signal);
   const before = heartbeat.deadline();
   let afterFirst = Infinity;
   const attachSentAt = performance.now();
@@ -294,7 +276,7 @@ Deno.test("Heartbeat.confirm() rejects when the session ends, and afterwards", a
   await using started = start();
   const { fake, heartbeat } = started;
   const proof = heartbeat.confirm(signal);
-  fake.change({ kind: "expired", sessionId: 1n });
+  fake.changeState({ kind: "expired", sessionId: 1n });
   await assert.rejects(proof, { code: "SessionExpired" });
   await assert.rejects(heartbeat.confirm(signal), { code: "SessionExpired" });
 });

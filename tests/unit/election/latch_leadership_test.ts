@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { SessionState } from "zookeeper";
 import { LatchNodeGoneError } from "../../../src/election/latch.ts";
+import { aborted } from "../../../src/base/async/abortable.ts";
 import { candidate, CONNECTED, leader, NODE, SESSION_ID, SUSPENDED } from "./leadership_fakes.ts";
 
 const { signal } = new AbortController();
@@ -47,9 +48,9 @@ for (
   Deno.test(`Leadership ends if its node is found after a reconnect to be ${what}`, async () => {
     using led = await leader();
     const { fake, leadership } = led;
-    fake.change(SUSPENDED);
+    fake.changeState(SUSPENDED);
     fake.stat = stat;
-    fake.change(CONNECTED);
+    fake.changeState(CONNECTED);
     await new Promise((resolve) => setTimeout(resolve, 0));
     assert.equal(reasonOf(leadership.lost), "the latch node belongs to another session");
   });
@@ -58,9 +59,7 @@ for (
 Deno.test("Leadership.lost reports the deletion of a node that was changed first", async () => {
   using led = await leader();
   const { fake, leadership } = led;
-  const lost = new Promise((resolve) => {
-    leadership.lost.addEventListener("abort", resolve, { once: true });
-  });
+  const lost = aborted(leadership.lost);
   fake.hasNode = false;
   fake.watchers[0]!({ kind: "dataChanged", path: NODE.path });
   await lost;
@@ -79,10 +78,10 @@ Deno.test("Leadership survives a lost connection, and is extended by each heartb
   const received: number[] = [];
   const unsubscribe = leadership.onRenewal(() => received.push(leadership.deadline()));
   assert.equal(leadership.deadline(), 1000);
-  fake.change(SUSPENDED);
+  fake.changeState(SUSPENDED);
   clock.now = 999;
   assert.equal(leadership.lost.aborted, false);
-  fake.change(CONNECTED);
+  fake.changeState(CONNECTED);
   heartbeat.renew(2000);
   clock.now = 1500;
   heartbeat.renew(3000);
@@ -97,7 +96,7 @@ Deno.test("Leadership ends at its deadline without being queried", async () => {
   using led = await leader();
   const { heartbeat, clock, leadership } = led;
   const { lost } = leadership;
-  const ended = new Promise((resolve) => lost.addEventListener("abort", resolve, { once: true }));
+  const ended = aborted(lost);
   heartbeat.renew(20);
   // The timer of the earlier deadline fires when the clock has already passed it.
   clock.now = 20;
@@ -108,8 +107,8 @@ Deno.test("Leadership ends at its deadline without being queried", async () => {
 /** Events that may run first in a process after a freeze; T5 in TRAPS.md. */
 const WAKE_UPS: Record<string, (led: Awaited<ReturnType<typeof leader>>) => void> = {
   "the acknowledgement of a heartbeat": ({ heartbeat }) => heartbeat.renew(9000),
-  "a lost connection": ({ fake }) => fake.change(SUSPENDED),
-  "a new connection": ({ fake }) => fake.change(CONNECTED),
+  "a lost connection": ({ fake }) => fake.changeState(SUSPENDED),
+  "a new connection": ({ fake }) => fake.changeState(CONNECTED),
   "a watch": ({ fake }) => fake.watchers[0]!({ kind: "dataChanged", path: NODE.path }),
   "reading the deadline": ({ leadership }) => void leadership.deadline(),
   "reading the signal": ({ leadership }) => void leadership.lost,
@@ -150,7 +149,7 @@ Deno.test("Leadership.deadline() moves forward when a server grants a shorter se
 
 Deno.test("Leadership without tolerance for disconnects ends when the connection is suspended", async () => {
   using led = await leader({ tolerateSuspendedConnections: false });
-  led.fake.change(SUSPENDED);
+  led.fake.changeState(SUSPENDED);
   assert.equal(reasonOf(led.leadership.lost), "the session is suspended");
 });
 
@@ -167,7 +166,7 @@ Deno.test("confirm() without tolerance repeats its check if the connection was l
 for (const kind of ["expired", "closed", "auth-failed"] as const) {
   Deno.test(`Leadership ends immediately when the session is ${kind}`, async () => {
     using led = await leader();
-    led.fake.change({ kind, sessionId: SESSION_ID, cause: "refused" } as SessionState);
+    led.fake.changeState({ kind, sessionId: SESSION_ID, cause: "refused" } as SessionState);
     assert.equal(reasonOf(led.leadership.lost), `the session is ${kind}`);
     assert.ok(led.leadership.deadline() <= led.clock.now);
   });

@@ -2,12 +2,10 @@ import assert from "node:assert/strict";
 import {
   CREATOR_ACL,
   parentPath,
-  type SessionState,
   type Stat,
   type Watcher,
   ZkError,
   type ZkErrorCode,
-  type ZooKeeper,
 } from "zookeeper";
 import {
   joinLatch,
@@ -16,18 +14,18 @@ import {
   leaveLatch,
   waitForTurn,
 } from "../../../src/election/latch.ts";
+import { FakeSession } from "./fake_session.ts";
 
 const LATCH = "/leader/latch";
 const OWN_ID = 7n;
 const OLD_ID = 6n;
 
 /** A fake latch that records every request of a client. */
-class FakeZooKeeper {
+class FakeZooKeeper extends FakeSession {
   readonly credentials = { id: OWN_ID };
   readonly calls: string[] = [];
   readonly children = new Map<string, Stat>();
   readonly watchers: { path: string; watch: Watcher }[] = [];
-  state: SessionState = { kind: "connecting" };
   /** Errors of the next requests of an operation, and their effects on the server. */
   readonly failures: { operation: string; code: ZkErrorCode; effect?: (path: string) => void }[] =
     [];
@@ -38,10 +36,6 @@ class FakeZooKeeper {
     const stat = { czxid: ++this.#zxid, ephemeralOwner } as Stat;
     this.children.set(name, stat);
     return stat;
-  }
-
-  onStateChange(): () => void {
-    return () => {};
   }
 
   create(path: string, _data: Uint8Array, options: unknown): Promise<unknown> {
@@ -96,7 +90,7 @@ function setUp() {
     onForeign: (names) => foreign.push(...names),
     signal: new AbortController().signal,
   };
-  return { fake, zk: fake as unknown as ZooKeeper, options, foreign };
+  return { fake, zk: fake.asZooKeeper, options, foreign };
 }
 
 Deno.test("joinLatch() creates a protected, ephemeral and sequential node with the ACL", async () => {

@@ -1,15 +1,9 @@
-import {
-  OPEN_ACL,
-  type SessionState,
-  type Watcher,
-  ZkError,
-  type ZkErrorCode,
-  type ZooKeeper,
-} from "zookeeper";
+import { OPEN_ACL, type SessionState, type Watcher, ZkError, type ZkErrorCode } from "zookeeper";
 import type { HeldLatch } from "../../../src/election/heartbeat.ts";
 import { LatchLeadership } from "../../../src/election/latch_leadership.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
+import { FakeSession } from "./fake_session.ts";
 
 export const NODE = { name: "latch-1", path: "/latch/latch-1", czxid: 3n };
 export const SESSION_ID = 7n;
@@ -30,23 +24,12 @@ const signal = new AbortController().signal;
  * A server whose latch node may or may not exist; like a real one, only `exists` sets a watch on a
  * missing node.
  */
-class FakeZooKeeper {
+class FakeZooKeeper extends FakeSession {
   readonly credentials = { id: SESSION_ID };
   readonly watchers: Watcher[] = [];
-  readonly listeners = new Set<(state: SessionState) => void>();
-  state: SessionState = CONNECTED;
+  override state: SessionState = CONNECTED;
   hasNode = true;
   stat = { ephemeralOwner: SESSION_ID, czxid: NODE.czxid };
-
-  onStateChange(listener: (state: SessionState) => void): () => void {
-    this.listeners.add(listener);
-    return () => this.listeners.delete(listener);
-  }
-
-  change(state: SessionState): void {
-    this.state = state;
-    for (const listener of [...this.listeners]) listener(state);
-  }
 
   exists(_path: string, { watch }: { watch: Watcher }): Promise<undefined> {
     this.watchers.push(watch);
@@ -101,7 +84,7 @@ export function candidate({ tolerateSuspendedConnections = true } = {}) {
   const fake = new FakeZooKeeper();
   const heartbeat = new FakeHeartbeat();
   const clock = { now: 0 };
-  const zk = fake as unknown as ZooKeeper;
+  const zk = fake.asZooKeeper;
   const layout = electionLayout("/cluster");
   const leadership = new LatchLeadership({
     publisher: { zk, layout, acl: OPEN_ACL, latchPath: NODE.path },

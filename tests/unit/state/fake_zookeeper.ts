@@ -3,15 +3,14 @@ import {
   isZkError,
   type NodeData,
   parentPath,
-  type SessionState,
   type Stat,
   type TransactionStep,
   type Watcher,
   ZkError,
   type ZkErrorCode,
-  type ZooKeeper,
 } from "zookeeper";
 import { abortable } from "../../../src/base/async/abortable.ts";
+import { FakeSession } from "../election/fake_session.ts";
 import { childrenOf, type FakeEnsemble, type FakeTree, statOf } from "./fake_ensemble.ts";
 
 /** A fault for the next request of an operation. */
@@ -41,13 +40,12 @@ interface Request {
  * A session with the fake ensemble: requests take effect in order, and responses arrive in that
  * order. By default both happen immediately; a model controls each step.
  */
-export class FakeZooKeeper {
+export class FakeZooKeeper extends FakeSession {
   readonly calls: string[] = [];
   readonly acls: (readonly Acl[] | undefined)[] = [];
   readonly faults: FakeFault[] = [];
   readonly #ensemble: FakeEnsemble;
   readonly #isManual: boolean;
-  readonly #listeners = new Set<(state: SessionState) => void>();
   readonly #watchers = new Map<string, Set<Watcher>>();
   #queue: Request[] = [];
   #replies: { request: Request; settle: () => void }[] = [];
@@ -60,6 +58,7 @@ export class FakeZooKeeper {
     readonly session: bigint,
     { isManual = false }: { isManual?: boolean } = {},
   ) {
+    super();
     this.#ensemble = ensemble;
     this.#isManual = isManual;
     this.#view = ensemble.tree;
@@ -68,25 +67,9 @@ export class FakeZooKeeper {
     });
   }
 
-  state: SessionState = { kind: "connecting" };
-
-  get asZooKeeper(): ZooKeeper {
-    return this as unknown as ZooKeeper;
-  }
-
   /** Number of waiting watchers. */
   get watcherCount(): number {
     return [...this.#watchers.values()].reduce((sum, { size }) => sum + size, 0);
-  }
-
-  onStateChange(listener: (state: SessionState) => void): () => void {
-    this.#listeners.add(listener);
-    return () => this.#listeners.delete(listener);
-  }
-
-  changeState(state: SessionState): void {
-    this.state = state;
-    for (const listener of [...this.#listeners]) listener(state);
   }
 
   get hasRequest(): boolean {

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { type Stat, type Watcher, ZkError, type ZooKeeper } from "zookeeper";
+import { type Stat, type Watcher, ZkError } from "zookeeper";
 import { ElectionReader } from "../../../../src/diagnosis/collect/election_reader.ts";
 import { encodeHistory } from "../../../../src/election/history.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import { led } from "../../election/past_leaderships.ts";
+import { FakeSession } from "../../election/fake_session.ts";
 
 const { signal } = new AbortController();
 const layout = electionLayout("/flink/one");
@@ -11,7 +12,7 @@ const latch = (number: number) =>
   `_c_00000000-0000-4000-8000-000000000000-latch-${String(number).padStart(10, "0")}`;
 
 /** Nodes with their owner session, and the watchers set by reads. */
-class FakeNodes {
+class FakeNodes extends FakeSession {
   readonly nodes = new Map<string, { data: Uint8Array; owner: bigint; czxid: bigint }>();
   readonly reads: string[] = [];
   readonly watchers = new Set<Watcher>();
@@ -22,14 +23,6 @@ class FakeNodes {
     const data = typeof text === "string" ? new TextEncoder().encode(text) : text;
     this.nodes.set(path, { data, owner, czxid: ++this.#zxid });
     return this;
-  }
-
-  get asZooKeeper(): ZooKeeper {
-    return this as unknown as ZooKeeper;
-  }
-
-  onStateChange(): () => void {
-    return () => {};
   }
 
   exists(path: string, { watch }: { watch?: Watcher }): Promise<Stat | undefined> {

@@ -1,19 +1,9 @@
 import assert from "node:assert/strict";
-import type { SessionState, ZooKeeper } from "zookeeper";
 import { WakeUp } from "../../../../src/zookeeper/client/deprecated.ts";
 import { ChangeListener } from "../../../../src/zookeeper/client/change_listener.ts";
+import { FakeSession } from "../../election/fake_session.ts";
 
 const signal = new AbortController().signal;
-
-/** The parts of a client that ChangeListener uses. */
-function fakeZooKeeper() {
-  const listeners = new Set<(state: SessionState) => void>();
-  const onStateChange = (listener: (state: SessionState) => void) => {
-    listeners.add(listener);
-    return () => listeners.delete(listener);
-  };
-  return { listeners, zk: { onStateChange } as unknown as ZooKeeper };
-}
 
 /** Whether the promise has settled after all pending callbacks have run. */
 async function isSettled(promise: Promise<unknown>): Promise<boolean> {
@@ -24,7 +14,7 @@ async function isSettled(promise: Promise<unknown>): Promise<boolean> {
 }
 
 Deno.test("ChangeListener.next() waits until a watch fires", async () => {
-  using changes = new ChangeListener(fakeZooKeeper().zk);
+  using changes = new ChangeListener(new FakeSession().asZooKeeper);
   const next = changes.next(signal);
   assert.equal(await isSettled(next), false);
   changes.notify();
@@ -32,7 +22,7 @@ Deno.test("ChangeListener.next() waits until a watch fires", async () => {
 });
 
 Deno.test("ChangeListener.next() resolves immediately if a watch fired since reset()", async () => {
-  using changes = new ChangeListener(fakeZooKeeper().zk);
+  using changes = new ChangeListener(new FakeSession().asZooKeeper);
   changes.reset();
   changes.notify();
   await changes.next(signal);
@@ -40,7 +30,7 @@ Deno.test("ChangeListener.next() resolves immediately if a watch fired since res
 });
 
 Deno.test("ChangeListener.reset() discards earlier events", async () => {
-  using changes = new ChangeListener(fakeZooKeeper().zk);
+  using changes = new ChangeListener(new FakeSession().asZooKeeper);
   changes.notify();
   assert.equal(changes.hasChanged, true);
   changes.reset();
@@ -52,18 +42,18 @@ Deno.test("ChangeListener.reset() discards earlier events", async () => {
 });
 
 Deno.test("ChangeListener.next() resolves on a change of the session's state, until disposed", async () => {
-  const { zk, listeners } = fakeZooKeeper();
+  const session = new FakeSession();
   {
-    using changes = new ChangeListener(zk);
-    for (const listener of listeners) listener({ kind: "closed" });
+    using changes = new ChangeListener(session.asZooKeeper);
+    session.changeState({ kind: "closed" });
     await changes.next(signal);
-    assert.equal(listeners.size, 1);
+    assert.equal(session.listeners.size, 1);
   }
-  assert.equal(listeners.size, 0);
+  assert.equal(session.listeners.size, 0);
 });
 
 Deno.test("ChangeListener.next() rejects with the signal's reason, before and while it waits", async () => {
-  using changes = new ChangeListener(fakeZooKeeper().zk);
+  using changes = new ChangeListener(new FakeSession().asZooKeeper);
   const controller = new AbortController();
   const next = changes.next(controller.signal);
   const reason = new Error("the end");
@@ -73,14 +63,14 @@ Deno.test("ChangeListener.next() rejects with the signal's reason, before and wh
 });
 
 Deno.test("ChangeListener.notify is one function, so that a watch set again is the same watch", () => {
-  using changes = new ChangeListener(fakeZooKeeper().zk);
+  using changes = new ChangeListener(new FakeSession().asZooKeeper);
   const { notify } = changes;
   changes.reset();
   assert.equal(changes.notify, notify);
 });
 
 Deno.test("WakeUp, the former name of ChangeListener, still has its members", async () => {
-  using wakeUp = new WakeUp(fakeZooKeeper().zk);
+  using wakeUp = new WakeUp(new FakeSession().asZooKeeper);
   wakeUp.reset();
   assert.equal(wakeUp.isWoken, false);
   wakeUp.wake();
