@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LeaderCommand, type LeaderCommandOptions } from "../../../src/master/leader_command.ts";
 import type { GuardOrder } from "../../../src/supervisor/guard/guard_protocol.ts";
-import { endCommand, type FakeGuard, FakeSystem } from "../supervisor/fake_guard.ts";
+import { crashAtStart, endCommand, type FakeGuard, FakeSystem } from "../supervisor/fake_guard.ts";
 import { FakeLeadership, FakeServices, recordedLog } from "../election/services/fakes.ts";
 
 const ADDRESS = { host: "localhost", webuiPort: 8081, rpcPort: 6123 };
@@ -60,11 +60,7 @@ Deno.test("LeaderCommand stops its command and becomes idle when the leader stop
 
 Deno.test("LeaderCommand that gives up is not ready, and shows its cool-down until it ends", async () => {
   await using own = leaderCommand();
-  own.system.onOrder = (order, guard) => {
-    if (order.kind !== "run") return;
-    guard.report({ kind: "started", pid: 42 });
-    endCommand(guard, { code: 1 });
-  };
+  own.system.onOrder = crashAtStart;
   const started = own.start();
   const end = await started.end;
   assert.deepEqual(end, {

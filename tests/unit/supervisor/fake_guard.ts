@@ -162,6 +162,20 @@ export function obey(order: GuardOrder, guard: FakeGuard): void {
   if (order.kind === "stop") endCommand(guard, { cause: "stop" });
 }
 
+/** Starts a command that exits immediately with code 1. */
+export function crashAtStart(order: GuardOrder, guard: FakeGuard): void {
+  if (order.kind !== "run") return;
+  guard.report({ kind: "started", pid: 42 });
+  endCommand(guard, { code: 1 });
+}
+
+/** Reports that the program of the command does not exist, and exits. */
+export function refuseToStart(order: GuardOrder, guard: FakeGuard): void {
+  if (order.kind !== "run") return;
+  guard.report({ kind: "not-started", error: "Cannot run serve: none", isPermanent: true });
+  guard.end();
+}
+
 /** Reports the end of the command, and exits. */
 export function endCommand(
   guard: FakeGuard,

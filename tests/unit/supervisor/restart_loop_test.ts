@@ -7,7 +7,16 @@ import {
   runWithRestarts,
 } from "../../../src/supervisor/restart_loop.ts";
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
-import { endCommand, FakeRunContext, LIMIT, obey } from "./fake_guard.ts";
+import { until } from "../../support/until.ts";
+import { RawServer } from "../../support/raw_server.ts";
+import {
+  crashAtStart,
+  endCommand,
+  FakeRunContext,
+  LIMIT,
+  obey,
+  refuseToStart,
+} from "./fake_guard.ts";
 import { supervised } from "./supervised.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
@@ -55,24 +64,13 @@ function kept({ restart = RESTART, health, ...options }: Partial<Options> = {}) 
   };
 }
 
-/** A server that accepts connections on the loopback interface until it is disposed. */
-function listening() {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const accepting = (async () => {
-    for await (const connection of listener) connection.close();
-  })();
-  const { port } = listener.addr as Deno.NetAddr;
-  return {
-    target: { kind: "tcp", host: "127.0.0.1", port } as const,
-    async [Symbol.asyncDispose]() {
-      listener.close();
-      await accepting;
-    },
-  };
-}
-
 /** A probe that always fails. */
 const NEVER = { kind: "command", argv: ["false"] } as const;
+/** A probe that never ends. */
+const HANGING = {
+  target: { kind: "command", argv: ["sleep", "1000"] },
+  timeoutMs: 60_000,
+} as const;
 
 function gaveUp(end: RestartLoopEnd): Extract<RestartLoopEnd, { kind: "gave-up" }> {
   assert.equal(end.kind, "gave-up");
@@ -114,11 +112,7 @@ Deno.test("runWithRestarts() restarts a command that exited, even with exit code
 
 Deno.test("runWithRestarts() reports the states shown by the HTTP API", async () => {
   await using own = kept({ restart: { ...RESTART, attempts: 1 } });
-  own.system.onOrder = (order, guard) => {
-    if (order.kind !== "run") return;
-    guard.report({ kind: "started", pid: 42 });
-    endCommand(guard, { code: 1 });
-  };
+  own.system.onOrder = crashAtStart;
   await own.start();
   const end = '{"cause":"exit","code":1,"signal":null,"leftovers":0,"isGone":true}';
   assert.equal(JSON.stringify(own.states[0]), '{"kind":"starting","restarts":0}');
@@ -134,11 +128,7 @@ Deno.test("runWithRestarts() reports the states shown by the HTTP API", async ()
 
 Deno.test("runWithRestarts() gives up on a command that repeatedly exits immediately (T28)", async () => {
   await using own = kept();
-  own.system.onOrder = (order, guard) => {
-    if (order.kind !== "run") return;
-    guard.report({ kind: "started", pid: 42 });
-    endCommand(guard, { code: 1 });
-  };
+  own.system.onOrder = crashAtStart;
   const end = gaveUp(await own.start());
   assert.deepEqual([end.reason, end.coolDownMs], ["crash-loop", 1000]);
   const pauses = own.states.flatMap((state) => state.kind === "waiting" ? [state.pauseMs] : []);
@@ -158,11 +148,7 @@ Deno.test("runWithRestarts() increases its cool-down each time it gives up, unti
   const coolDowns: number[] = [];
   for (const stableAfterMs of [60_000, 60_000, 0, 60_000]) {
     await using own = kept({ ...options, restart: { ...options.restart, stableAfterMs } });
-    own.system.onOrder = (order, guard) => {
-      if (order.kind !== "run") return;
-      guard.report({ kind: "started", pid: 42 });
-      endCommand(guard, { code: 1 });
-    };
+    own.system.onOrder = crashAtStart;
     own.on(({ kind }) => kind === "waiting" && own.stop.abort());
     const end = await own.start();
     if (end.kind === "gave-up") coolDowns.push(end.coolDownMs);
@@ -172,11 +158,7 @@ Deno.test("runWithRestarts() increases its cool-down each time it gives up, unti
 
 Deno.test("runWithRestarts() gives up immediately on a program that does not exist", async () => {
   await using own = kept();
-  own.system.onOrder = (order, guard) => {
-    if (order.kind !== "run") return;
-    guard.report({ kind: "not-started", error: "Cannot run serve: none", isPermanent: true });
-    guard.end();
-  };
+  own.system.onOrder = refuseToStart;
   const end = gaveUp(await own.start());
   assert.deepEqual([end.reason, end.lastEnd], ["cannot-start", {
     cause: "not-started",
@@ -232,8 +214,9 @@ Deno.test("runWithRestarts() gives up on a command that is not ready in time, an
 });
 
 Deno.test("runWithRestarts() stops an unhealthy command and gives up", async () => {
-  const server = listening();
-  await using own = kept({ health: { ...HEALTH, target: server.target } });
+  const server = RawServer.start(() => Promise.resolve());
+  const target = { kind: "tcp", host: "127.0.0.1", port: server.port } as const;
+  await using own = kept({ health: { ...HEALTH, target } });
   own.on((state) => {
     if (state.kind === "running" && state.isReady) void server[Symbol.asyncDispose]();
   });
@@ -254,27 +237,22 @@ Deno.test("runWithRestarts() tolerates occasional probe failures", async () => {
     },
   });
   const running = own.start();
-  let failures = 0;
-  while (failures < 6) {
-    failures = own.log.lines.filter((line) => /health check failed/.test(line)).length;
-    await delay(1, LIMIT);
-  }
+  const failures = () => own.log.lines.filter((line) => /health check failed/.test(line));
+  await until(failures, ({ length }) => length >= 6);
   own.stop.abort();
   assert.equal((await running).kind, "stopped");
   await Deno.remove(flag);
 });
 
 Deno.test("runWithRestarts() ends immediately when stopped while a probe hangs", async () => {
-  await using own = kept({
-    health: { ...HEALTH, target: { kind: "command", argv: ["sleep", "1000"] }, timeoutMs: 60_000 },
-  });
+  await using own = kept({ health: { ...HEALTH, ...HANGING } });
   own.on(({ kind }) => kind === "running" && own.stop.abort());
   assert.equal((await own.start()).kind, "stopped");
 });
 
 Deno.test("runWithRestarts() detects that a command exited while its probe hangs (T33)", async () => {
   await using own = kept({
-    health: { ...HEALTH, target: { kind: "command", argv: ["sleep", "1000"] }, timeoutMs: 60_000 },
+    health: { ...HEALTH, ...HANGING },
     restart: { ...RESTART, attempts: 1 },
   });
   own.on(({ kind }) => kind === "running" && endCommand(own.system.guards[0]!, { code: 9 }));
@@ -301,11 +279,7 @@ Deno.test("runWithRestarts() ends immediately when stopped while the command sta
 
 Deno.test("runWithRestarts() never gives up with unlimited attempts", async () => {
   await using own = kept({ restart: { ...RESTART, maxDelayMs: 1, attempts: Infinity } });
-  own.system.onOrder = (order, guard) => {
-    if (order.kind !== "run") return;
-    guard.report({ kind: "not-started", error: "Cannot run serve: none", isPermanent: true });
-    guard.end();
-  };
+  own.system.onOrder = refuseToStart;
   own.on((state) => state.kind === "waiting" && state.restarts === 10 && own.stop.abort());
   assert.equal((await own.start()).kind, "stopped");
 });

@@ -1,8 +1,17 @@
 import assert from "node:assert/strict";
 import { CommandStartError } from "../../../src/supervisor/command_state.ts";
 import { until } from "../../support/until.ts";
-import { CLOCK_AHEAD_MS, endCommand, FakeRunContext, LIMIT, obey } from "./fake_guard.ts";
+import {
+  CLOCK_AHEAD_MS,
+  endCommand,
+  FakeRunContext,
+  LIMIT,
+  obey,
+  refuseToStart,
+} from "./fake_guard.ts";
 import { supervised } from "./supervised.ts";
+
+const SLOW_TO_STOP = { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 };
 
 Deno.test("Supervisor starts a guard in advance", async () => {
   await using own = supervised();
@@ -58,11 +67,7 @@ Deno.test("start() starts nothing once the deadline has passed", async () => {
 
 Deno.test("start() rejects with the guard's reason why a command cannot start", async () => {
   await using own = supervised();
-  own.system.onOrder = (order, guard) => {
-    if (order.kind !== "run") return;
-    guard.report({ kind: "not-started", error: "Cannot run serve: none", isPermanent: true });
-    guard.end();
-  };
+  own.system.onOrder = refuseToStart;
   const error = await own.supervisor.start(new FakeRunContext(), LIMIT).catch((error) => error);
   assert.ok(error instanceof CommandStartError);
   assert.equal(error.message, "Cannot run serve: none");
@@ -72,9 +77,7 @@ Deno.test("start() rejects with the guard's reason why a command cannot start", 
 });
 
 Deno.test("start() reports a refusal during the last grace period as the end of the lease", async () => {
-  await using own = supervised({
-    command: { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 },
-  });
+  await using own = supervised({ command: SLOW_TO_STOP });
   const term = new FakeRunContext(performance.now() + 70_000);
   own.system.onOrder = (order, guard) => {
     if (order.kind !== "run") return;
@@ -93,9 +96,7 @@ Deno.test("start() reports a refusal during the last grace period as the end of 
 });
 
 Deno.test("start() waits for a lease that is long enough to stop the command", async () => {
-  await using own = supervised({
-    command: { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 },
-  });
+  await using own = supervised({ command: SLOW_TO_STOP });
   const term = new FakeRunContext(performance.now() + 30_000);
   const starting = own.supervisor.start(term, LIMIT);
   await until(() => term.listeners.size, (size) => size > 0);
@@ -111,9 +112,7 @@ Deno.test("start() waits for a lease that is long enough to stop the command", a
 });
 
 Deno.test("start() stops waiting for the lease when its signal aborts or leadership ends", async () => {
-  await using own = supervised({
-    command: { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 },
-  });
+  await using own = supervised({ command: SLOW_TO_STOP });
   const stop = new AbortController();
   const term = new FakeRunContext(performance.now() + 30_000);
   const starting = own.supervisor.start(term, stop);

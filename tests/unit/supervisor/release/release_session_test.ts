@@ -47,6 +47,14 @@ class Crash implements AsyncDisposable {
     });
   }
 
+  /** Releases the session on a server that still knows it. */
+  async releaseLiveSession(): Promise<void> {
+    const outcome = this.release();
+    const connection = await this.server.establish(GRANTED);
+    await connection.answer("closeSession");
+    await outcome;
+  }
+
   /** Returns the remaining files. */
   left(): Promise<string[]> {
     return this.#directory.names();
@@ -80,20 +88,14 @@ Deno.test("releaseSession() reattaches with the shortest timeout and closes the 
 
 Deno.test("releaseSession() has no effect when it is repeated (T34)", async () => {
   await using crash = await Crash.create();
-  const outcome = crash.release();
-  const connection = await crash.server.establish(GRANTED);
-  await connection.answer("closeSession");
-  await outcome;
+  await crash.releaseLiveSession();
   assert.deepEqual(await crash.release(), { kind: "no-file" });
   assert.equal(crash.server.acceptedCount, 1);
 });
 
 Deno.test("releaseSession() writes no password into the log", async () => {
   await using crash = await Crash.create();
-  const outcome = crash.release();
-  const connection = await crash.server.establish(GRANTED);
-  await connection.answer("closeSession");
-  await outcome;
+  await crash.releaseLiveSession();
   const log = crash.log.lines.join("");
   assert.match(log, /releasing session session=0x100000000000007 /);
   assert.ok(!log.includes(btoa(String.fromCharCode(...PASSWORD))));
