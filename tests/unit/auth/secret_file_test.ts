@@ -22,13 +22,10 @@ Deno.test("readSecretFile() says why it refuses a file", async () => {
 });
 
 Deno.test("secretFileWarning() considers the mode of the file and of its directories", async () => {
-  await using stack = new AsyncDisposableStack();
-  const directory = await Deno.makeTempDir({ dir: "/tmp" });
-  stack.defer(() => Deno.remove(directory, { recursive: true }));
-  const path = `${directory}/file`;
-  await Deno.writeTextFile(path, "x", { mode: 0o644 });
+  await using directory = await TestDirectory.create({}, { dir: "/tmp" });
+  const path = await directory.write("file", "x", { mode: 0o644 });
   assert.equal(await secretFileWarning(path), undefined);
-  await Deno.chmod(directory, 0o755);
+  await Deno.chmod(directory.path(), 0o755);
   assert.match((await secretFileWarning(path))!, /every user can read .*mode 0644/);
   await Deno.chmod(path, 0o660);
   assert.match((await secretFileWarning(path))!, /its group can change/);

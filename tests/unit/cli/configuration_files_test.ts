@@ -3,23 +3,7 @@ import type { CommandContext } from "../../../src/cli/command_context.ts";
 import { findDirectories } from "../../../src/cli/configuration_files.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
 import { COMMON } from "../../../src/cli/common_options.ts";
-
-async function withDirectory(
-  files: readonly string[],
-  test: (root: string) => void | Promise<void>,
-): Promise<void> {
-  const root = await Deno.makeTempDir({ prefix: "masterd_directories_" });
-  try {
-    for (const file of files) {
-      const path = `${root}/${file}`;
-      await Deno.mkdir(path.slice(0, path.lastIndexOf("/")), { recursive: true });
-      await Deno.writeTextFile(path, "");
-    }
-    await test(root);
-  } finally {
-    await Deno.remove(root, { recursive: true });
-  }
-}
+import { TestDirectory } from "../os/test_directory.ts";
 
 function findIn(context: object, words: readonly string[] = []) {
   const options = parseOptions(words, COMMON);
@@ -30,42 +14,48 @@ const find = (workingDirectory: string, programFile: string, words?: readonly st
   findIn({ workingDirectory, programFile }, words);
 
 Deno.test("findDirectories() looks for conf in the working directory, next to the program, then in /etc/masterd", async () => {
-  const files = ["here/conf/config.yaml", "opt/conf/flink-conf.yaml", "other/conf/nginx.conf"];
-  await withDirectory(files, (root) => {
-    const program = `${root}/opt/masterd`;
-    const at = (name: string) => ({ confDir: `${root}/${name}/conf`, homeDir: `${root}/${name}` });
-    assert.deepEqual(find(`${root}/here`, program), at("here"));
-    assert.deepEqual(find(root, program), at("opt"));
-    // A directory of another program that is also called conf.
-    assert.deepEqual(find(`${root}/other`, program), at("opt"));
-    assert.deepEqual(find(`${root}/here`, program, ["-c", "../opt/conf"]), at("opt"));
+  await using directory = await TestDirectory.create({
+    "here/conf/config.yaml": "",
+    "opt/conf/flink-conf.yaml": "",
+    "other/conf/nginx.conf": "",
   });
+  const root = directory.path();
+  const program = `${root}/opt/masterd`;
+  const at = (name: string) => ({ confDir: `${root}/${name}/conf`, homeDir: `${root}/${name}` });
+  assert.deepEqual(find(`${root}/here`, program), at("here"));
+  assert.deepEqual(find(root, program), at("opt"));
+  // A directory of another program that is also called conf.
+  assert.deepEqual(find(`${root}/other`, program), at("opt"));
+  assert.deepEqual(find(`${root}/here`, program, ["-c", "../opt/conf"]), at("opt"));
 });
 
 Deno.test("findDirectories() refuses a MASTERD_HOME with an unexpanded shell variable", async () => {
-  await withDirectory(["conf/masters"], (root) => {
-    const environment = { MASTERD_HOME: "~/masterd", HOME: "/home/ann" };
-    const context = { environment, workingDirectory: root };
-    assert.throws(() => findIn(context, ["-c", "conf"]), {
-      message: 'environment MASTERD_HOME: "~/masterd" is taken literally, because no shell ' +
-        "replaces ~; write /home/ann/masterd",
-    });
+  await using directory = await TestDirectory.create({ "conf/masters": "" });
+  const root = directory.path();
+  const environment = { MASTERD_HOME: "~/masterd", HOME: "/home/ann" };
+  const context = { environment, workingDirectory: root };
+  assert.throws(() => findIn(context, ["-c", "conf"]), {
+    message: 'environment MASTERD_HOME: "~/masterd" is taken literally, because no shell ' +
+      "replaces ~; write /home/ann/masterd",
   });
 });
 
 Deno.test("findDirectories() uses the installation, not the version inside it, as home", async () => {
-  await withDirectory(["opt/conf/masters", "opt/versions/1/conf/masters"], (root) => {
-    const { confDir, homeDir } = find("/", `${root}/opt/versions/1/masterd`);
-    assert.deepEqual([confDir, homeDir], [`${root}/opt/conf`, `${root}/opt`]);
+  await using directory = await TestDirectory.create({
+    "opt/conf/masters": "",
+    "opt/versions/1/conf/masters": "",
   });
+  const root = directory.path();
+  const { confDir, homeDir } = find("/", `${root}/opt/versions/1/masterd`);
+  assert.deepEqual([confDir, homeDir], [`${root}/opt/conf`, `${root}/opt`]);
 });
 
 Deno.test("findDirectories() returns conf in the working directory if there is none", async () => {
-  await withDirectory([], (root) => {
-    // This machine may have its own masterd installation.
-    const { confDir } = find(root, `${root}/masterd`);
-    assert.ok([`${root}/conf`, "/etc/masterd"].includes(confDir), confDir);
-  });
+  await using directory = await TestDirectory.create();
+  const root = directory.path();
+  // This machine may have its own masterd installation.
+  const { confDir } = find(root, `${root}/masterd`);
+  assert.ok([`${root}/conf`, "/etc/masterd"].includes(confDir), confDir);
 });
 
 Deno.test("findDirectories() pairs /etc/masterd with /var/lib/masterd in a package", () => {

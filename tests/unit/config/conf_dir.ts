@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { ConfigError, formatProblem } from "../../../src/config/config_error.ts";
 import {
   loadConfiguration,
@@ -14,12 +14,9 @@ export async function withConfDir<T>(
   test: (confDir: string) => Promise<T>,
 ): Promise<T> {
   await using temporary = await TestDirectory.create();
-  const homeDir = temporary.path();
-  const confDir = join(homeDir, "conf");
+  const confDir = temporary.path("conf");
   await Deno.mkdir(confDir);
-  for (const [name, text] of Object.entries(files)) {
-    await Deno.writeTextFile(join(confDir, name), text);
-  }
+  for (const [name, text] of Object.entries(files)) await temporary.write(`conf/${name}`, text);
   return await test(confDir);
 }
 

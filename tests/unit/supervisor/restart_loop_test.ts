@@ -9,6 +9,7 @@ import {
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { until } from "../../support/until.ts";
 import { RawServer } from "../../support/raw_server.ts";
+import { TestDirectory } from "../os/test_directory.ts";
 import {
   crashAtStart,
   endCommand,
@@ -179,8 +180,8 @@ Deno.test("runWithRestarts() does not count an exit at the deadline as a failure
 });
 
 Deno.test("runWithRestarts() reports a command as ready only when its probe succeeds", async () => {
-  const directory = await Deno.makeTempDir();
-  const flag = `${directory}/ready`;
+  await using directory = await TestDirectory.create();
+  const flag = directory.path("ready");
   await using own = kept({
     health: {
       ...HEALTH,
@@ -201,7 +202,6 @@ Deno.test("runWithRestarts() reports a command as ready only when its probe succ
   });
   assert.equal((await own.start()).kind, "stopped");
   assert.ok(own.states.some((state) => state.kind === "running" && state.isReady));
-  await Deno.remove(directory, { recursive: true });
 });
 
 Deno.test("runWithRestarts() gives up on a command that is not ready in time, and stops it (T12)", async () => {
@@ -226,7 +226,8 @@ Deno.test("runWithRestarts() stops an unhealthy command and gives up", async () 
 });
 
 Deno.test("runWithRestarts() tolerates occasional probe failures", async () => {
-  const flag = await Deno.makeTempFile();
+  await using directory = await TestDirectory.create();
+  const flag = await directory.write("flag", "");
   // Fails every second time.
   const script = 'if [ -s "$0" ]; then : >"$0"; else echo asked >"$0"; exit 1; fi';
   await using own = kept({
@@ -241,7 +242,6 @@ Deno.test("runWithRestarts() tolerates occasional probe failures", async () => {
   await until(failures, ({ length }) => length >= 6);
   own.stop.abort();
   assert.equal((await running).kind, "stopped");
-  await Deno.remove(flag);
 });
 
 Deno.test("runWithRestarts() ends immediately when stopped while a probe hangs", async () => {

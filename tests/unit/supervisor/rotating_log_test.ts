@@ -1,36 +1,27 @@
 import assert from "node:assert/strict";
 import { fittingPart, RotatingLog } from "../../../src/supervisor/rotating_log.ts";
+import { TestDirectory } from "../os/test_directory.ts";
 
 const encoder = new TextEncoder();
 
-interface Trial extends AsyncDisposable {
-  path: string;
-  troubles: (string | undefined)[];
-  write(...texts: string[]): Promise<void>;
-  files(): Promise<Record<string, string>>;
-}
-
-async function trial(limits: { maxBytes: number; kept: number }): Promise<Trial> {
-  const directory = await Deno.makeTempDir();
-  const path = `${directory}/log`;
+async function trial(limits: { maxBytes: number; kept: number }) {
+  const directory = await TestDirectory.create();
+  const path = directory.path("log");
   const troubles: (string | undefined)[] = [];
   return {
     path,
     troubles,
-    async write(...texts) {
+    async write(...texts: string[]) {
       const onStatus = (error: Error | undefined) => troubles.push(error?.name);
       await using log = new RotatingLog(path, { ...limits, onStatus });
       for (const text of texts) await log.write(encoder.encode(text));
     },
     async files() {
-      const entries = await Array.fromAsync(Deno.readDir(directory));
-      const names = entries.map(({ name }) => name).sort();
-      const texts = await Promise.all(
-        names.map((name) => Deno.readTextFile(`${directory}/${name}`)),
-      );
+      const names = await directory.names();
+      const texts = await Promise.all(names.map((name) => directory.read(name)));
       return Object.fromEntries(names.map((name, index) => [name, texts[index]!]));
     },
-    [Symbol.asyncDispose]: () => Deno.remove(directory, { recursive: true }),
+    [Symbol.asyncDispose]: () => directory[Symbol.asyncDispose](),
   };
 }
 
@@ -75,22 +66,21 @@ Deno.test("RotatingLog discards data that cannot be written, and reports this on
 
 Deno.test("RotatingLog continues when it can write again, and reports this", async () => {
   const troubles: (Error | undefined)[] = [];
-  const directory = await Deno.makeTempDir();
-  const path = `${directory}/late/log`;
+  await using directory = await TestDirectory.create();
+  const path = directory.path("late", "log");
   await using log = new RotatingLog(path, {
     maxBytes: 100,
     kept: 1,
     onStatus: (error) => troubles.push(error),
   });
-  await Deno.writeTextFile(`${directory}/late`, "not a directory");
+  await directory.write("late", "not a directory");
   await log.write(encoder.encode("lost\n"));
-  await Deno.remove(`${directory}/late`);
+  await Deno.remove(directory.path("late"));
   await log.write(encoder.encode("kept\n"));
   assert.equal(troubles.length, 2);
   assert.ok(troubles[0] instanceof Deno.errors.AlreadyExists);
   assert.equal(troubles[1], undefined);
   assert.equal(await Deno.readTextFile(path), "kept\n");
-  await Deno.remove(directory, { recursive: true });
 });
 
 Deno.test("RotatingLog survives a full disk", async () => {

@@ -2,26 +2,13 @@ import assert from "node:assert/strict";
 import { runTogether } from "../../../../src/base/async/run_together.ts";
 import { DaemonLog } from "../../../../src/base/log/daemon_log.ts";
 import { until } from "../../../support/until.ts";
-
-async function openLog() {
-  const root = await Deno.makeTempDir();
-  const path = `${root}/log/file`;
-  const log = new DaemonLog(path);
-  log.write("before");
-  return {
-    root,
-    path,
-    log,
-    async [Symbol.asyncDispose]() {
-      log[Symbol.dispose]();
-      await Deno.remove(root, { recursive: true });
-    },
-  };
-}
+import { TestDirectory } from "../../os/test_directory.ts";
 
 Deno.test("DaemonLog writes the next line to its path, whatever was done to the file", async () => {
-  await using opened = await openLog();
-  const { root, path, log } = opened;
+  await using directory = await TestDirectory.create();
+  const [root, path] = [directory.path(), directory.path("log", "file")];
+  using log = new DaemonLog(path);
+  log.write("before");
   const changes = [
     () => Deno.rename(path, `${root}/renamed`),
     () => Deno.remove(path),
@@ -39,11 +26,14 @@ Deno.test("DaemonLog writes the next line to its path, whatever was done to the 
 });
 
 Deno.test("DaemonLog frees the space of a deleted file while nothing is logged", async () => {
-  await using opened = await openLog();
-  using inherited = await Deno.open(opened.path);
-  await Deno.remove(opened.path);
+  await using directory = await TestDirectory.create();
+  const path = directory.path("log", "file");
+  using log = new DaemonLog(path);
+  log.write("before");
+  using inherited = await Deno.open(path);
+  await Deno.remove(path);
   await runTogether([
-    (signal) => opened.log.follow(signal, 5),
+    (signal) => log.follow(signal, 5),
     async () => void await until(() => inherited.stat(), ({ size }) => size === 0),
   ], new AbortController().signal);
 });

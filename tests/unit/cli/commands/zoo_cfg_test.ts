@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Installation } from "../installation.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
 
 async function installed(text: string, peerId: number) {
   const installation = await Installation.create({ "zoo.cfg": text });
@@ -103,11 +104,11 @@ Deno.test("zoo-cfg --install refuses the data of another server and writes nothi
 });
 
 Deno.test("zoo-cfg --install warns about a dataDir that the system clears", async () => {
-  const dataDir = await Deno.makeTempDir({ dir: "/tmp" });
+  await using temporary = await TestDirectory.create({}, { dir: "/tmp" });
+  const dataDir = temporary.path();
   const { installation, run } = await installed(`server.1=localhost\ndataDir=${dataDir}\n`, 1);
   await using _ = installation;
   const { code, errors } = await run("--install");
-  await Deno.remove(dataDir, { recursive: true });
   assert.equal(code, 0);
   assert.deepEqual(errors, [
     `warning: conf/zoo.cfg: dataDir: ${dataDir} is a temporary directory: the data of the ` +
@@ -147,25 +148,21 @@ Deno.test("zoo-cfg --server prints which server is used, and --install does not 
 });
 
 Deno.test("zoo-cfg --install prints warnings that the embedded server would only log", async () => {
-  const dataDir = await Deno.makeTempDir({ dir: "/tmp" });
+  await using temporary = await TestDirectory.create({}, { dir: "/tmp" });
+  const dataDir = temporary.path();
   const lines = `server.1=localhost\ndataDir=${dataDir}\ntikTime=5\n`;
   const { installation, run } = await installed(lines, 1);
   await using _ = installation;
   const install = () => run("--install", "--server", "embedded");
-  try {
-    const { code, errors } = await install();
-    assert.equal(code, 0);
-    assert.match(errors[0]!, /^warning: conf\/zoo\.cfg:3: tikTime: .* write tickTime$/);
-    assert.match(errors[1]!, /^warning: conf\/zoo\.cfg: dataDir: .* is a temporary directory/);
-    await Deno.mkdir(`${dataDir}/version-2`);
-    await Deno.writeTextFile(`${dataDir}/version-2/log.1`, "");
-    assert.equal((await install()).code, 78);
-    await Deno.remove(`${dataDir}/version-2`, { recursive: true });
-    await Deno.writeTextFile(`${dataDir}/myid`, "2\n");
-    const foreign = await install();
-    assert.equal(foreign.code, 78);
-    assert.match(foreign.errors.at(-1)!, /the data belongs to server 2/);
-  } finally {
-    await Deno.remove(dataDir, { recursive: true });
-  }
+  const { code, errors } = await install();
+  assert.equal(code, 0);
+  assert.match(errors[0]!, /^warning: conf\/zoo\.cfg:3: tikTime: .* write tickTime$/);
+  assert.match(errors[1]!, /^warning: conf\/zoo\.cfg: dataDir: .* is a temporary directory/);
+  await temporary.write("version-2/log.1", "");
+  assert.equal((await install()).code, 78);
+  await Deno.remove(`${dataDir}/version-2`, { recursive: true });
+  await Deno.writeTextFile(`${dataDir}/myid`, "2\n");
+  const foreign = await install();
+  assert.equal(foreign.code, 78);
+  assert.match(foreign.errors.at(-1)!, /the data belongs to server 2/);
 });

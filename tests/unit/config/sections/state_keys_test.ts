@@ -216,9 +216,7 @@ const s3Of = async (text: string, environment: Environment = {}) =>
 
 Deno.test("a configured profile precedes keys in the environment, and these the default file", async () => {
   await using home = await TestDirectory.create();
-  await Deno.mkdir(home.path(".aws"));
-  const file = home.path(".aws/credentials");
-  await Deno.writeTextFile(file, "", { mode: 0o600 });
+  const file = await home.write(".aws/credentials", "", { mode: 0o600 });
   const sourceOf = async (text: string, environment: Environment) => {
     const { accessKey, credentialsFile, profile } = await s3Of(text, {
       HOME: home.path(),

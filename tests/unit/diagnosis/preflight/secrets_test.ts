@@ -11,38 +11,29 @@ import {
   keytabWarning,
 } from "../../../../src/diagnosis/preflight/zookeeper_secrets.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
+import { sourceIn } from "../../config/conf_dir.ts";
 
 const LOGIN = KEYS.authorization.name;
 const CONF = "conf/flink-conf.yaml";
 
 /** Reads a configuration from files that all users can read. */
 async function read(files: Record<string, string>, ...dynamicProperties: string[]) {
-  const homeDir = await Deno.makeTempDir({ dir: "/tmp" });
-  try {
-    for (const [name, text] of Object.entries(files)) {
-      const path = `${homeDir}/${name}`;
-      await Deno.mkdir(dirname(path), { recursive: true });
-      for (const directory of [homeDir, dirname(path)]) await Deno.chmod(directory, 0o755);
-      await Deno.writeTextFile(path, text, { mode: 0o644 });
-    }
-    const environment = { CREDENTIALS_DIRECTORY: `${homeDir}/credentials` };
-    const loaded = await readConfiguration({
-      homeDir,
-      confDir: `${homeDir}/conf`,
-      environment,
-      dynamicProperties,
-    });
-    const warnings = [...loaded.warnings, ...await checkAccess(loaded)];
-    assert.doesNotMatch(JSON.stringify([loaded.settings, loaded.problems, warnings]), /ann:/);
-    return {
-      ...loaded.configuration,
-      login: loaded.configuration.zookeeper.authorization[0]?.credential,
-      problems: loaded.problems.map(formatProblem).join("\n"),
-      warnings: warnings.map(formatProblem).join("\n"),
-    };
-  } finally {
-    await Deno.remove(homeDir, { recursive: true });
+  await using home = await TestDirectory.create({}, { dir: "/tmp" });
+  for (const [name, text] of Object.entries(files)) {
+    const path = await home.write(name, text, { mode: 0o644 });
+    for (const directory of [home.path(), dirname(path)]) await Deno.chmod(directory, 0o755);
   }
+  const environment = { CREDENTIALS_DIRECTORY: home.path("credentials") };
+  const source = sourceIn(home.path("conf"), { environment, dynamicProperties });
+  const loaded = await readConfiguration(source);
+  const warnings = [...loaded.warnings, ...await checkAccess(loaded)];
+  assert.doesNotMatch(JSON.stringify([loaded.settings, loaded.problems, warnings]), /ann:/);
+  return {
+    ...loaded.configuration,
+    login: loaded.configuration.zookeeper.authorization[0]?.credential,
+    problems: loaded.problems.map(formatProblem).join("\n"),
+    warnings: warnings.map(formatProblem).join("\n"),
+  };
 }
 
 Deno.test("a secret comes from -D, a credential, the directory or the main file, in this order", async () => {

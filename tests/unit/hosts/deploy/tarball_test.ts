@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { unpackTarball } from "../../../../src/hosts/deploy/tarball.ts";
 import type { Operation } from "../../../../src/hosts/installation.ts";
 import { TEST_TIMEOUT_MS } from "../../../support/test_timeout.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
 
 const OPERATION: Operation = {
   installation: { homeDir: "", confDir: "", version: "", properties: [], environment: {} },
@@ -12,20 +13,16 @@ const OPERATION: Operation = {
 
 /** Unpacks a small tarball. `script` can change its files before it calls `pack`, and the tarball after that. */
 async function unpack(script: string): ReturnType<typeof unpackTarball> {
-  const cwd = await Deno.makeTempDir();
+  await using directory = await TestDirectory.create();
   const prepare = `pack() { tar -C .. -czf ../a.tar.gz top; }
 mkdir -p top/bin top/conf; cd top; touch masterd bin/a conf/masters; echo 1.2.3 >VERSION
 sha256sum masterd bin/a conf/masters >SHA256SUMS`;
-  try {
-    const { success } = await new Deno.Command("sh", {
-      args: ["-ec", `${prepare}; ${script}`],
-      cwd,
-    }).output();
-    assert.ok(success);
-    return await unpackTarball(`${cwd}/a.tar.gz`, OPERATION);
-  } finally {
-    await Deno.remove(cwd, { recursive: true });
-  }
+  const { success } = await new Deno.Command("sh", {
+    args: ["-ec", `${prepare}; ${script}`],
+    cwd: directory.path(),
+  }).output();
+  assert.ok(success);
+  return await unpackTarball(directory.path("a.tar.gz"), OPERATION);
 }
 
 Deno.test("unpackTarball() omits the conf of an old tarball, and removes its files afterwards", async () => {

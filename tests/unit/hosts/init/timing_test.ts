@@ -7,6 +7,8 @@ import {
   type ConfFiles,
   planCluster,
 } from "../../../../src/hosts/init/plan.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
+import { sourceIn } from "../../config/conf_dir.ts";
 
 const COMMAND = [KEYS.jobmanagerCommand.name, "sleep 1"] as const;
 const VIRTUAL_IP = [KEYS.virtualIp.name, "192.0.2.9/24 on eth0"] as const;
@@ -27,17 +29,11 @@ function plan({ settings = [], ...more }: Partial<ClusterRequest>): ConfFiles {
 
 /** What check-config finds in these files. */
 async function check(files: ConfFiles, dynamicProperties: string[] = []) {
-  const confDir = await Deno.makeTempDir();
-  await using _ = { [Symbol.asyncDispose]: () => Deno.remove(confDir, { recursive: true }) };
-  for (const [name, text] of Object.entries(files)) {
-    await Deno.writeTextFile(`${confDir}/${name}`, text);
-  }
-  const loaded = await loadConfiguration({
-    confDir,
-    homeDir: confDir,
-    environment: {},
-    dynamicProperties,
-  });
+  await using directory = await TestDirectory.create({ ...files });
+  const confDir = directory.path();
+  const loaded = await loadConfiguration(
+    sourceIn(confDir, { homeDir: confDir, dynamicProperties }),
+  );
   const { problems, warnings } = await runPreflight(loaded, {
     homeDir: confDir,
     zookeeperHome: undefined,

@@ -41,9 +41,8 @@ export class StorageFixture implements AsyncDisposable {
   }
 
   /** All names in the directory `state`, including unfinished files, sorted. */
-  async names(): Promise<string[]> {
-    const entries = await Array.fromAsync(Deno.readDir(this.path(DIRECTORY)));
-    return entries.map(({ name }) => name).sort();
+  names(): Promise<string[]> {
+    return this.#directory.names(`recovery/cluster/${DIRECTORY}`);
   }
 
   async text(name: string): Promise<string> {

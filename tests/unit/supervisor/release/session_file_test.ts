@@ -60,8 +60,7 @@ Deno.test("SessionFile does not delete the file of another daemon that replaced 
 
 Deno.test("SessionFile.open() reuses the file of a dead daemon, whatever it contains", async () => {
   await using directory = await TestDirectory.create();
-  const path = directory.path("a.session");
-  await Deno.writeTextFile(path, "garbage".repeat(100), { mode: 0o600 });
+  const path = await directory.write("a.session", "garbage".repeat(100), { mode: 0o600 });
   await using _ = await SessionFile.open(path);
   assert.equal(decodeRecord(await Deno.readFile(path)), undefined);
 });
@@ -96,8 +95,7 @@ Deno.test(
   GIVEN_UP_WAIT,
   async () => {
     await using directory = await TestDirectory.create();
-    const path = directory.path("a.session");
-    await Deno.writeTextFile(path, "", { mode: 0o600 });
+    const path = await directory.write("a.session", "", { mode: 0o600 });
     await using holder = TestProcess.start("sh", {
       args: ["-c", 'exec 9<>"$0" && flock 9 && echo held && exec sleep 600', path],
     });
@@ -111,8 +109,7 @@ Deno.test(
 Deno.test("SessionFile.open() refuses a file accessible to other users", async () => {
   await using directory = await TestDirectory.create();
   for (const mode of [0o644, 0o660, 0o602]) {
-    const path = directory.path(`${mode}.session`);
-    await Deno.writeTextFile(path, "kept");
+    const path = await directory.write(`${mode}.session`, "kept");
     await Deno.chmod(path, mode);
     await refused(path, /: other users may use it \(mode 0\d{3}\): it must be 0600$/);
     assert.equal(await Deno.readTextFile(path), "kept");
@@ -121,8 +118,7 @@ Deno.test("SessionFile.open() refuses a file accessible to other users", async (
 
 Deno.test("SessionFile.open() refuses a symbolic link, even to its own file", async () => {
   await using directory = await TestDirectory.create();
-  const target = directory.path("target");
-  await Deno.writeTextFile(target, "kept", { mode: 0o600 });
+  const target = await directory.write("target", "kept", { mode: 0o600 });
   for (const [name, to] of [["a", target], ["b", directory.path("nowhere")]] as const) {
     await Deno.symlink(to, directory.path(name));
     await refused(directory.path(name), /: it is a symbolic link$/);

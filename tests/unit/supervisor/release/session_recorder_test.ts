@@ -3,13 +3,14 @@ import { SessionRecorder } from "../../../../src/supervisor/release/session_reco
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { decodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { recordedLog } from "../../election/services/fakes.ts";
+import { TestDirectory } from "../../os/test_directory.ts";
 
 const CREDENTIALS = { id: 0x1234n, password: new Uint8Array(16).fill(7) };
 const OTHER = { id: 0x5678n, password: new Uint8Array(16).fill(8) };
 
 async function openRecorder() {
-  const directory = await Deno.makeTempDir({ prefix: "masterd_recorder_" });
-  const path = `${directory}/session`;
+  const directory = await TestDirectory.create();
+  const path = directory.path("session");
   const file = await SessionFile.open(path);
   const log = recordedLog();
   return {
@@ -19,7 +20,7 @@ async function openRecorder() {
     record: () => decodeRecord(Deno.readFileSync(path)),
     async [Symbol.asyncDispose]() {
       await file[Symbol.asyncDispose]().catch(() => {});
-      await Deno.remove(directory, { recursive: true });
+      await directory[Symbol.asyncDispose]();
     },
   };
 }

@@ -1,31 +1,23 @@
 import assert from "node:assert/strict";
 import { restartByScript } from "../../../../../src/cli/commands/drill/restart.ts";
+import { TestDirectory } from "../../../os/test_directory.ts";
 
 const LEADER = { name: "a:8081", host: "a", port: 8081, pid: 4711, leaderSessionId: "" };
 
 /** An installation whose jobmanager.sh records its arguments; returns them and the errors. */
 async function restarting({ pidFile, exitCode = 0 }: { pidFile: string; exitCode?: number }) {
-  const homeDir = await Deno.makeTempDir({ prefix: "masterd_restart_" });
+  await using home = await TestDirectory.create();
+  const script = `#!/bin/sh\necho "$@" >'${home.path("args")}'\nexit ${exitCode}\n`;
+  await home.write("bin/jobmanager.sh", script, { mode: 0o755 });
+  await home.write("run/masterd-u-0-standalonesession.pid", pidFile);
   const failures: string[] = [];
-  try {
-    await Deno.mkdir(`${homeDir}/bin`);
-    await Deno.mkdir(`${homeDir}/run`);
-    const script = `#!/bin/sh\necho "$@" >'${homeDir}/args'\nexit ${exitCode}\n`;
-    await Deno.writeTextFile(`${homeDir}/bin/jobmanager.sh`, script, { mode: 0o755 });
-    await Deno.writeTextFile(`${homeDir}/run/masterd-u-0-standalonesession.pid`, pidFile);
-    const args = ["-D", "rest.port=1"];
-    const onFailure = (message: string) => void failures.push(message);
-    await restartByScript(LEADER, {
-      programDir: homeDir,
-      pidDir: `${homeDir}/run`,
-      args,
-      onFailure,
-    });
-    const said = await Deno.readTextFile(`${homeDir}/args`).catch(() => undefined);
-    return { said, failures };
-  } finally {
-    await Deno.remove(homeDir, { recursive: true });
-  }
+  await restartByScript(LEADER, {
+    programDir: home.path(),
+    pidDir: home.path("run"),
+    args: ["-D", "rest.port=1"],
+    onFailure: (message) => void failures.push(message),
+  });
+  return { said: await home.read("args").catch(() => undefined), failures };
 }
 
 Deno.test("restartByScript() restarts a master that was started by the scripts", async () => {

@@ -3,6 +3,7 @@ import { ExecCommand } from "../../../../../src/cli/commands/leader/exec_command
 import { LocalFileError } from "../../../../../src/cli/errors.ts";
 import { until } from "../../../../support/until.ts";
 import { published } from "../../../diagnosis/snapshots.ts";
+import { TestDirectory } from "../../../os/test_directory.ts";
 
 /** An ExecCommand that runs a shell script, and the directory where the script writes. */
 class Running implements AsyncDisposable {
@@ -11,9 +12,9 @@ class Running implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #run: Promise<void>;
 
-  constructor(readonly directory: string, script: string, timeoutMs = 60_000) {
+  constructor(readonly directory: TestDirectory, script: string, timeoutMs = 60_000) {
     this.execCommand = new ExecCommand({
-      argv: ["sh", "-c", `cd "${directory}" && ${script}`],
+      argv: ["sh", "-c", `cd "${directory.path()}" && ${script}`],
       timeoutMs,
       onFailure: (message) => void this.failures.push(message),
     });
@@ -21,15 +22,11 @@ class Running implements AsyncDisposable {
   }
 
   static async start(script: string, timeoutMs?: number): Promise<Running> {
-    return new Running(await Deno.makeTempDir({ prefix: "masterd_reaction_" }), script, timeoutMs);
+    return new Running(await TestDirectory.create(), script, timeoutMs);
   }
 
   lines(name = "log"): Promise<string[]> {
-    return Deno.readTextFile(`${this.directory}/${name}`).then((text) => text.trim().split("\n"));
-  }
-
-  write(name: string): Promise<void> {
-    return Deno.writeTextFile(`${this.directory}/${name}`, "");
+    return this.directory.read(name).then((text) => text.trim().split("\n"));
   }
 
   async stop(): Promise<void> {
@@ -39,7 +36,7 @@ class Running implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.stop();
-    await Deno.remove(this.directory, { recursive: true });
+    await this.directory[Symbol.asyncDispose]();
   }
 }
 
@@ -61,7 +58,7 @@ Deno.test("ExecCommand runs one command at a time, and skips to the latest chang
   running.execCommand.changed(published("a:8081", 1n));
   await until(() => running.lines(), (lines) => lines.length === 1);
   for (const epoch of [2n, 3n, 4n]) running.execCommand.changed(published("a:8081", epoch));
-  await running.write("go");
+  await running.directory.write("go", "");
   await until(() => running.lines(), (lines) => lines.length === 2);
   assert.deepEqual(await running.lines(), ["1", "4"]);
 });

@@ -24,8 +24,7 @@ Deno.test("credentialsOf() reports the missing key and its environment variable"
 
 async function read(text: string, profile?: string) {
   await using directory = await TestDirectory.create();
-  const credentialsFile = directory.path("credentials");
-  await Deno.writeTextFile(credentialsFile, text);
+  const credentialsFile = await directory.write("credentials", text);
   return await credentialSource(
     { pathStyle: true, credentialsFile, profile },
     recordedLog().logger,
