@@ -7,6 +7,8 @@ export interface Visit {
    * since the last call.
    */
   readUntil(text: string): Promise<string>;
+  /** Reads the next bytes that arrive, for clients whose protocol is unknown. */
+  readOnce(): Promise<string>;
   /** Reads this many bytes, or until the client closes the connection, and returns the number. */
   count(limit: number): Promise<number>;
   say(text: string | Uint8Array): Promise<void>;
@@ -84,6 +86,9 @@ function visitOf(connection: Deno.Conn): Visit {
         all += new TextDecoder("latin1").decode(chunk.subarray(0, length));
       }
       return all;
+    },
+    async readOnce() {
+      return new TextDecoder("latin1").decode(chunk.subarray(0, await read() ?? 0));
     },
     async count(limit) {
       let total = 0;

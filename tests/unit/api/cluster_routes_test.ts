@@ -4,11 +4,9 @@ import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { clusterRoutes } from "../../../src/api/cluster_routes.ts";
 import { EventHub, type EventHubOptions } from "../../../src/api/events_hub.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
-import { HttpServer } from "../../../src/net/http/server/server.ts";
-import { createLogger } from "../../../src/base/log/logger.ts";
 import { until } from "../../support/until.ts";
+import { exchange, localServer, send } from "../net/http/server/local_server.ts";
 
-const logger = createLogger("test", { write: () => {} });
 const STREAM = "GET /api/v1/events HTTP/1.1\r\nhost: a\r\n\r\n";
 
 /** Serves the routes on the loopback interface. */
@@ -19,13 +17,11 @@ function start(options: Partial<EventHubOptions> = {}) {
   const running = hub.run(stop.signal).catch(() => {});
   const document = () => Promise.resolve({ clusterId: "/one" } as ClusterDocument);
   const answer = answerBy(clusterRoutes({ document, events: hub }));
-  const server = new HttpServer({ hostname: "127.0.0.1", port: 0, answer, logger });
+  const server = localServer({ answer });
   return {
     hub,
     journal,
     server,
-    connect: (): Promise<Deno.TcpConn> =>
-      Deno.connect({ hostname: "127.0.0.1", port: server.port }),
     async [Symbol.asyncDispose]() {
       stop.abort();
       await running;
@@ -35,28 +31,14 @@ function start(options: Partial<EventHubOptions> = {}) {
   };
 }
 
-async function say(connection: Deno.Conn, text: string): Promise<void> {
-  await connection.write(new TextEncoder().encode(text));
-}
-
-/** Sends raw bytes, and returns the response until the server closes the connection. */
-async function exchange(
-  { connect }: { connect: () => Promise<Deno.TcpConn> },
-  text: string,
-): Promise<string> {
-  using connection = await connect();
-  await say(connection, text);
-  return await new Response(connection.readable).text();
-}
-
 Deno.test("clusterRoutes() serves the document, the journal and the events", async () => {
   await using started = start();
   started.journal.note("role", "leads");
-  const document = await exchange(started, "GET /api/v1/cluster HTTP/1.0\r\n\r\n");
+  const document = await exchange(started.server, "GET /api/v1/cluster HTTP/1.0\r\n\r\n");
   assert.match(document, /^HTTP\/1\.0 200 [^]*application\/json[^]*\{"clusterId":"\/one"\}\n$/);
-  const journal = await exchange(started, "GET /api/v1/journal HTTP/1.0\r\n\r\n");
+  const journal = await exchange(started.server, "GET /api/v1/journal HTTP/1.0\r\n\r\n");
   assert.match(journal, /\{"boot":"b","events":\[\{"id":"b\.1",[^]*"message":"leads"\}\]\}\n$/);
-  const stream = exchange(started, "GET /api/v1/events?x=1 HTTP/1.0\r\n\r\n");
+  const stream = exchange(started.server, "GET /api/v1/events?x=1 HTTP/1.0\r\n\r\n");
   await until(() => started.hub.size, (size) => size === 1);
   started.hub[Symbol.dispose]();
   assert.match(
@@ -68,7 +50,7 @@ Deno.test("clusterRoutes() serves the document, the journal and the events", asy
 Deno.test("clusterRoutes() rejects unknown paths and methods with a JSON error", async () => {
   await using started = start();
   const code = async (head: string) => {
-    const answer = await exchange(started, `${head} HTTP/1.0\r\n\r\n`);
+    const answer = await exchange(started.server, `${head} HTTP/1.0\r\n\r\n`);
     assert.match(answer, /^content-type: application\/json\r$/m, head);
     assert.match(answer, /\{"error":".*"\}\n$/, head);
     return answer.slice(9, 12);
@@ -86,36 +68,31 @@ Deno.test("clusterRoutes() rejects unknown paths and methods with a JSON error",
 
 Deno.test("clusterRoutes() answers HEAD for events without opening a stream", async () => {
   await using started = start();
-  const answer = await exchange(started, "HEAD /api/v1/events HTTP/1.0\r\n\r\n");
+  const answer = await exchange(started.server, "HEAD /api/v1/events HTTP/1.0\r\n\r\n");
   assert.match(answer, /^HTTP\/1\.0 200 [^]*text\/event-stream[^]*\r\n\r\n$/);
   assert.equal(started.hub.size, 0);
 });
 
 Deno.test("clusterRoutes() answers 503 beyond the limit of streams, and accepts a new one when one closes", async () => {
   await using started = start({ maxStreams: 2 });
-  using first = await started.connect();
-  await say(first, STREAM);
-  const second = await started.connect();
-  await say(second, STREAM);
+  using _first = await send(started.server, STREAM);
+  const second = await send(started.server, STREAM);
   await until(() => started.hub.size, (size) => size === 2);
-  const refused = await exchange(started, "GET /api/v1/events HTTP/1.0\r\n\r\n");
+  const refused = await exchange(started.server, "GET /api/v1/events HTTP/1.0\r\n\r\n");
   assert.match(refused, /^HTTP\/1\.0 503 [^]*retry-after: 5\r[^]*Too many streams are open/);
   second.close();
   await until(() => {
     started.hub.send("cluster", {});
     return started.hub.size;
   }, (size) => size === 1);
-  using third = await started.connect();
-  await say(third, STREAM);
+  using _third = await send(started.server, STREAM);
   await until(() => started.hub.size, (size) => size === 2);
 });
 
 Deno.test("clusterRoutes() disconnects a client that does not read, without affecting others", async () => {
   await using started = start({ beatIntervalMs: 5, maxUnreadMs: 50 });
-  using slow = await started.connect();
-  await say(slow, STREAM);
-  using quick = await started.connect();
-  await say(quick, STREAM);
+  using slow = await send(started.server, STREAM);
+  using quick = await send(started.server, STREAM);
   await until(() => started.hub.size, (size) => size === 2);
   let isReading = true;
   const reading = (async () => {

@@ -1,18 +1,10 @@
 import assert from "node:assert/strict";
 import { flinkRoutes } from "../../../src/api/flink_routes.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
-import { HttpServer } from "../../../src/net/http/server/server.ts";
-import { createLogger } from "../../../src/base/log/logger.ts";
-
-const logger = createLogger("test", { write: () => {} });
+import { localServer } from "../net/http/server/local_server.ts";
 
 Deno.test("flinkRoutes() refuses requests of Flink's client in the only format that it recognizes", async () => {
-  await using server = new HttpServer({
-    hostname: "127.0.0.1",
-    port: 0,
-    answer: answerBy(flinkRoutes()),
-    logger,
-  });
+  await using server = localServer({ answer: answerBy(flinkRoutes()) });
   const requests: [string, string, BodyInit?][] = [
     ["GET", "jobs/overview"],
     ["PATCH", "jobs/00112233445566778899aabbccddeeff"],

@@ -4,10 +4,10 @@ import { limitUnregistered, type RegistrationState } from "../../../src/worker/r
 import { runWorker } from "../../../src/worker/worker.ts";
 import { WorkerRegistry } from "../../../src/master/worker_registry.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
-import { HttpServer } from "../../../src/net/http/server/server.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
 import { sanitized } from "../../support/sanitized.ts";
+import { localServer } from "../net/http/server/local_server.ts";
 
 /** The worker API of a leader: a registry and its routes. */
 function startLeader(leaderSessionId: string) {
@@ -16,17 +16,12 @@ function startLeader(leaderSessionId: string) {
     heartbeatTimeoutMs: 5000,
     logger: recordedLog().logger,
   });
-  registry.open({
-    leaderSessionId,
-    lost: new AbortController().signal,
-    deadline: () => Infinity,
-  });
+  const lost = new AbortController().signal;
+  const forgetWorkers = () => registry.open({ leaderSessionId, lost, deadline: () => Infinity });
+  forgetWorkers();
   const calls = new LatestValue<string[]>([]);
   const answer = answerBy(workerRoutes(registry));
-  const server = new HttpServer({
-    hostname: "127.0.0.1",
-    port: 0,
-    logger: recordedLog().logger,
+  const server = localServer({
     answer: async (request) => {
       const response = await answer(request);
       calls.set([...calls.value, `${request.method} ${response.status}`]);
@@ -35,6 +30,7 @@ function startLeader(leaderSessionId: string) {
   });
   return {
     registry,
+    forgetWorkers,
     information: {
       leaderSessionId,
       address: `http://localhost:${server.port}`,
@@ -118,11 +114,7 @@ sanitized.test("runWorker() registers again when the leader has forgotten it", a
   await using worker = startWorker();
   worker.services.leader.set(leader.information);
   await leader.answered("PUT 204");
-  leader.registry.open({
-    leaderSessionId: "s-1",
-    lost: new AbortController().signal,
-    deadline: () => Infinity,
-  });
+  leader.forgetWorkers();
   await leader.answered("PUT 404");
   await leader.answered("POST 200", 2);
 });

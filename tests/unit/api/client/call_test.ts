@@ -1,30 +1,15 @@
 import assert from "node:assert/strict";
 import { call } from "../../../../src/api/client/call.ts";
 import { HttpServer } from "../../../../src/net/http/server/server.ts";
-import { createLogger } from "../../../../src/base/log/logger.ts";
 import { sanitized } from "../../../support/sanitized.ts";
+import { answering, FOREVER, HEAD_END } from "../../net/http/client/exchanges.ts";
+import { localServer } from "../../net/http/server/local_server.ts";
+import { RawServer } from "../../../support/raw_server.ts";
 
-const logger = createLogger("test", { write: () => {} });
 const signal = new AbortController().signal;
 
 function serve(answer: (request: Request) => Response | Promise<Response>): HttpServer {
-  return new HttpServer({ port: 0, answer, logger });
-}
-
-/** A server that handles each connection with the given function. */
-function listen(act: (connection: Deno.Conn) => Promise<void>): AsyncDisposable & { port: number } {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const serving = (async () => {
-    const connection = await listener.accept();
-    await act(connection);
-  })();
-  return {
-    port: listener.addr.port,
-    async [Symbol.asyncDispose]() {
-      await serving;
-      listener.close();
-    },
-  };
+  return localServer({ hostname: undefined, answer });
 }
 
 sanitized.test("call() sends JSON and returns status and JSON", async () => {
@@ -48,11 +33,10 @@ sanitized.test("call() returns no body if the answer is not JSON", async () => {
 
 sanitized.test("call() rejects when its signal aborts while it waits", async () => {
   const arrived = Promise.withResolvers<void>();
-  await using server = listen(async (connection) => {
-    await connection.read(new Uint8Array(1024));
+  await using server = RawServer.start(async (visit) => {
+    await visit.readUntil(HEAD_END);
     arrived.resolve();
-    while (await connection.read(new Uint8Array(1024)) !== null);
-    connection.close();
+    await visit.count(FOREVER);
   });
   const abort = new AbortController();
   const url = `http://127.0.0.1:${server.port}/`;
@@ -63,11 +47,8 @@ sanitized.test("call() rejects when its signal aborts while it waits", async () 
 });
 
 Deno.test("call() closes the connection when its signal aborts during the connect", async () => {
-  const received = Promise.withResolvers<number | null>();
-  await using server = listen(async (connection) => {
-    received.resolve(await connection.read(new Uint8Array(1024)));
-    connection.close();
-  });
+  const received = Promise.withResolvers<number>();
+  await using server = RawServer.start(async (visit) => received.resolve(await visit.count(1)));
   const abort = new AbortController();
   const connect = Deno.connect;
   using _ = {
@@ -82,7 +63,7 @@ Deno.test("call() closes the connection when its signal aborts during the connec
   }) as typeof Deno.connect;
   const url = `http://127.0.0.1:${server.port}/`;
   await assert.rejects(call(url, { method: "GET", signal: abort.signal }), { message: "enough" });
-  assert.equal(await received.promise, null);
+  assert.equal(await received.promise, 0);
 });
 
 Deno.test("call() rejects immediately with an aborted signal", async () => {
@@ -101,15 +82,9 @@ sanitized.test("call() rejects an answer longer than the limit", async () => {
 });
 
 sanitized.test("call() rejects an endless answer", async () => {
-  await using server = listen(async (connection) => {
-    await connection.write(new TextEncoder().encode("HTTP/1.1 200 OK\r\n\r\n"));
-    const bytes = new Uint8Array(64 * 1024);
-    // The client closes the connection early, as intended.
-    const send = async () => {
-      while (true) await connection.write(bytes);
-    };
-    await send().catch(() => {});
-    connection.close();
+  await using server = RawServer.start(async (visit) => {
+    await visit.say("HTTP/1.1 200 OK\r\n\r\n");
+    while (true) await visit.say(new Uint8Array(64 * 1024));
   });
   const url = `http://127.0.0.1:${server.port}/`;
   await assert.rejects(call(url, { method: "GET", signal }), /longer than 1048576 bytes/);
@@ -123,11 +98,7 @@ sanitized.test("call() rejects an answer that is not HTTP", async () => {
     "HTTP/1.1 200 OK\r\n",
   ];
   for (const text of answers) {
-    await using server = listen(async (connection) => {
-      await connection.read(new Uint8Array(1024));
-      await connection.write(new TextEncoder().encode(text));
-      connection.close();
-    });
+    await using server = RawServer.start(answering(text));
     const url = `http://127.0.0.1:${server.port}/`;
     await assert.rejects(call(url, { method: "GET", signal }), { name: "ProtocolError" }, text);
   }

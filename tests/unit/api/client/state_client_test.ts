@@ -5,6 +5,7 @@ import { StateError, type StateErrorKind } from "../../../../src/state/errors.ts
 import { isStorageError } from "../../../../src/state/storage/errors.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../../support/fake_leader.ts";
 import { pieces } from "../../state/storage/contents.ts";
+import { RawServer } from "../../../support/raw_server.ts";
 
 const signal = new AbortController().signal;
 const TOKEN = "a-token-of-16-signs";
@@ -188,28 +189,15 @@ Deno.test("StateClient reports that nothing was written if the leader is unreach
 
 /** Accepts a connection, reads until the text has arrived, and closes it. */
 function hangUpAfter(text: string) {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const serving = (async () => {
-    for await (const connection of listener) {
-      using _connection = connection;
-      const bytes = new Uint8Array(65_536);
-      for (let seen = ""; !seen.includes(text);) {
-        const count = await connection.read(bytes);
-        if (count === null) break;
-        seen += new TextDecoder().decode(bytes.subarray(0, count));
-        if (seen.endsWith("\r\n\r\n")) {
-          await connection.write(new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n"));
-        }
-      }
-    }
-  })();
+  const server = RawServer.start(async (visit) => {
+    const head = await visit.readUntil("\r\n\r\n");
+    await visit.say("HTTP/1.1 100 Continue\r\n\r\n");
+    if (!head.includes(text)) await visit.readUntil(text);
+  });
   return {
     leaderSessionId: crypto.randomUUID(),
-    address: { host: "127.0.0.1", webuiPort: 1, rpcPort: (listener.addr as Deno.NetAddr).port },
-    async [Symbol.asyncDispose]() {
-      listener.close();
-      await serving.catch(() => {});
-    },
+    address: { host: "127.0.0.1", webuiPort: 1, rpcPort: server.port },
+    [Symbol.asyncDispose]: () => server[Symbol.asyncDispose](),
   };
 }
 
@@ -233,11 +221,7 @@ Deno.test("put() reports that nothing was written if the connection ends within 
 Deno.test("put() fails with the error of its content, and writes nothing", async () => {
   await using leader = new FakeLeader(accept);
   const cause = new Error("The disk is on fire");
-  async function* failing() {
-    yield* pieces("x");
-    throw cause;
-  }
-  await assert.rejects(clientOf(leader).put("a", failing(), { signal }), cause);
+  await assert.rejects(clientOf(leader).put("a", pieces("x", cause), { signal }), cause);
 });
 
 Deno.test("StateClient stops waiting for a silent leader at its timeout", async () => {

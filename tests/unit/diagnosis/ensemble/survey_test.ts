@@ -21,7 +21,7 @@ async function survey(
   });
 }
 
-function server(text: string, hostname = "127.0.0.1"): RawServer {
+function server(text: string | Uint8Array, hostname = "127.0.0.1"): RawServer {
   return RawServer.start(async (visit) => {
     if (await visit.readUntil("srvr") === "srvr") await visit.say(text);
   }, { hostname });
@@ -103,10 +103,7 @@ const GARBAGE: [string, string | Uint8Array, RegExp][] = [
 
 for (const [what, words, expected] of GARBAGE) {
   Deno.test(`surveyQuorum() does not wait for a server that ${what}`, async () => {
-    await using one = RawServer.start(async (visit) => {
-      await visit.readUntil("srvr");
-      await visit.say(words);
-    });
+    await using one = server(words);
     const [state] = await survey(`server.1=127.0.0.1\nclientPort=${one.port}\n`);
     assert.match(state!, expected);
   });

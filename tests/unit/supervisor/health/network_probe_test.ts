@@ -4,41 +4,20 @@ import { SilentServer } from "../../../support/silent_server.ts";
 import { freePort } from "../../../support/ports.ts";
 import { findForeignListeners } from "../../../../src/supervisor/health/health_checks.ts";
 import { describeProbe, probe, type ProbeTarget } from "../../../../src/supervisor/health/probe.ts";
+import { RawServer } from "../../../support/raw_server.ts";
 
 const { signal } = new AbortController();
 const OPTIONS = { environment: {}, timeoutMs: 10_000, signal };
 
 /** A server that sends these bytes after a request, and keeps the connection open. */
 function answering(answer: string | Uint8Array, options: { hostname?: string } = {}) {
-  const listener = Deno.listen({ hostname: options.hostname ?? "127.0.0.1", port: 0 });
   const requests: string[] = [];
-  const closed: boolean[] = [];
-  const bytes = typeof answer === "string" ? new TextEncoder().encode(answer) : answer;
-  const serve = async (connection: Deno.Conn, index: number) => {
-    const chunk = new Uint8Array(4096);
-    const count = await connection.read(chunk);
-    requests.push(new TextDecoder().decode(chunk.subarray(0, count ?? 0)));
-    await connection.write(bytes).catch(() => 0);
-    await connection.read(chunk).catch(() => null);
-    connection.close();
-    closed[index] = true;
-  };
-  const serving = (async () => {
-    const all: Promise<void>[] = [];
-    for await (const connection of listener) all.push(serve(connection, all.length));
-    await Promise.all(all);
-  })();
-  const { port } = listener.addr as Deno.NetAddr;
-  return {
-    port,
-    requests,
-    closed,
-    url: (path = "/") => `http://127.0.0.1:${port}${path}`,
-    async [Symbol.asyncDispose]() {
-      listener.close();
-      await serving;
-    },
-  };
+  const server = RawServer.start(async (visit) => {
+    requests.push(await visit.readOnce());
+    await visit.say(answer);
+    await visit.count(Infinity);
+  }, options);
+  return Object.assign(server, { requests });
 }
 
 const http = (url: string): ProbeTarget => ({ kind: "http", url });
@@ -55,7 +34,7 @@ async function causeOf(target: ProbeTarget, timeoutMs = 10_000): Promise<string>
 for (const status of ["200 OK", "204 No Content", "299 Whatever"]) {
   Deno.test(`probe() treats HTTP ${status} as healthy`, async () => {
     await using server = answering(`HTTP/1.1 ${status}\r\n\r\n`);
-    await probe(http(server.url("/ready?deep=1")), OPTIONS);
+    await probe(http(`${server.url}ready?deep=1`), OPTIONS);
     assert.match(server.requests[0]!, /^GET \/ready\?deep=1 HTTP\/1\.1\r\n/);
     assert.match(server.requests[0]!, /\r\nconnection: close\r\n/);
   });
@@ -65,26 +44,26 @@ for (const status of ["301 Moved", "302 Found", "404 Not Found", "500 Oops", "50
   Deno.test(`probe() treats HTTP ${status} as unhealthy`, async () => {
     await using server = answering(`HTTP/1.1 ${status}\r\nlocation: /\r\n\r\n`);
     const code = status.slice(0, 3);
-    assert.equal(await causeOf(http(server.url())), `The response is ${code}`);
+    assert.equal(await causeOf(http(server.url.href)), `The response is ${code}`);
   });
 }
 
 for (const answer of ["SSH-2.0-OpenSSH\r\n", "HTTP/1.1 abc\r\n", "HTTP/2 200\r\n", "\r\n"]) {
   Deno.test(`probe() rejects ${JSON.stringify(answer)} as HTTP`, async () => {
     await using server = answering(answer);
-    assert.equal(await causeOf(http(server.url())), "The response is not HTTP");
+    assert.equal(await causeOf(http(server.url.href)), "The response is not HTTP");
   });
 }
 
 Deno.test("probe() limits how much of an answer it reads", async () => {
   await using server = answering(new Uint8Array(1024 * 1024).fill(65));
-  assert.equal(await causeOf(http(server.url())), "The response is not HTTP");
+  assert.equal(await causeOf(http(server.url.href)), "The response is not HTTP");
 });
 
 Deno.test("probe() closes its connection even if the server keeps it open", async () => {
   await using server = answering("HTTP/1.1 200 OK\r\ncontent-length: 1000000\r\n\r\nmore");
-  await probe(http(server.url()), OPTIONS);
-  await until(() => server.closed[0], (isClosed) => isClosed === true);
+  await probe(http(server.url.href), OPTIONS);
+  await until(() => server.openCount, (count) => count === 0);
 });
 
 Deno.test("probe() fails at its timeout when the server does not answer (T19)", async () => {

@@ -8,11 +8,8 @@ import type { ClusterDocument } from "../../../../../src/api/cluster_document.ts
 import { clusterRoutes } from "../../../../../src/api/cluster_routes.ts";
 import { EventHub } from "../../../../../src/api/events_hub.ts";
 import { answerBy } from "../../../../../src/net/http/server/router.ts";
-import { HttpServer } from "../../../../../src/net/http/server/server.ts";
-import { createLogger } from "../../../../../src/base/log/logger.ts";
 import { until } from "../../../../support/until.ts";
-
-const logger = createLogger("test", { write: () => {} });
+import { localServer } from "../../../net/http/server/local_server.ts";
 
 /** A master with a journal, on the given port or any. */
 function master(boot: string, port = 0) {
@@ -21,7 +18,7 @@ function master(boot: string, port = 0) {
   const hub = new EventHub({ journal });
   const document = () => Promise.resolve({} as ClusterDocument);
   const answer = answerBy(clusterRoutes({ document, events: hub }));
-  const server = new HttpServer({ hostname: "127.0.0.1", port, answer, logger });
+  const server = localServer({ port, answer });
   return {
     place: { host: "127.0.0.1", port: server.port },
     note(ms: number, message: string) {

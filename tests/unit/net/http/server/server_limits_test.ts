@@ -6,12 +6,11 @@ import {
   MAX_HEAD_BYTES,
   RequestReader,
 } from "../../../../../src/net/http/server/request_reader.ts";
-import { createLogger } from "../../../../../src/base/log/logger.ts";
 import { resetConnection } from "../../../../../src/net/tcp_reset.ts";
 import { libc } from "../../../../../src/os/libc.ts";
 import { until } from "../../../../support/until.ts";
 import { randomSource } from "../../../election/random_source.ts";
-import { writeAll } from "../../../../../src/base/bytes.ts";
+import { exchange, localServer, send } from "./local_server.ts";
 
 // The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
 libc();
@@ -20,25 +19,11 @@ const encode = (text: string) => new TextEncoder().encode(text);
 const LAST = "GET /last HTTP/1.1\r\nconnection: close\r\n\r\n";
 
 function start(options: Partial<HttpServerOptions> = {}): HttpServer {
-  return new HttpServer({
-    hostname: "127.0.0.1",
-    port: 0,
+  return localServer({
     answer: async (request) =>
       new Response(`<${request.url.slice("http://localhost".length)} ${await request.text()}>`),
-    logger: createLogger("test", { write: () => {} }),
     ...options,
   });
-}
-
-async function send({ port }: HttpServer, text: string): Promise<Deno.TcpConn> {
-  const connection = await Deno.connect({ port });
-  await writeAll(connection, encode(text));
-  return connection;
-}
-
-/** Returns everything that the server sends until it closes the connection. */
-async function exchange(server: HttpServer, text: string): Promise<string> {
-  return await new Response((await send(server, text)).readable).text();
 }
 
 Deno.test("HttpServer answers pipelined requests in order, and none after a chunked body", async () => {
