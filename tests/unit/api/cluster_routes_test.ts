@@ -6,6 +6,7 @@ import { EventHub, type EventHubOptions } from "../../../src/api/events_hub.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import { until } from "../../support/until.ts";
 import { exchange, localServer, send } from "../net/http/server/local_server.ts";
+import { runInBackground } from "../../support/background.ts";
 
 const STREAM = "GET /api/v1/events HTTP/1.1\r\nhost: a\r\n\r\n";
 
@@ -13,8 +14,7 @@ const STREAM = "GET /api/v1/events HTTP/1.1\r\nhost: a\r\n\r\n";
 function start(options: Partial<EventHubOptions> = {}) {
   const journal = new Journal({ boot: "b" });
   const hub = new EventHub({ journal, ...options });
-  const stop = new AbortController();
-  const running = hub.run(stop.signal).catch(() => {});
+  const running = runInBackground((signal) => hub.run(signal));
   const document = () => Promise.resolve({ clusterId: "/one" } as ClusterDocument);
   const answer = answerBy(clusterRoutes({ document, events: hub }));
   const server = localServer({ answer });
@@ -23,8 +23,7 @@ function start(options: Partial<EventHubOptions> = {}) {
     journal,
     server,
     async [Symbol.asyncDispose]() {
-      stop.abort();
-      await running;
+      await running[Symbol.asyncDispose]();
       hub[Symbol.dispose]();
       await server[Symbol.asyncDispose]();
     },

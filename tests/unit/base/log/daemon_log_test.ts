@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { runTogether } from "../../../../src/base/async/run_together.ts";
 import { DaemonLog } from "../../../../src/base/log/daemon_log.ts";
 import { until } from "../../../support/until.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
+import { runInBackground } from "../../../support/background.ts";
 
 Deno.test("DaemonLog writes the next line to its path, whatever was done to the file", async () => {
   await using directory = await TestDirectory.create();
@@ -32,8 +32,6 @@ Deno.test("DaemonLog frees the space of a deleted file while nothing is logged",
   log.write("before");
   using inherited = await Deno.open(path);
   await Deno.remove(path);
-  await runTogether([
-    (signal) => log.follow(signal, 5),
-    async () => void await until(() => inherited.stat(), ({ size }) => size === 0),
-  ], new AbortController().signal);
+  await using _ = runInBackground((signal) => log.follow(signal, 5));
+  await until(() => inherited.stat(), ({ size }) => size === 0);
 });

@@ -15,6 +15,7 @@ import { request } from "../../api/requests.ts";
 import { recordedLog } from "../../election/services/fakes.ts";
 import { cluster } from "../../diagnosis/snapshots.ts";
 import { CANDIDATES, LEADER, leading, standby } from "../../diagnosis/master_view.ts";
+import { runInBackground } from "../../../support/background.ts";
 
 /** A ClusterFeed with its input, and a reader of its stream. */
 function start(own: NodeStatus = leading()) {
@@ -40,19 +41,8 @@ function start(own: NodeStatus = leading()) {
   };
   const leader = new LatestValue<LeaderInformation | undefined>(LEADER);
   const connection = new LatestValue<ConnectionState>({ kind: "none" });
-  const stop = new AbortController();
-  const following = view.follow({ leader, connection }, stop.signal).catch(() => {});
-  return {
-    ...{ node, hub, view, log, viewers },
-    async end() {
-      stop.abort();
-      await following;
-    },
-    async [Symbol.asyncDispose]() {
-      stop.abort();
-      await following;
-    },
-  };
+  const following = runInBackground((signal) => view.follow({ leader, connection }, signal));
+  return { node, hub, view, ...following };
 }
 
 /** Reads a stream, and records its documents and their times. */
@@ -79,7 +69,7 @@ function readDocuments({ hub }: { hub: EventHub }) {
 Deno.test("ClusterFeed returns the last known document, even before and after it runs", async () => {
   const started = start();
   assert.equal((await started.view.document()).leader?.port, 8081);
-  await started.end();
+  await started[Symbol.asyncDispose]();
   assert.equal((await started.view.document()).leader?.port, 8081);
 });
 
@@ -130,7 +120,7 @@ Deno.test("ClusterFeed sends the last document before it closes its streams", as
   const { documents, reading } = readDocuments(started);
   await until(() => documents.length, (length) => length === 1, { intervalMs: 1 });
   started.node.status = standby({ role: "stopping" });
-  await started.end();
+  await started[Symbol.asyncDispose]();
   await reading;
   const { masters, leader, verdict } = documents.at(-1)!;
   assert.equal(masters.find(({ isSelf }) => isSelf)!.role, "stopping");

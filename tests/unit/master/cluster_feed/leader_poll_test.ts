@@ -8,6 +8,10 @@ import {
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import { PlainHttpServer, type PlainReply } from "../../../support/plain_http_server.ts";
 import { LEADER, leading } from "../../diagnosis/master_view.ts";
+import { runInBackground } from "../../../support/background.ts";
+
+const { signal } = new AbortController();
+const own = () => ({ host: "own.example", webuiPort: 8081 });
 
 /** A leader with this address. */
 function leaderAt(host: string, webuiPort: number): LeaderInformation {
@@ -20,13 +24,11 @@ async function asked(
   options: Partial<LeaderPollOptions> = {},
 ): Promise<LeaderAnswer> {
   const answer = new LatestValue<LeaderAnswer>({ kind: "pending" });
-  const stop = new AbortController();
-  const { signal } = stop;
-  const own = () => ({ host: "own.example", webuiPort: 8081 });
-  const asking = askLeader(answer, { leader: new LatestValue(leader), own, ...options }, signal);
+  const asking = runInBackground((signal) =>
+    askLeader(answer, { leader: new LatestValue(leader), own, ...options }, signal)
+  );
   const found = await answer.until(({ kind }) => kind !== "pending", { signal });
-  stop.abort();
-  await asking.catch(() => {});
+  await asking[Symbol.asyncDispose]();
   assert.equal(answer.value.kind, "pending", "what was told grows old");
   return found;
 }
@@ -73,13 +75,10 @@ Deno.test("askLeader() asks a new leader immediately, without waiting for the in
   );
   const leader = new LatestValue<LeaderInformation | undefined>(undefined);
   const answer = new LatestValue<LeaderAnswer>({ kind: "pending" });
-  const stop = new AbortController();
-  const { signal } = stop;
-  const own = () => ({ host: "own.example", webuiPort: 8081 });
-  const asking = askLeader(answer, { leader, own, intervalMs: 60_000 }, signal);
+  await using _ = runInBackground((signal) =>
+    askLeader(answer, { leader, own, intervalMs: 60_000 }, signal)
+  );
   await answer.until(({ kind }) => kind === "unasked", { signal });
   leader.set(leaderAt("127.0.0.1", server.port));
   await answer.until(({ kind }) => kind === "master", { signal });
-  stop.abort();
-  await asking.catch(() => {});
 });

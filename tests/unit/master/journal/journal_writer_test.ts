@@ -9,6 +9,7 @@ import type { Role } from "../../../../src/api/status.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 import { FakeLeadership, FakeServices } from "../../election/services/fakes.ts";
+import { runInBackground } from "../../../support/background.ts";
 
 function start() {
   const journal = new Journal({ boot: "b" });
@@ -75,8 +76,9 @@ Deno.test("JournalWriter records changes of the leader, the connection, the comm
   const leader = new LatestValue<LeaderInformation | undefined>(undefined);
   const connection = new LatestValue<ConnectionState>({ kind: "connecting" });
   const command = new LatestValue<CommandState>({ kind: "idle" });
-  const stop = new AbortController();
-  const following = writer.follow({ leader, connection, command }, stop.signal);
+  await using _ = runInBackground((signal) =>
+    writer.follow({ leader, connection, command }, signal)
+  );
   const soon = (text: string) =>
     until(received, (notes) => notes.at(-1) === text, { intervalMs: 1, limitMs: 5000 });
   leader.set({ leaderSessionId: "a", address: "http://a:1" });
@@ -91,6 +93,4 @@ Deno.test("JournalWriter records changes of the leader, the connection, the comm
   await soon("pause: failovers are paused by me@here");
   pause.set(undefined);
   await soon("pause: failovers are no longer paused");
-  stop.abort();
-  await following.catch(() => {});
 });

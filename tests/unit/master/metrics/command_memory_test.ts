@@ -4,6 +4,7 @@ import { CommandMemory, readGroupMemory } from "../../../../src/master/metrics/c
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 import { readProcess } from "../../../../src/os/processes.ts";
+import { runInBackground } from "../../../support/background.ts";
 
 function running(pid: number): CommandState {
   return { kind: "running", pid, startedAt: "", isReady: true, restarts: 0, lastEnd: undefined };
@@ -26,14 +27,11 @@ Deno.test("CommandMemory returns the last measurement of the current command", a
     measured.push(pid);
     return pid * 1000;
   });
-  const stop = new AbortController();
-  const following = memory.follow(command, stop.signal, 1).catch(() => {});
+  await using _ = runInBackground((signal) => memory.follow(command, signal, 1));
   assert.equal(memory.of(command.value), undefined);
   command.set(running(5));
   await until(() => memory.of(command.value), (bytes) => bytes === 5000, { intervalMs: 1 });
   assert.equal(memory.of(running(6)), undefined);
   assert.equal(memory.of({ kind: "stopping", pid: 5 }), undefined);
-  stop.abort();
-  await following;
   assert.ok(measured.every((pid) => pid === 5));
 });

@@ -11,6 +11,7 @@ import type { StateReader } from "../../../../src/state/state_reader.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import { until } from "../../../support/until.ts";
 import { recordedLog } from "../../election/services/fakes.ts";
+import { runInBackground } from "../../../support/background.ts";
 import { NEVER } from "./fake_store.ts";
 
 const TIMES = { ...NEVER, startAfterMs: 1, standbyCheckEveryMs: 1, standbyRetryEveryMs: 1 };
@@ -18,8 +19,7 @@ const TIMES = { ...NEVER, startAfterMs: 1, standbyCheckEveryMs: 1, standbyRetryE
 class Standby implements AsyncDisposable {
   readonly storage = new MemoryStorage({ url: "file:///state" });
   readonly log = recordedLog();
-  readonly #stop = new AbortController();
-  readonly #watching: Promise<void>;
+  readonly #watching: AsyncDisposable;
   identity: StateIdentity | undefined = newIdentity(this.storage);
   isLeading = false;
   rounds = 0;
@@ -29,17 +29,19 @@ class Standby implements AsyncDisposable {
   access: StateAccess | undefined;
 
   constructor(options: { requiresEntries?: boolean } = {}) {
-    this.#watching = watchAsStandby({
-      openReader: () => this.#open(),
-      isLeading: () => {
-        this.rounds += 1;
-        return this.isLeading;
-      },
-      requiresEntries: options.requiresEntries ?? false,
-      onResult: (access) => this.access = access,
-      times: TIMES,
-      logger: this.log.logger,
-    }, this.#stop.signal).catch(() => {});
+    this.#watching = runInBackground((signal) =>
+      watchAsStandby({
+        openReader: () => this.#open(),
+        isLeading: () => {
+          this.rounds += 1;
+          return this.isLeading;
+        },
+        requiresEntries: options.requiresEntries ?? false,
+        onResult: (access) => this.access = access,
+        times: TIMES,
+        logger: this.log.logger,
+      }, signal)
+    );
   }
 
   get lines(): string {
@@ -56,8 +58,7 @@ class Standby implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#stop.abort();
-    await this.#watching;
+    await this.#watching[Symbol.asyncDispose]();
   }
 
   #open(): Promise<Pick<StateReader, "storage" | "sharedDirectory">> {
