@@ -5,12 +5,9 @@ import { COMMANDS } from "../../../src/cli/commands.ts";
 import { usageOf } from "../../../src/cli/help.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
 import { VERSION } from "../../../src/base/version.ts";
-import { EXAMPLE, Installation, noStreams } from "./installation.ts";
+import { EXAMPLE, noStreams, runWith } from "./installation.ts";
 
-async function run(...words: string[]) {
-  await using installation = await Installation.create(EXAMPLE);
-  return await installation.run(words);
-}
+const run = (...words: string[]) => runWith(EXAMPLE, words);
 
 Deno.test("runCommandLine() prints the version on its own line, then the platform", async () => {
   const { code, out, errors } = await run("--version");
@@ -182,10 +179,8 @@ Deno.test("runCommandLine() accepts an IPv6 --host with and without brackets", a
 });
 
 Deno.test("runCommandLine() reports every configuration problem, exit code 78", async () => {
-  await using installation = await Installation.create({
-    "flink-conf.yaml": "high-availability: zookeper\nrest.port: x\n",
-  });
-  const { code, errors } = await installation.run(["script-env"]);
+  const text = "high-availability: zookeper\nrest.port: x\n";
+  const { code, errors } = await runWith({ "flink-conf.yaml": text }, ["script-env"]);
   assert.equal(code, 78);
   assert.match(errors.join("\n"), /conf\/flink-conf\.yaml:1: .*zookeper.*did you mean zookeeper/);
   assert.match(errors.join("\n"), /conf\/flink-conf\.yaml:2: rest\.port: /);

@@ -42,6 +42,15 @@ export class Installation implements AsyncDisposable {
   }
 }
 
+/** Runs one command line in a new installation with these files in `conf`. */
+export async function runWith(
+  files: Readonly<Record<string, string>>,
+  words: readonly string[],
+): ReturnType<Installation["run"]> {
+  await using installation = await Installation.create(files);
+  return await installation.run(words);
+}
+
 /** Standard streams without input and without a reader. */
 export function noStreams(): Pick<CommandContext, "input" | "output" | "terminal"> {
   return {
@@ -65,3 +74,8 @@ export const EXAMPLE: Readonly<Record<string, string>> = {
   "workers": "localhost\n",
   "zoo.cfg": "tickTime=2000\nserver.0=localhost:2888:3888\n",
 };
+
+/** The reference example with more lines in its main file; they start at line 6. */
+export function exampleWith(...lines: string[]): Record<string, string> {
+  return { ...EXAMPLE, "flink-conf.yaml": `${EXAMPLE["flink-conf.yaml"]}${lines.join("\n")}\n` };
+}

@@ -50,11 +50,7 @@ Deno.test("parseOptions() refuses a missing value, an unknown option, and an ext
     [["--", "word"], /^unexpected argument word/],
   ];
   for (const [words, message] of cases) {
-    assert.throws(() => parse(...words), (error) => {
-      assert.ok(error instanceof UsageError);
-      assert.match(error.message, message);
-      return true;
-    });
+    assert.throws(() => parse(...words), { name: "UsageError", message });
   }
 });
 

@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { EXAMPLE, Installation } from "../installation.ts";
+import { EXAMPLE, exampleWith, runWith } from "../installation.ts";
 
 /** Runs check-config with these lines, which start at line 6 of the file. */
-async function checkConfig(lines: readonly string[], words: readonly string[] = []) {
-  await using installation = await Installation.create({
-    ...EXAMPLE,
-    "flink-conf.yaml": `${EXAMPLE["flink-conf.yaml"]}${lines.join("\n")}\n`,
-  });
-  return await installation.run(["check-config", ...words]);
+function checkConfig(lines: readonly string[], words: readonly string[] = []) {
+  return runWith(exampleWith(...lines), ["check-config", ...words]);
+}
+
+function checkZooCfg(text: string, words: readonly string[] = []) {
+  return runWith({ ...EXAMPLE, "zoo.cfg": text }, ["check-config", ...words]);
 }
 
 const COMMAND = "masterd.jobmanager.command: [sh, -c, 'a b.jar']";
@@ -41,12 +41,8 @@ Deno.test("check-config names -D as the origin of a stop grace period that is to
 });
 
 Deno.test("check-config reports lease problems together with problems in other files", async () => {
-  await using installation = await Installation.create({
-    ...EXAMPLE,
-    "flink-conf.yaml": `${EXAMPLE["flink-conf.yaml"]}${COMMAND}\n${GRACE}\n${TIMEOUT}\n`,
-    "masters": "h:\n",
-  });
-  const { code, errors } = await installation.run(["check-config"]);
+  const files = { ...exampleWith(COMMAND, GRACE, TIMEOUT), masters: "h:\n" };
+  const { code, errors } = await runWith(files, ["check-config"]);
   assert.equal(code, 78);
   assert.match(errors.join("\n"), /stop-grace: 20000 ms[^]*conf\/masters:1: /);
 });
@@ -62,11 +58,7 @@ Deno.test("check-config includes problems and warnings about the lease in its JS
 });
 
 Deno.test("check-config warns about servers in zoo.cfg with a longer tick time than the lease assumes", async () => {
-  await using installation = await Installation.create({
-    ...EXAMPLE,
-    "zoo.cfg": "tickTime=6000\nserver.0=localhost:2888:3888\n",
-  });
-  const { code, errors } = await installation.run(["check-config"]);
+  const { code, errors } = await checkZooCfg("tickTime=6000\nserver.0=localhost:2888:3888\n");
   assert.equal(code, 0);
   assert.match(
     errors.join("\n"),
@@ -87,11 +79,7 @@ Deno.test("check-config warns about a secret in a command and about unknown keys
 
 for (const command of ["jobmanager", "masters"]) {
   Deno.test(`${command} refuses a stop grace period longer than the lease allows`, async () => {
-    await using installation = await Installation.create({
-      ...EXAMPLE,
-      "flink-conf.yaml": `${EXAMPLE["flink-conf.yaml"]}${COMMAND}\n${GRACE}\n${TIMEOUT}\n`,
-    });
-    const { code, out, errors } = await installation.run([command]);
+    const { code, out, errors } = await runWith(exampleWith(COMMAND, GRACE, TIMEOUT), [command]);
     assert.deepEqual({ code, out }, { code: 78, out: [] });
     assert.match(errors.join("\n"), /^conf\/flink-conf\.yaml:7: masterd\.jobmanager\.stop-grace: /);
   });
@@ -105,9 +93,8 @@ for (
   ]
 ) {
   Deno.test(`check-config warns like the embedded server about ${line.split("\n")[0]}`, async () => {
-    await using installation = await Installation.create({ ...EXAMPLE, "zoo.cfg": `${line}\n` });
     const check = (server: string) =>
-      installation.run(["check-config", `-Dmasterd.zookeeper.server=${server}`]);
+      checkZooCfg(`${line}\n`, [`-Dmasterd.zookeeper.server=${server}`]);
     const outcome = await check("embedded");
     assert.equal(outcome.code, code);
     assert.match(outcome.errors.join("\n"), text);
@@ -116,10 +103,10 @@ for (
 }
 
 Deno.test("check-config warns about a misspelled key in zoo.cfg, for either server", async () => {
-  await using installation = await Installation.create({ ...EXAMPLE, "zoo.cfg": "tikTime=5\n" });
   for (const server of ["embedded", "apache"]) {
-    const words = ["check-config", `-Dmasterd.zookeeper.server=${server}`];
-    const { code, errors } = await installation.run(words);
+    const { code, errors } = await checkZooCfg("tikTime=5\n", [
+      `-Dmasterd.zookeeper.server=${server}`,
+    ]);
     assert.equal(code, 0);
     assert.match(errors.join("\n"), /^warning: conf\/zoo\.cfg:1: tikTime: .* write tickTime$/);
   }
@@ -127,8 +114,7 @@ Deno.test("check-config warns about a misspelled key in zoo.cfg, for either serv
 
 Deno.test("check-config warns about lines in zoo.cfg even if another line has an error", async () => {
   const text = "clientport=2182\nserver.1=localhost 2888 3888\n";
-  await using installation = await Installation.create({ ...EXAMPLE, "zoo.cfg": text });
-  const { code, errors } = await installation.run(["check-config"]);
+  const { code, errors } = await checkZooCfg(text);
   assert.equal(code, 78);
   assert.match(errors.join("\n"), /^warning: conf\/zoo\.cfg:1: clientport: .* write clientPort$/m);
   assert.match(errors.join("\n"), /^conf\/zoo\.cfg:2: server\.1: .* write localhost:2888:3888$/m);

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { VERSION } from "../../../../src/base/version.ts";
-import { EXAMPLE, Installation } from "../installation.ts";
+import { EXAMPLE, exampleWith, Installation, runWith } from "../installation.ts";
 
-async function run(words: string[], files: Record<string, string> = {}) {
-  await using installation = await Installation.create({ ...EXAMPLE, ...files });
-  return await installation.run(words);
+function run(words: string[], files: Record<string, string> = {}) {
+  return runWith({ ...EXAMPLE, ...files }, words);
 }
 
 Deno.test("masters prints host, port, place and login of each line", async () => {
@@ -48,8 +47,7 @@ Deno.test("workers treats its own user on localhost as local", async () => {
 });
 
 Deno.test("workers reports a missing file", async () => {
-  await using installation = await Installation.create({});
-  const { code, errors } = await installation.run(["workers"]);
+  const { code, errors } = await runWith({}, ["workers"]);
   assert.equal(code, 78);
   assert.match(errors[0]!, /^conf\/workers: no such file/);
 });
@@ -117,9 +115,7 @@ Deno.test("script-env finds the configuration through the option or either varia
 });
 
 Deno.test("check-config prints each value with its origin", async () => {
-  await using installation = await Installation.create(EXAMPLE);
-  const words = ["check-config", "-Drest.port=9000", "-z", "/other"];
-  const { code, out } = await installation.run(words);
+  const { code, out } = await run(["check-config", "-Drest.port=9000", "-z", "/other"]);
   assert.equal(code, 0);
   const line = (key: string) => out.find((one) => one.startsWith(`${key}: `));
   assert.match(line("rest.port")!, /^rest\.port: 9000 {2}# -D/);
@@ -157,18 +153,14 @@ Deno.test("check-config reports the problems of all files together", async () =>
 });
 
 Deno.test("check-config lists the Flink keys that have no effect", async () => {
-  const { code, out, errors } = await run(["check-config"], {
-    "flink-conf.yaml": `${EXAMPLE["flink-conf.yaml"]}parallelism.default: 3\n`,
-  });
+  const { code, out, errors } = await run(["check-config"], exampleWith("parallelism.default: 3"));
   assert.equal(code, 0);
   assert.deepEqual(errors, []);
   assert.ok(out.includes("parallelism.default: 3  # conf/flink-conf.yaml:6, no effect here"));
 });
 
 Deno.test("check-config warns about an unknown key", async () => {
-  const { code, errors } = await run(["check-config"], {
-    "flink-conf.yaml": `${EXAMPLE["flink-conf.yaml"]}rest.prot: 1\n`,
-  });
+  const { code, errors } = await run(["check-config"], exampleWith("rest.prot: 1"));
   assert.equal(code, 0);
   assert.match(errors.join("\n"), /^warning: conf\/flink-conf\.yaml:6: rest\.prot: .*rest\.port/);
 });

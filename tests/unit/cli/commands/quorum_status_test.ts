@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { freePort } from "../../../support/ports.ts";
 import { RawServer } from "../../../support/raw_server.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
-import { Installation } from "../installation.ts";
+import { Installation, runWith } from "../installation.ts";
 
 const NOT_SERVING = "This ZooKeeper instance is not currently serving requests\n";
 const serving = (mode: string) => `Zookeeper version: 3.8.0--1, built\nZxid: 0x1\nMode: ${mode}\n`;
@@ -15,12 +15,11 @@ function server(...texts: string[]): RawServer {
   });
 }
 
-async function run(ports: readonly number[], words: readonly string[] = []) {
+function run(ports: readonly number[], words: readonly string[] = []) {
   const lines = ports.map((port, at) =>
     `server.${at + 1}=127.0.0.1:${2 * at + 1}:${2 * at + 2};${port}`
   );
-  await using installation = await Installation.create({ "zoo.cfg": lines.join("\n") });
-  return await installation.run(["quorum-status", ...words]);
+  return runWith({ "zoo.cfg": lines.join("\n") }, ["quorum-status", ...words]);
 }
 
 Deno.test("quorum-status prints a table and the leader", async () => {
@@ -89,10 +88,8 @@ Deno.test("quorum-status --wait waits for a silent server only until its timeout
 });
 
 Deno.test("quorum-status --wait does not wait for servers that cannot be queried", async () => {
-  await using installation = await Installation.create({
-    "zoo.cfg": "server.1=a\nserver.2=b\nsecureClientPort=2281\n",
-  });
-  const { code, out, errors } = await installation.run(["quorum-status", "--wait", "600"]);
+  const files = { "zoo.cfg": "server.1=a\nserver.2=b\nsecureClientPort=2281\n" };
+  const { code, out, errors } = await runWith(files, ["quorum-status", "--wait", "600"]);
   assert.equal(code, 1);
   assert.equal(out[1], "1   a     not asked  serves clients over TLS only (secureClientPort)");
   assert.deepEqual(errors, [

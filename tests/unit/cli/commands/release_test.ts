@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
-import { Installation } from "../installation.ts";
+import { Installation, runWith } from "../installation.ts";
 
-async function release(
-  ...words: string[]
-): Promise<{ code: number; out: string[]; errors: string[] }> {
-  await using installation = await Installation.create({ "flink-conf.yaml": "a: [broken" });
-  return await installation.run(["release", ...words]);
+function release(...words: string[]) {
+  return runWith({ "flink-conf.yaml": "a: [broken" }, ["release", ...words]);
 }
 
 // An aborted wait for the lock ends shortly after its owner exits: see lockWithin().

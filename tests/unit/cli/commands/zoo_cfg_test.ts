@@ -4,16 +4,15 @@ import { TestDirectory } from "../../os/test_directory.ts";
 
 async function installed(text: string, peerId: number) {
   const installation = await Installation.create({ "zoo.cfg": text });
-  const run = (...words: string[]) =>
+  const zooCfg = (...words: string[]) =>
     installation.run(["zoo-cfg", "--peer-id", `${peerId}`, ...words]);
-  return { installation, run };
+  return Object.assign(installation, { zooCfg });
 }
 
 Deno.test("zoo-cfg --install claims the data directory and prints the settings for the start", async () => {
-  const { installation, run } = await installed("server.3=localhost\nclientPort=2182\n", 3);
-  await using _ = installation;
+  await using installation = await installed("server.3=localhost\nclientPort=2182\n", 3);
   const directory = `${installation.homeDir}/state/zookeeper-3`;
-  const { code, out, errors } = await run("--install");
+  const { code, out, errors } = await installation.zooCfg("--install");
   assert.equal(code, 0);
   assert.deepEqual(out, [
     `config_file\t${directory}/masterd-zoo.cfg`,
@@ -26,8 +25,8 @@ Deno.test("zoo-cfg --install claims the data directory and prints the settings f
   ]);
   assert.equal(await Deno.readTextFile(`${directory}/myid`), "3\n");
   const written = await Deno.readTextFile(`${directory}/masterd-zoo.cfg`);
-  assert.equal(written.trimEnd(), (await run()).out.join("\n"));
-  assert.deepEqual((await run("--install")).errors, []);
+  assert.equal(written.trimEnd(), (await installation.zooCfg()).out.join("\n"));
+  assert.deepEqual((await installation.zooCfg("--install")).errors, []);
 });
 
 const READY: [string, string, string][] = [
@@ -46,56 +45,54 @@ const READY: [string, string, string][] = [
 
 for (const [text, address, question] of READY) {
   Deno.test(`zoo-cfg --install prints the address at which ${JSON.stringify(text)} is ready`, async () => {
-    const { installation, run } = await installed(text, 1);
-    await using _ = installation;
-    const { out } = await run("--install");
+    await using installation = await installed(text, 1);
+    const { out } = await installation.zooCfg("--install");
     assert.deepEqual(out.slice(1, 3), [`ready_address\t${address}`, `ready_question\t${question}`]);
   });
 }
 
 Deno.test("zoo-cfg --install lets a server in an ensemble be ready before there is a quorum", async () => {
-  const { installation, run } = await installed("server.1=localhost\nserver.2=far.example\n", 1);
-  await using _ = installation;
-  assert.equal((await run("--install")).out.at(-1), "ready_answer\t-");
+  await using installation = await installed("server.1=localhost\nserver.2=far.example\n", 1);
+  assert.equal((await installation.zooCfg("--install")).out.at(-1), "ready_answer\t-");
 });
 
 Deno.test("zoo-cfg --install enables servers with several addresses", async () => {
   const text = "server.1=localhost|127.0.0.2:1:2\nmultiAddress.enabled=true\n";
-  const { installation, run } = await installed(text, 1);
-  await using _ = installation;
-  const { out } = await run("--install");
+  await using installation = await installed(text, 1);
+  const { out } = await installation.zooCfg("--install");
   assert.equal(out.at(-1), "java_option\t-Dzookeeper.multiAddress.enabled=true");
 });
 
 Deno.test("zoo-cfg --install gives each server on a host its own directories", async () => {
   const text = "server.1=localhost\nserver.2=127.0.0.1:2889:3889;2182\n" +
     "dataDir=data/zk\ndataLogDir=data/log\n";
-  const { installation, run } = await installed(text, 2);
-  await using _ = installation;
-  const { code, out, errors } = await run("--install");
+  await using installation = await installed(text, 2);
+  const { code, out, errors } = await installation.zooCfg("--install");
   assert.deepEqual([code, errors], [0, []]);
   const { homeDir } = installation;
   assert.equal(out[0], `config_file\t${homeDir}/data/zk/2/masterd-zoo.cfg`);
-  assert.deepEqual((await run("--field", "dataLogDir")).out, [`${homeDir}/data/log/2`]);
+  assert.deepEqual((await installation.zooCfg("--field", "dataLogDir")).out, [
+    `${homeDir}/data/log/2`,
+  ]);
   assert.equal(await Deno.readTextFile(`${homeDir}/data/log/2/myid`), "2\n");
 });
 
 Deno.test("zoo-cfg --install recognizes its host by any of its names", async () => {
   const text = "server.1=localhost\nserver.2=no-such-host.invalid:2889:3889;2182\ndataDir=data\n";
-  const { installation, run } = await installed(text, 2);
-  await using _ = installation;
-  assert.deepEqual((await run("--field", "dataDir")).out, [`${installation.homeDir}/data`]);
-  const { out } = await run("--install");
+  await using installation = await installed(text, 2);
+  assert.deepEqual((await installation.zooCfg("--field", "dataDir")).out, [
+    `${installation.homeDir}/data`,
+  ]);
+  const { out } = await installation.zooCfg("--install");
   assert.equal(out[0], `config_file\t${installation.homeDir}/data/2/masterd-zoo.cfg`);
 });
 
 Deno.test("zoo-cfg --install refuses the data of another server and writes nothing", async () => {
-  const { installation, run } = await installed("server.1=localhost\ndataDir=data\n", 1);
-  await using _ = installation;
+  await using installation = await installed("server.1=localhost\ndataDir=data\n", 1);
   const data = `${installation.homeDir}/data`;
   await Deno.mkdir(data);
   await Deno.writeTextFile(`${data}/myid`, "2\n");
-  const { code, out, errors } = await run("--install");
+  const { code, out, errors } = await installation.zooCfg("--install");
   assert.deepEqual([code, out], [78, []]);
   assert.deepEqual(errors, [
     `Cannot start ZooKeeper server 1: according to ${data}/myid, the data belongs to server 2.`,
@@ -106,9 +103,8 @@ Deno.test("zoo-cfg --install refuses the data of another server and writes nothi
 Deno.test("zoo-cfg --install warns about a dataDir that the system clears", async () => {
   await using temporary = await TestDirectory.create({}, { dir: "/tmp" });
   const dataDir = temporary.path();
-  const { installation, run } = await installed(`server.1=localhost\ndataDir=${dataDir}\n`, 1);
-  await using _ = installation;
-  const { code, errors } = await run("--install");
+  await using installation = await installed(`server.1=localhost\ndataDir=${dataDir}\n`, 1);
+  const { code, errors } = await installation.zooCfg("--install");
   assert.equal(code, 0);
   assert.deepEqual(errors, [
     `warning: conf/zoo.cfg: dataDir: ${dataDir} is a temporary directory: the data of the ` +
@@ -117,22 +113,20 @@ Deno.test("zoo-cfg --install warns about a dataDir that the system clears", asyn
 });
 
 Deno.test("zoo-cfg --install reports why the data directory cannot be written", async () => {
-  const { installation, run } = await installed("server.1=localhost\ndataDir=conf/zoo.cfg/x\n", 1);
-  await using _ = installation;
-  const { code, errors } = await run("--install");
+  await using installation = await installed("server.1=localhost\ndataDir=conf/zoo.cfg/x\n", 1);
+  const { code, errors } = await installation.zooCfg("--install");
   assert.equal(code, 1);
   assert.match(errors[0]!, /^masterd: Cannot read .*\/conf\/zoo\.cfg\/x\/myid: /);
 });
 
 Deno.test("zoo-cfg --server prints which server is used, and --install does not touch the embedded one's directory", async () => {
-  const { installation, run } = await installed("server.3=localhost\n", 3);
-  await using _ = installation;
+  await using installation = await installed("server.3=localhost\n", 3);
   const alone = await installation.run(["zoo-cfg", "--server", "embedded"]);
   assert.deepEqual(alone, { code: 0, out: ["embedded"], errors: [] });
   const environment = { ZOOKEEPER_HOME: "/opt/zookeeper" };
   const configured = await installation.run(["zoo-cfg", "--server", "auto"], environment);
   assert.deepEqual(configured.out, ["apache"]);
-  const prepared = await run("--install", "--server", "embedded");
+  const prepared = await installation.zooCfg("--install", "--server", "embedded");
   assert.deepEqual(prepared, {
     code: 0,
     out: ["server\tembedded"],
@@ -151,9 +145,8 @@ Deno.test("zoo-cfg --install prints warnings that the embedded server would only
   await using temporary = await TestDirectory.create({}, { dir: "/tmp" });
   const dataDir = temporary.path();
   const lines = `server.1=localhost\ndataDir=${dataDir}\ntikTime=5\n`;
-  const { installation, run } = await installed(lines, 1);
-  await using _ = installation;
-  const install = () => run("--install", "--server", "embedded");
+  await using installation = await installed(lines, 1);
+  const install = () => installation.zooCfg("--install", "--server", "embedded");
   const { code, errors } = await install();
   assert.equal(code, 0);
   assert.match(errors[0]!, /^warning: conf\/zoo\.cfg:3: tikTime: .* write tickTime$/);

@@ -2,12 +2,9 @@ import assert from "node:assert/strict";
 import { freePort } from "../../../../support/ports.ts";
 import { SilentServer } from "../../../../support/silent_server.ts";
 import { FakeServer } from "../../../zookeeper/client/fake_server.ts";
-import { EXAMPLE, Installation } from "../../installation.ts";
+import { EXAMPLE, runWith } from "../../installation.ts";
 
-async function clusters(...words: string[]) {
-  await using installation = await Installation.create(EXAMPLE);
-  return await installation.run(["clusters", ...words]);
-}
+const clusters = (...words: string[]) => runWith(EXAMPLE, ["clusters", ...words]);
 
 function at(address: string): string {
   return `-Dhigh-availability.zookeeper.quorum=${address}`;

@@ -8,6 +8,7 @@ import type {
 } from "../../../../../src/election/services/services.ts";
 import { StartError } from "../../../../../src/base/start_error.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
+import { aborted } from "../../../../../src/base/async/abortable.ts";
 import { published } from "../../../diagnosis/snapshots.ts";
 
 const A = published("a:8081");
@@ -28,7 +29,7 @@ async function watching(
     services: servicesWith({ kind: "connecting", lastError: "refused" }),
     async *leaderChanges(signal) {
       yield* leaders;
-      await new Promise((resolve) => signal.addEventListener("abort", resolve));
+      await aborted(signal);
     },
     waitMs: undefined,
     show: (leader) => {

@@ -1,16 +1,10 @@
 import assert from "node:assert/strict";
 import { openSource } from "../../../../../src/cli/commands/state/content_source.ts";
 import { LocalFileError } from "../../../../../src/cli/errors.ts";
+import { textOf } from "../../../state/storage/contents.ts";
 import { FakeRun } from "./fake_run.ts";
 
 const signal = new AbortController().signal;
-
-async function textOf(content: AsyncIterable<Uint8Array>): Promise<string> {
-  const decoder = new TextDecoder();
-  let text = "";
-  for await (const chunk of content) text += decoder.decode(chunk, { stream: true });
-  return text;
-}
 
 Deno.test("openSource() reads a file of any size in chunks, repeatedly", async () => {
   await using fake = await FakeRun.create();

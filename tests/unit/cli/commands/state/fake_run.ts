@@ -8,6 +8,7 @@ import type { Configuration } from "../../../../../src/config/configuration.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
 import type { EntryVersion } from "../../../../../src/state/entry.ts";
 import type { StateReader } from "../../../../../src/state/state_reader.ts";
+import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import type { FakeLeader } from "../../../../support/fake_leader.ts";
 
 export const TOKEN = "a-token-of-16-signs";
@@ -115,6 +116,14 @@ export class FakeRun implements AsyncDisposable {
       [Symbol.asyncDispose]: () => Promise.resolve(),
     };
   }
+}
+
+/** Returns the message and the exit code with which a command fails. */
+export function failure(act: Promise<unknown>): Promise<{ message: string; code: number }> {
+  return act.then(
+    () => Promise.reject(new Error("It did not fail")),
+    (error) => ({ message: error.message, code: exitCodeOf(error) }),
+  );
 }
 
 /** Creates a version of an entry. */

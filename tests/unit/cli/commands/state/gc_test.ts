@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { collectGarbage } from "../../../../../src/cli/commands/state/gc.ts";
-import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { FakeRun } from "./fake_run.ts";
+import { failure, FakeRun } from "./fake_run.ts";
 
 const COLLECTION = {
   removed: [{ name: "a.1.2", length: 1024 }],
@@ -55,11 +54,7 @@ Deno.test("gc --dry-run reports that nothing was deleted", async () => {
 Deno.test("gc reports an unknown outcome, exit code 75", async () => {
   await using leader = new FakeLeader(() => refuse(503, "unknown-outcome", "Nobody knows"));
   await using fake = await FakeRun.create({ leaders: [leader] });
-  await assert.rejects(
-    collectGarbage({ graceMs: 0, isDryRun: false }, fake.run),
-    (error: Error) => {
-      assert.match(error.message, /^Nobody knows; it is unknown how much was deleted: run/);
-      return exitCodeOf(error) === 75;
-    },
-  );
+  const failed = await failure(collectGarbage({ graceMs: 0, isDryRun: false }, fake.run));
+  assert.match(failed.message, /^Nobody knows; it is unknown how much was deleted: run/);
+  assert.equal(failed.code, 75);
 });

@@ -1,39 +1,20 @@
 import assert from "node:assert/strict";
 import { getEntry, type GetRequest } from "../../../../../src/cli/commands/state/get.ts";
-import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { StateError } from "../../../../../src/state/errors.ts";
 import type { StateReader } from "../../../../../src/state/state_reader.ts";
-import { FakeRun, type FakeRunOptions, versionOf } from "./fake_run.ts";
+import { pieces } from "../../../state/storage/contents.ts";
+import { failure, FakeRun, type FakeRunOptions, versionOf } from "./fake_run.ts";
 
 const REQUEST: GetRequest = { name: "a", path: undefined, version: undefined };
 
-/** Returns these chunks as the content of any entry, and then fails if requested. */
-function readerOf(
-  chunks: readonly (string | Uint8Array)[],
-  failure?: Error,
-): Partial<StateReader> {
-  return {
-    get: (name, { version = 3n }) =>
-      Promise.resolve({
-        entry: { name, ...versionOf(3), version },
-        content: contentOf(chunks, failure),
-      }),
-  };
-}
-
-async function* contentOf(chunks: readonly (string | Uint8Array)[], failure?: Error) {
-  const encoder = new TextEncoder();
-  for (const chunk of chunks) {
-    yield await Promise.resolve(typeof chunk === "string" ? encoder.encode(chunk) : chunk);
-  }
-  if (failure !== undefined) throw failure;
-}
-
+/** A run in which any entry has these chunks as its content; an error is thrown in its place. */
 function fakeRun(
-  chunks: readonly (string | Uint8Array)[],
-  options: FakeRunOptions & { failure?: Error } = {},
+  chunks: Parameters<typeof pieces>,
+  options: FakeRunOptions = {},
 ): Promise<FakeRun> {
-  return FakeRun.create({ reader: readerOf(chunks, options.failure), ...options });
+  const get: StateReader["get"] = (name, { version = 3n }) =>
+    Promise.resolve({ entry: { name, ...versionOf(3), version }, content: pieces(...chunks) });
+  return FakeRun.create({ reader: { get }, ...options });
 }
 
 const BROKEN = () => new StateError("broken", "a is broken: its blob is damaged");
@@ -71,27 +52,23 @@ Deno.test("get keeps the mode, name and links of a file that it replaces", async
 });
 
 Deno.test("get keeps the old file if the new content is damaged, exit code 1", async () => {
-  await using fake = await fakeRun(["con"], { failure: BROKEN() });
+  await using fake = await fakeRun(["con", BROKEN()]);
   await Deno.writeTextFile(`${fake.homeDir}/file`, "old");
-  await assert.rejects(getEntry({ ...REQUEST, path: "file" }, fake.run), (error: Error) => {
-    assert.equal(error.message, "a is broken: its blob is damaged");
-    return exitCodeOf(error) === 1;
-  });
+  const failed = await failure(getEntry({ ...REQUEST, path: "file" }, fake.run));
+  assert.deepEqual(failed, { message: "a is broken: its blob is damaged", code: 1 });
   assert.equal(await Deno.readTextFile(`${fake.homeDir}/file`), "old");
   assert.deepEqual(await fake.files(), ["file"]);
 });
 
 Deno.test("get reports that the content it printed is damaged", async () => {
-  await using fake = await fakeRun(["con"], { failure: BROKEN() });
+  await using fake = await fakeRun(["con", BROKEN()]);
   await assert.rejects(getEntry(REQUEST, fake.run), {
     message: "a is broken: its blob is damaged; do not use the 3 bytes that were printed",
   });
 });
 
 Deno.test("get leaves no file behind when it is interrupted", async () => {
-  const stop = new AbortController();
-  await using fake = await fakeRun(["con"], { failure: new Error("Interrupted by SIGINT") });
-  stop.abort();
+  await using fake = await fakeRun(["con", new Error("Interrupted by SIGINT")]);
   await assert.rejects(getEntry({ ...REQUEST, path: "file" }, fake.run), /Interrupted by SIGINT/);
   assert.deepEqual(await fake.files(), []);
 });
@@ -114,10 +91,9 @@ Deno.test("get reports why it cannot write a file, exit code 1", async () => {
     ["nowhere/file", /^Cannot write nowhere\/file: No such file/],
   ];
   for (const [path, message] of cases) {
-    await assert.rejects(getEntry({ ...REQUEST, path }, fake.run), (error: Error) => {
-      assert.match(error.message, message);
-      return exitCodeOf(error) === 1;
-    });
+    const failed = await failure(getEntry({ ...REQUEST, path }, fake.run));
+    assert.match(failed.message, message);
+    assert.equal(failed.code, 1);
   }
 });
 
@@ -137,10 +113,9 @@ Deno.test("get prints text on a terminal", async () => {
 Deno.test("get refuses to print binary data on a terminal, exit code 64", async () => {
   for (const chunk of [Uint8Array.of(0xff), "\u0000", "\u001b[2J", "\u009b2J"]) {
     await using fake = await fakeRun(["text", chunk], { isTerminal: true });
-    await assert.rejects(getEntry(REQUEST, fake.run), (error: Error) => {
-      assert.match(error.message, /^the content is not text: specify a file, or - to print it/);
-      return exitCodeOf(error) === 64;
-    });
+    const failed = await failure(getEntry(REQUEST, fake.run));
+    assert.match(failed.message, /^the content is not text: specify a file, or - to print it/);
+    assert.equal(failed.code, 64);
     assert.equal(fake.text, "text");
   }
 });
@@ -152,7 +127,7 @@ Deno.test("get prints binary data on a terminal if - is given", async () => {
 });
 
 Deno.test("get exits silently when its reader is gone", async () => {
-  await using fake = await fakeRun(["a", "b"], { failure: BROKEN() });
+  await using fake = await fakeRun(["a", "b", BROKEN()]);
   const { context } = fake.run;
   const output = { isTerminal: false, write: () => Promise.resolve(false) };
   assert.equal(await getEntry(REQUEST, { ...fake.run, context: { ...context, output } }), 0);

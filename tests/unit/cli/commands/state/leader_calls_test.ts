@@ -1,17 +1,19 @@
 import assert from "node:assert/strict";
 import { LeaderCalls } from "../../../../../src/cli/commands/state/leader_calls.ts";
 import { TokenError } from "../../../../../src/api/access/token_header.ts";
-import { isStateError, type StateError } from "../../../../../src/state/errors.ts";
 import { FakeLeader, refuse } from "../../../../support/fake_leader.ts";
+import { rejects } from "../../../state/state_fixture.ts";
 import { FakeRun } from "./fake_run.ts";
 
-const REPEATABLE = { canRepeat: () => true };
+function deleteEntry(calls: LeaderCalls): Promise<void> {
+  return calls.call((client, options) => client.delete("a", options), { canRepeat: () => true });
+}
 
 Deno.test("call() waits for a leader", async () => {
   await using leader = new FakeLeader();
   await using fake = await FakeRun.create({ leaders: [undefined, undefined, leader] });
   const calls = new LeaderCalls(fake.run);
-  await calls.call((client, options) => client.delete("a", options), REPEATABLE);
+  await deleteEntry(calls);
   assert.equal(calls.leaderSessionId, leader.leaderSessionId);
   assert.equal(leader.calls.length, 1);
 });
@@ -19,20 +21,14 @@ Deno.test("call() waits for a leader", async () => {
 Deno.test("call() reports at its timeout that there is no leader", async () => {
   await using fake = await FakeRun.create({ leaders: [undefined] });
   const calls = new LeaderCalls({ ...fake.run, leaderTimeoutMs: 1 });
-  const call = calls.call((client, options) => client.delete("a", options), REPEATABLE);
-  await assert.rejects(call, (error: StateError) => {
-    assert.equal(error.message, "No leader is known: nothing was written");
-    return isStateError(error, "not-leading");
-  });
+  const { message } = await rejects(deleteEntry(calls), "not-leading");
+  assert.equal(message, "No leader is known: nothing was written");
 });
 
 Deno.test("call() rejects when its signal aborts while it waits for a leader", async () => {
   const stop = new AbortController();
   await using fake = await FakeRun.create({ leaders: [undefined], signal: stop.signal });
-  const call = new LeaderCalls(fake.run).call(
-    (client, options) => client.delete("a", options),
-    REPEATABLE,
-  );
+  const call = deleteEntry(new LeaderCalls(fake.run));
   const reason = new Error("Interrupted");
   stop.abort(reason);
   await assert.rejects(call, reason);
@@ -48,7 +44,7 @@ Deno.test("call() reports that a leader other than masterd keeps no state", asyn
   };
   const calls = new LeaderCalls({ access, signal: fake.run.signal });
   await assert.rejects(
-    calls.call((client, options) => client.delete("a", options), REPEATABLE),
+    deleteEntry(calls),
     { message: "The leader at http://one.example:8081 is not masterd: it has no state" },
   );
 });
@@ -57,18 +53,14 @@ Deno.test("call() asks the next leader if its token expired with the leadership"
   await using former = new FakeLeader(() => refuse(401, undefined, "A token is needed"));
   await using next = new FakeLeader();
   await using fake = await FakeRun.create({ leaders: [former, undefined, next] });
-  const calls = new LeaderCalls(fake.run);
-  await calls.call((client, options) => client.delete("a", options), REPEATABLE);
+  await deleteEntry(new LeaderCalls(fake.run));
   assert.equal(next.calls.length, 1);
 });
 
 Deno.test("call() does not retry if the current leader rejects the token", async () => {
   await using leader = new FakeLeader(() => refuse(401, undefined, "A token is needed"));
   await using fake = await FakeRun.create({ leaders: [leader] });
-  const call = new LeaderCalls(fake.run).call(
-    (client, options) => client.delete("a", options),
-    REPEATABLE,
-  );
+  const call = deleteEntry(new LeaderCalls(fake.run));
   await assert.rejects(call, TokenError);
   assert.equal(leader.calls.length, 1);
 });
@@ -94,10 +86,7 @@ Deno.test("call() abandons a silent leader as soon as another one leads", async 
     },
   };
   const calls = new LeaderCalls({ ...fake.run, access });
-  const call = calls.call((client, options) => client.delete("a", options), REPEATABLE);
-  await assert.rejects(call, (error: StateError) => {
-    assert.match(error.message, /There is a new leader/);
-    return isStateError(error, "unknown-outcome");
-  });
+  const { message } = await rejects(deleteEntry(calls), "unknown-outcome");
+  assert.match(message, /There is a new leader/);
   released.resolve();
 });

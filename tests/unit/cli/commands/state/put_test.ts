@@ -1,21 +1,16 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { putEntry, type PutRequest } from "../../../../../src/cli/commands/state/put.ts";
-import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { FakeRun, TOKEN, versionOf } from "./fake_run.ts";
+import { failure, FakeRun, TOKEN, versionOf } from "./fake_run.ts";
 
 const REQUEST: PutRequest = { name: "a", path: undefined, expect: undefined };
 const INPUT = [new TextEncoder().encode("con"), new TextEncoder().encode("tent")];
 const SHA256 = createHash("sha256").update("content").digest("hex");
 
-async function failure(act: Promise<unknown>): Promise<{ message: string; code: number }> {
-  try {
-    await act;
-  } catch (error) {
-    return { message: (error as Error).message, code: exitCodeOf(error) };
-  }
-  throw new Error("It did not fail");
+/** A leader that reads the content before it answers. */
+function readingLeader(answer: () => Response): FakeLeader {
+  return new FakeLeader((request) => request.bytes().then(answer));
 }
 
 Deno.test("put stores standard input, with the cluster token", async () => {
@@ -95,10 +90,7 @@ Deno.test("put sends standard input to the next leader if nothing was read yet",
 });
 
 Deno.test("put cannot repeat standard input that was partly read, exit code 75", async () => {
-  await using former = new FakeLeader(async (request) => {
-    await request.bytes();
-    return refuse(409, "not-leading", "Another leads");
-  });
+  await using former = readingLeader(() => refuse(409, "not-leading", "Another leads"));
   await using next = new FakeLeader();
   await using fake = await FakeRun.create({ leaders: [former, next], input: INPUT });
   assert.deepEqual(await failure(putEntry(REQUEST, fake.run)), {
@@ -153,8 +145,7 @@ const LOST = [
 for (const [how, answer] of LOST) {
   Deno.test(`put reads the entry after a write with unknown outcome: ${how}`, async () => {
     let isStored = false;
-    await using leader = new FakeLeader(async (request) => {
-      await request.bytes();
+    await using leader = readingLeader(() => {
       isStored = true;
       return answer();
     });
@@ -172,10 +163,7 @@ for (const [how, answer] of LOST) {
 
 Deno.test("put does not mistake an older version with the same content for its own", async () => {
   const older = { ...versionOf(6), sha256: SHA256 };
-  await using leader = new FakeLeader(async (request) => {
-    await request.bytes();
-    return refuse(503, "unknown-outcome", "Nobody knows");
-  });
+  await using leader = readingLeader(() => refuse(503, "unknown-outcome", "Nobody knows"));
   await using next = new FakeLeader();
   await using fake = await FakeRun.create({
     leaders: [leader, next],
@@ -190,10 +178,7 @@ Deno.test("put does not mistake an older version with the same content for its o
 
 Deno.test("put waits for the result to become visible while the leader stays the same", async () => {
   let looks = 0;
-  await using leader = new FakeLeader(async (request) => {
-    await request.bytes();
-    return refuse(503, "unknown-outcome", "Nobody knows");
-  });
+  await using leader = readingLeader(() => refuse(503, "unknown-outcome", "Nobody knows"));
   await using fake = await FakeRun.create({
     leaders: [leader],
     input: INPUT,

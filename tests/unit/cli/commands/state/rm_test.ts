@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { removeEntries } from "../../../../../src/cli/commands/state/rm.ts";
-import { exitCodeOf } from "../../../../../src/cli/exit_code.ts";
 import { FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { FakeRun, versionOf } from "./fake_run.ts";
+import { failure, FakeRun, versionOf } from "./fake_run.ts";
 
 Deno.test("rm deletes each entry", async () => {
   await using leader = new FakeLeader();
@@ -35,10 +34,8 @@ Deno.test("rm continues after a missing entry, exit code 1", async () => {
 Deno.test("rm stops at an error that affects every entry", async () => {
   await using leader = new FakeLeader(() => refuse(503, "unavailable", "ZooKeeper is away"));
   await using fake = await FakeRun.create({ leaders: [leader] });
-  await assert.rejects(
-    removeEntries({ names: ["a", "b"], expect: undefined }, fake.run),
-    (error: Error) => error.message === "ZooKeeper is away" && exitCodeOf(error) === 69,
-  );
+  const failed = await failure(removeEntries({ names: ["a", "b"], expect: undefined }, fake.run));
+  assert.deepEqual(failed, { message: "ZooKeeper is away", code: 69 });
   assert.equal(leader.calls.length, 1);
 });
 
@@ -71,11 +68,8 @@ Deno.test("rm reads the state back and reports an entry that still exists, exit 
   await using next = new FakeLeader();
   const versions = () => [versionOf(1)];
   await using fake = await FakeRun.create({ leaders: [leader, next], versions });
-  await assert.rejects(
-    removeEntries({ names: ["a"], expect: undefined }, fake.run),
-    (error: Error) => {
-      assert.equal(error.message, "Nobody knows; there is a new leader: a was not deleted");
-      return exitCodeOf(error) === 75;
-    },
-  );
+  assert.deepEqual(await failure(removeEntries({ names: ["a"], expect: undefined }, fake.run)), {
+    message: "Nobody knows; there is a new leader: a was not deleted",
+    code: 75,
+  });
 });

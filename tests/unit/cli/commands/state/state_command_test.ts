@@ -1,13 +1,10 @@
 import assert from "node:assert/strict";
-import { EXAMPLE, Installation } from "../../installation.ts";
+import { EXAMPLE, runWith } from "../../installation.ts";
 
 // Port 1 is closed.
 const NOBODY = "-Dhigh-availability.zookeeper.quorum=127.0.0.1:1";
 
-async function run(...words: string[]) {
-  await using installation = await Installation.create(EXAMPLE);
-  return await installation.run(["state", ...words]);
-}
+const run = (...words: string[]) => runWith(EXAMPLE, ["state", ...words]);
 
 Deno.test("a state command refuses invalid arguments before it reads any file, exit code 64", async () => {
   const cases: [words: string[], message: RegExp][] = [
@@ -37,10 +34,8 @@ Deno.test("a state command refuses invalid arguments before it reads any file, e
 });
 
 Deno.test("a state command requires ZooKeeper, exit code 78", async () => {
-  await using installation = await Installation.create({
-    "flink-conf.yaml": "rest.port: 8081\nhigh-availability: NONE\n",
-  });
-  const { code, errors } = await installation.run(["state", "ls"]);
+  const text = "rest.port: 8081\nhigh-availability: NONE\n";
+  const { code, errors } = await runWith({ "flink-conf.yaml": text }, ["state", "ls"]);
   assert.equal(code, 78);
   assert.match(
     errors[0]!,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PlainHttpServer } from "../../../../support/plain_http_server.ts";
 import { freePort } from "../../../../support/ports.ts";
-import { Installation } from "../../installation.ts";
+import { runWith } from "../../installation.ts";
 
 const NO_MASTER =
   /^masterd: critical: No master is running: localhost:\d+ does not answer \(Connection refused\)$/;
@@ -18,12 +18,9 @@ function document(role: string, workerHosts: readonly string[]): string {
   });
 }
 
-async function run(port: number, ...words: string[]) {
-  await using installation = await Installation.create({
-    "flink-conf.yaml": `jobmanager.rpc.address: localhost\nrest.port: ${port}\n`,
-    "workers": "localhost\n",
-  });
-  return await installation.run(["status", ...words]);
+function run(port: number, ...words: string[]) {
+  const text = `jobmanager.rpc.address: localhost\nrest.port: ${port}\n`;
+  return runWith({ "flink-conf.yaml": text, workers: "localhost\n" }, ["status", ...words]);
 }
 
 function serve(answer: () => string): PlainHttpServer {
@@ -91,11 +88,7 @@ Deno.test("status --json prints one document and no text", async () => {
 });
 
 Deno.test("status reports a configuration error before it contacts any daemon", async () => {
-  await using installation = await Installation.create({
-    "flink-conf.yaml": "",
-    "workers": "w:1\n",
-  });
-  const { code, errors } = await installation.run(["status"]);
+  const { code, errors } = await runWith({ "flink-conf.yaml": "", workers: "w:1\n" }, ["status"]);
   assert.equal(code, 78);
   assert.match(errors[0]!, /^conf\/workers:1: /);
 });
