@@ -6,11 +6,10 @@ import {
 } from "../../../src/diagnosis/cluster_status.ts";
 import type { CollectOptions } from "../../../src/diagnosis/collect/cluster_collector.ts";
 import type { ClusterSnapshot } from "../../../src/diagnosis/snapshot.ts";
-import { cluster, LEADER, master, silent } from "./snapshots.ts";
+import { cluster, master, SILENT } from "./snapshots.ts";
 
 const signal = new AbortController().signal;
 const WELL = cluster();
-const SILENT = cluster({ masters: [LEADER, master("b:8081", silent())] });
 const CHANGING = cluster({ masters: [master("a:8081")] });
 
 /** Returns these snapshots in turn, and then repeats the last one. */

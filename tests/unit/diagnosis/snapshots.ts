@@ -179,3 +179,11 @@ export function host(more: Partial<HostCheck> = {}): HostCheck {
   const nothing = { takenPorts: [], fullRanges: [], fullDisks: [], warnings: [], unprotected: [] };
   return { name: "here", ...nothing, ...more };
 }
+
+/** The masters of a cluster in which a:8081 leads, and its standby b:8081 reports this. */
+export function withStandby(reported: Reported): Pick<ClusterSnapshot, "masters"> {
+  return { masters: [LEADER, master("b:8081", reports(reported))] };
+}
+
+/** A cluster whose standby does not answer. */
+export const SILENT = cluster({ masters: [LEADER, master("b:8081", silent())] });

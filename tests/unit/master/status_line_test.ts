@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { statusLine, workerStatusLine } from "../../../src/master/status_line.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
+import { STATUS } from "../api/node_status.ts";
 
 const LEADER = {
   address: "http://two:8082",
@@ -13,26 +14,7 @@ const CONNECTED = { kind: "connected" } as const;
 const SUSPENDED = { kind: "suspended" } as const;
 
 function node(differences: Partial<NodeStatus>): NodeStatus {
-  return {
-    node: {
-      host: "one",
-      webuiPort: 8081,
-      rpcPort: 50010,
-      pid: 1,
-      version: "0.0.0",
-      startedAt: "2026-01-01T00:00:00.000Z",
-      now: "2026-01-02T04:00:00.000Z",
-      clockStepMs: 0,
-    },
-    clusterId: "/one",
-    role: "standby",
-    leader: LEADER,
-    connection: CONNECTED,
-    workers: [],
-    command: null,
-    state: null,
-    ...differences,
-  };
+  return { ...STATUS, role: "standby", leader: LEADER, connection: CONNECTED, ...differences };
 }
 
 function workers(count: number): NodeStatus["workers"] {

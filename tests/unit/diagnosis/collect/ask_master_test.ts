@@ -10,6 +10,7 @@ import { freePort } from "../../../support/ports.ts";
 import { RawServer, type Visit } from "../../../support/raw_server.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
 import { sanitized } from "../../../support/sanitized.ts";
+import { STATUS } from "../../api/node_status.ts";
 
 const OPTIONS: AskOptions = {
   clusterId: "/cluster_one",
@@ -19,14 +20,7 @@ const OPTIONS: AskOptions = {
 };
 
 function statusText(clusterId = "/cluster_one"): string {
-  return JSON.stringify({
-    node: { host: "a", webuiPort: 8081, rpcPort: 1, pid: 42, version: "0", startedAt: "" },
-    clusterId,
-    role: "standby",
-    leader: null,
-    connection: { kind: "connected" },
-    workers: [],
-  });
+  return JSON.stringify({ ...STATUS, clusterId });
 }
 
 function serve(reply: PlainReply, hostname = "127.0.0.1"): PlainHttpServer {

@@ -1,18 +1,13 @@
 import assert from "node:assert/strict";
 import { loadConfiguredCluster } from "../../../../src/diagnosis/collect/configured_cluster.ts";
 import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
-import { Installation } from "../../cli/installation.ts";
+import { sourceIn, withConfDir } from "../../config/conf_dir.ts";
 
-async function expected(conf: string, files: Record<string, string> = {}) {
-  await using installation = await Installation.create({
-    "flink-conf.yaml": conf,
-    "masters": "a:8081\nb\nc:0\n[::1]:8082\n",
-    "workers": "w\nw\n",
-    ...files,
+function expected(conf: string, files: Record<string, string> = {}) {
+  const lists = { masters: "a:8081\nb\nc:0\n[::1]:8082\n", workers: "w\nw\n", ...files };
+  return withConfDir({ "flink-conf.yaml": conf, ...lists }, async (confDir) => {
+    return await loadConfiguredCluster((await loadConfiguration(sourceIn(confDir))).configuration);
   });
-  const { homeDir } = installation;
-  const source = { confDir: `${homeDir}/conf`, homeDir, environment: {}, dynamicProperties: [] };
-  return await loadConfiguredCluster((await loadConfiguration(source)).configuration);
 }
 
 const HA = `high-availability: zookeeper

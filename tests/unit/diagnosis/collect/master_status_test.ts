@@ -4,31 +4,13 @@ import {
   requestStatus,
 } from "../../../../src/diagnosis/collect/master_status.ts";
 import type { NodeStatus } from "../../../../src/api/status.ts";
+import { STATUS } from "../../api/node_status.ts";
 
 const DOCUMENT: NodeStatus = {
-  node: {
-    host: "a",
-    webuiPort: 8081,
-    rpcPort: 50_000,
-    pid: 42,
-    version: "0.1.0",
-    startedAt: "2025-01-02T03:04:05.678Z",
-    now: "2026-01-02T04:00:00.000Z",
-    clockStepMs: 0,
-  },
-  clusterId: "/cluster_one",
-  role: "leader",
-  leader: {
-    address: "http://a:8081",
-    leaderSessionId: "id",
-    epoch: "7",
-    own: true,
-    leaseLeftMs: 1500,
-  },
+  ...STATUS,
   connection: { kind: "connected", sessionId: "0x1" },
   workers: [{ workerId: "1", host: "w", pid: 7, millisecondsSinceHeartbeat: 3 }],
   command: { kind: "running", pid: 8 },
-  state: null,
 };
 
 Deno.test("parseMasterStatus() reads what a master reports", () => {
@@ -41,7 +23,7 @@ Deno.test("parseMasterStatus() reads the document of another version", () => {
   assert.equal(status?.role, undefined);
   assert.equal(status?.leader, null);
   assert.equal(status?.command, undefined);
-  assert.equal(status?.node.host, "a");
+  assert.equal(status?.node.host, "localhost");
 });
 
 Deno.test("parseMasterStatus() rejects documents of other programs", () => {

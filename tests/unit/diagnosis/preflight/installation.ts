@@ -20,17 +20,15 @@ high-availability.zookeeper.quorum: zk1:2181
 high-availability.cluster-id: /one
 high-availability.storageDir: /srv/state
 ${conf}`;
-  const found: Installation[] = [];
-  await withConfDir({ "flink-conf.yaml": main, masters, workers }, async (confDir) => {
+  return await withConfDir({ "flink-conf.yaml": main, masters, workers }, async (confDir) => {
     const source = { confDir, homeDir: confDir, environment: {}, dynamicProperties: [] };
-    found.push({
+    return {
       loaded: await readConfiguration(source),
       masters: await loadMasters(confDir),
       workers: await loadWorkers(confDir),
       zooCfg: zooCfg === undefined ? undefined : parseZooCfg(zooCfg, "conf/zoo.cfg"),
       homeDir: "/",
       mastersFile: "conf/masters",
-    });
+    };
   });
-  return found[0]!;
 }

@@ -11,6 +11,7 @@ import {
   master,
   reports,
   silent,
+  withStandby,
 } from "../snapshots.ts";
 import { BLIND, PAUSE, SITUATIONS } from "./situations.ts";
 
@@ -41,9 +42,7 @@ Deno.test("diagnose() reports a healthy cluster without a command, and explains 
 
 Deno.test("diagnose() reports a healthy cluster whose storage is not shared while there is no state", () => {
   const stateAccess = { ...BLIND, isNeeded: false };
-  const { names, advice } = found({
-    masters: [LEADER, master("b:8081", reports({ stateAccess }))],
-  });
+  const { names, advice } = found(withStandby({ stateAccess }));
   assert.deepEqual(names, ["well"]);
   assert.match(
     advice!,

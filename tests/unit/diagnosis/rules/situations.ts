@@ -13,16 +13,32 @@ import {
   reports,
   silent,
   UNREACHABLE,
+  withStandby,
 } from "../snapshots.ts";
 
 export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
+const REFUSED = { kind: "unreachable", reason: "refused" } as const;
 export const BLIND = { kind: "unreadable", isNeeded: true, problem: "permission denied" } as const;
 
 function inFailsafe(failsafe: FailsafeStatus): typeof LEADER {
   const answer = LEADER.answer as ReturnType<typeof reports>;
   return { ...LEADER, answer: { ...answer, status: { ...answer.status, failsafe } } };
+}
+
+function withFilesProblem(kind: "originals" | "unrestorable" | "unlisted") {
+  return withStandby({
+    stateAccess: { kind: "readable", isNeeded: true, files: { kind, problem: "why" } },
+  });
+}
+
+/** A disconnected standby that has seen 0x20, and a ZooKeeper server with this last transaction. */
+function reconnectingTo(mode: "leader" | "follower", zxid: string): Partial<ClusterSnapshot> {
+  return {
+    ...withStandby({ connection: "suspended", lastZxid: "0x20" }),
+    servers: [{ name: "z:2181", state: { kind: "serving", mode, zxid } }],
+  };
 }
 
 /** Snapshots with exactly one finding, and its sentence. */
@@ -39,66 +55,12 @@ export const SITUATIONS: readonly [
   ],
   [
     "state-unreadable",
-    { masters: [LEADER, master("b:8081", reports({ stateAccess: BLIND }))] },
+    withStandby({ stateAccess: BLIND }),
     /^b:8081 cannot read the state of the leader: permission denied$/,
   ],
-  [
-    "files-originals",
-    {
-      masters: [
-        LEADER,
-        master(
-          "b:8081",
-          reports({
-            stateAccess: {
-              kind: "readable",
-              isNeeded: true,
-              files: { kind: "originals", problem: "why" },
-            },
-          }),
-        ),
-      ],
-    },
-    /^b:8081: why$/,
-  ],
-  [
-    "files-unrestorable",
-    {
-      masters: [
-        LEADER,
-        master(
-          "b:8081",
-          reports({
-            stateAccess: {
-              kind: "readable",
-              isNeeded: true,
-              files: { kind: "unrestorable", problem: "why" },
-            },
-          }),
-        ),
-      ],
-    },
-    /^b:8081: why$/,
-  ],
-  [
-    "files-unlisted",
-    {
-      masters: [
-        LEADER,
-        master(
-          "b:8081",
-          reports({
-            stateAccess: {
-              kind: "readable",
-              isNeeded: true,
-              files: { kind: "unlisted", problem: "why" },
-            },
-          }),
-        ),
-      ],
-    },
-    /^b:8081: why$/,
-  ],
+  ["files-originals", withFilesProblem("originals"), /^b:8081: why$/],
+  ["files-unrestorable", withFilesProblem("unrestorable"), /^b:8081: why$/],
+  ["files-unlisted", withFilesProblem("unlisted"), /^b:8081: why$/],
   [
     "files-near-limit",
     {
@@ -138,8 +100,8 @@ export const SITUATIONS: readonly [
       masters: [LEADER, master("b:8081", reports({ connection: "suspended" }))],
       servers: [
         { name: "z1:2181", state: { kind: "not-serving" } },
-        { name: "z2:2181", state: { kind: "unreachable", reason: "refused" } },
-        { name: "z3:2181", state: { kind: "unreachable", reason: "refused" } },
+        { name: "z2:2181", state: REFUSED },
+        { name: "z3:2181", state: REFUSED },
       ],
     },
     /^ZooKeeper has no quorum: of 3 servers z1:2181 runs without a majority, z2:2181 and z3:2181 do not/,
@@ -148,7 +110,7 @@ export const SITUATIONS: readonly [
     "no-quorum",
     {
       election: UNREACHABLE,
-      servers: [{ name: "z1:2181", state: { kind: "unreachable", reason: "refused" } }],
+      servers: [{ name: "z1:2181", state: REFUSED }],
     },
     /^ZooKeeper has no quorum: its server does not answer, at z1:2181$/,
   ],
@@ -164,7 +126,7 @@ export const SITUATIONS: readonly [
       servers: [
         { name: "z1:2181", state: AT_LIMIT },
         { name: "z2:2181", state: AT_LIMIT },
-        { name: "z3:2181", state: { kind: "unreachable", reason: "refused" } },
+        { name: "z3:2181", state: REFUSED },
       ],
     },
     /: servers z1:2181 and z2:2181 close them .* maxClientCnxns, and server z3:2181 does not answer$/,
@@ -225,7 +187,7 @@ export const SITUATIONS: readonly [
   ],
   [
     "rivals",
-    { masters: [LEADER, master("b:8081", reports({ role: "leader" }))] },
+    withStandby({ role: "leader" }),
     /^a:8081 and b:8081 each report that they are the leader$/,
   ],
   [
@@ -405,13 +367,7 @@ export const SITUATIONS: readonly [
     "command-failing",
     {
       masters: [
-        master(
-          "a:8081",
-          reports({
-            role: "leader",
-            command: { kind: "waiting", restarts: 3, lastEnd: "exit code 1" },
-          }),
-        ),
+        leading("a:8081", { command: { kind: "waiting", restarts: 3, lastEnd: "exit code 1" } }),
         master("b:8081"),
       ],
     },
@@ -429,12 +385,7 @@ export const SITUATIONS: readonly [
   ],
   [
     "cooling-down",
-    {
-      masters: [
-        LEADER,
-        master("b:8081", reports({ command: { kind: "cooling-down", reason: "not-ready" } })),
-      ],
-    },
+    withStandby({ command: { kind: "cooling-down", reason: "not-ready" } }),
     /^b:8081 \(it gave up: it was not ready in time\): it does not take part in the election/,
   ],
   [
@@ -452,7 +403,7 @@ export const SITUATIONS: readonly [
   ],
   [
     "masters-disconnected",
-    { masters: [LEADER, master("b:8081", reports({ connection: "suspended" }))] },
+    withStandby({ connection: "suspended" }),
     /^b:8081 has no connection to ZooKeeper \(suspended\) and cannot lead$/,
   ],
   [
@@ -477,37 +428,27 @@ export const SITUATIONS: readonly [
   ],
   [
     "command-not-stopped",
-    {
-      masters: [
-        LEADER,
-        master("b:8081", reports({ command: { kind: "idle", unfinished: "busy" } })),
-      ],
-    },
+    withStandby({ command: { kind: "idle", unfinished: "busy" } }),
     /may still be active on b:8081 \(busy\)$/,
   ],
   [
     "command-untracked",
-    {
-      masters: [
-        LEADER,
-        master("b:8081", reports({ command: { kind: "standby", untracked: "sudo" } })),
-      ],
-    },
+    withStandby({ command: { kind: "standby", untracked: "sudo" } }),
     /could survive a crash on b:8081 \(sudo\)$/,
   ],
   [
     "virtual-ip-unusable",
-    { masters: [LEADER, master("b:8081", reports({ virtualIpProblem: "no link" }))] },
+    withStandby({ virtualIpProblem: "no link" }),
     /^b:8081 cannot use the virtual IP address: no link$/,
   ],
   [
     "masters-busy",
-    { masters: [LEADER, master("b:8081", reports({ role: "stopping" }))] },
+    withStandby({ role: "stopping" }),
     /^b:8081 is stopping$/,
   ],
   [
     "different-versions",
-    { masters: [LEADER, master("b:8081", reports({ version: "0.2.0" }))] },
+    withStandby({ version: "0.2.0" }),
     /^Masters of different versions are running: 0\.1\.0 on a:8081 and 0\.2\.0 on b:8081$/,
   ],
   [
@@ -583,19 +524,12 @@ export const SITUATIONS: readonly [
     { workers: countWorkers(["w"], [], () => ({ isLocal: false, addresses: [] })) },
     /^worker host w/,
   ],
-  ["zookeeper-lost-data", {
-    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
-    servers: [{ name: "z:2181", state: { kind: "serving", mode: "leader", zxid: "0x1f" } }],
-  }, /b:8081/],
-  ["masters-disconnected", {
-    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
-    servers: [{ name: "z:2181", state: { kind: "serving", mode: "leader", zxid: "0x20" } }],
-  }, /b:8081/],
-  ["masters-disconnected", {
-    masters: [LEADER, master("b:8081", reports({ connection: "suspended", lastZxid: "0x20" }))],
-    servers: [{ name: "z:2181", state: { kind: "serving", mode: "follower", zxid: "0x1f" } }],
-  }, /b:8081/],
-  ["cannot-lead", {
-    masters: [LEADER, master("b:8081", reports({ cannotLead: "app is missing" }))],
-  }, /^b:8081 cannot lead: app is missing$/],
+  ["zookeeper-lost-data", reconnectingTo("leader", "0x1f"), /b:8081/],
+  ["masters-disconnected", reconnectingTo("leader", "0x20"), /b:8081/],
+  ["masters-disconnected", reconnectingTo("follower", "0x1f"), /b:8081/],
+  [
+    "cannot-lead",
+    withStandby({ cannotLead: "app is missing" }),
+    /^b:8081 cannot lead: app is missing$/,
+  ],
 ];

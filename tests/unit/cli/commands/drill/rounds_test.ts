@@ -7,10 +7,9 @@ import {
 } from "../../../../../src/cli/commands/drill/rounds.ts";
 import { DrillReport } from "../../../../../src/cli/commands/drill/report.ts";
 import type { ClusterSnapshot } from "../../../../../src/diagnosis/snapshot.ts";
-import { cluster, leading, master, SESSION_ID, silent } from "../../../diagnosis/snapshots.ts";
+import { cluster, leading, SESSION_ID, SILENT } from "../../../diagnosis/snapshots.ts";
 
 const WELL = cluster();
-const SILENT = cluster({ masters: [leading("a:8081"), master("b:8081", silent())] });
 const DONE: RoundResult = {
   kind: "done",
   act: "switchover",

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import type { ClusterSnapshot } from "../../../../../src/diagnosis/snapshot.ts";
 import { watchCluster } from "../../../../../src/cli/commands/status/watching.ts";
-import { cluster, leading, master, silent } from "../../../diagnosis/snapshots.ts";
+import { cluster, leading, master, SILENT } from "../../../diagnosis/snapshots.ts";
 
 const WELL = cluster();
-const SILENT = cluster({ masters: [leading("a:8081"), master("b:8081", silent())] });
 
 function withLease(leaseLeftMs: number): ClusterSnapshot {
   return cluster({ masters: [leading("a:8081", { leader: { leaseLeftMs } }), master("b:8081")] });
