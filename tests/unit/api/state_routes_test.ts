@@ -39,16 +39,17 @@ function unexpected(): never {
   throw new Error("nobody should have called this");
 }
 
+function answerWith(callsFor: () => StateCalls) {
+  return answerBy(stateRoutes({ callsFor, limits: { maxBytes: 100, idleMs: 1000 } }));
+}
+
 function ask(
   calls: Partial<StateCalls>,
   method: string,
   path: string,
   options: { body?: BodyInit; headers?: Record<string, string> } = {},
 ): Promise<Response> {
-  const answer = answerBy(stateRoutes({
-    callsFor: () => ({ ...NONE, ...calls }),
-    limits: { maxBytes: 100, idleMs: 1000 },
-  }));
+  const answer = answerWith(() => ({ ...NONE, ...calls }));
   return answer(new Request(`http://node.example${BASE}${path}`, { method, ...options }));
 }
 
@@ -72,15 +73,12 @@ Deno.test("stateRoutes() lists entries with versions beyond JSON's number range"
 
 Deno.test("stateRoutes() passes on the leadership, the entry name and the conditions", async () => {
   const seen: unknown[] = [];
-  const answer = answerBy(stateRoutes({
-    callsFor: () => ({
-      ...NONE,
-      delete: (name, { leaderSessionId, expect }) => {
-        seen.push([name, leaderSessionId, expect]);
-        return Promise.resolve();
-      },
-    }),
-    limits: { maxBytes: 100, idleMs: 1000 },
+  const answer = answerWith(() => ({
+    ...NONE,
+    delete: (name, { leaderSessionId, expect }) => {
+      seen.push([name, leaderSessionId, expect]);
+      return Promise.resolve();
+    },
   }));
   const url = "http://node.example/rpc/v1/leaderships/s-1/state/a%2Fb/../c";
   // A Request resolves dots, but a server must not: the received path is used unchanged.
@@ -199,10 +197,7 @@ Deno.test("stateRoutes() rejects a write with a version in the query", async () 
 Deno.test("stateRoutes() does not log a client that disconnected as an error", async () => {
   const signal = AbortSignal.abort(new Error("The request has been cancelled"));
   const list = () => Promise.reject(signal.reason);
-  const answer = answerBy(stateRoutes({
-    callsFor: () => ({ ...NONE, list }),
-    limits: { maxBytes: 100, idleMs: 1000 },
-  }));
+  const answer = answerWith(() => ({ ...NONE, list }));
   const url = `http://node.example${BASE}`;
   const request = { method: "GET", url, headers: new Headers(), signal } as Request;
   assert.equal((await answer(request)).status, 400);
@@ -265,12 +260,9 @@ for (const [error, status, fields] of FAILURES) {
 }
 
 Deno.test("stateRoutes() rejects a request without an accepted token before it calls the state", async () => {
-  const answer = answerBy(stateRoutes({
-    callsFor: () => {
-      throw unauthorized(new Request("http://node.example/"));
-    },
-    limits: { maxBytes: 100, idleMs: 1000 },
-  }));
+  const answer = answerWith(() => {
+    throw unauthorized(new Request("http://node.example/"));
+  });
   for (const [method, path] of [["GET", ""], ["GET", "/a"], ["PUT", "/a"], ["POST", ""]]) {
     const response = await answer(new Request(`http://h${BASE}${path}`, { method }));
     assert.equal(response.status, 401);

@@ -38,11 +38,9 @@ function take({ gaveUp = () => undefined, ...changes }: Changes = {}) {
       close: () => void events.push("workers refused"),
     },
     command: {
-      start: (_leadership, options) =>
-        fakeCommand(options, gaveUp(starts++), () => events.push("command stopped")),
-      untilClean: () => Promise.resolve(),
-      standBy: () => undefined,
-      prepare: () => {},
+      ...commandWith((_leadership, options) =>
+        fakeCommand(options, gaveUp(starts++), () => events.push("command stopped"))
+      ),
       endCoolDown: () => void events.push("cool-down over"),
     },
     observer: { published: () => published[publications++]?.resolve() },
@@ -72,6 +70,18 @@ function fenced(services: FakeServices): Candidate["services"] {
       Object.assign(await services.campaign(options), {
         fence: { zk: {} as ZooKeeper, path: "/latch/node" },
       }),
+  };
+}
+
+type Command = NonNullable<Candidate["command"]>;
+
+function commandWith(start: Command["start"]): Command {
+  return {
+    start,
+    untilClean: () => Promise.resolve(),
+    standBy: () => undefined,
+    prepare: () => {},
+    endCoolDown: () => {},
   };
 }
 
@@ -243,13 +253,7 @@ Deno.test("takePartInElections() releases leadership when the state cannot be re
         [Symbol.asyncDispose]: () => Promise.resolve(void events.push("state closed")),
       }),
     },
-    command: {
-      start: () => assert.fail("it must not start"),
-      untilClean: () => Promise.resolve(),
-      standBy: () => undefined,
-      prepare: () => {},
-      endCoolDown: () => {},
-    },
+    command: commandWith(() => assert.fail("it must not start")),
   });
   services.onRelease = () => Promise.resolve(void events.push("released"));
   services.elect();
@@ -268,16 +272,10 @@ Deno.test("takePartInElections() passes access to the state to the command, and 
         [Symbol.asyncDispose]: () => Promise.resolve(void events.push("state closed")),
       }),
     },
-    command: {
-      start: (_leadership, options) => {
-        assert.deepEqual(options.environment, { STATE: "here" });
-        return fakeCommand(options, undefined, () => events.push("command stopped"));
-      },
-      untilClean: () => Promise.resolve(),
-      standBy: () => undefined,
-      prepare: () => {},
-      endCoolDown: () => {},
-    },
+    command: commandWith((_leadership, options) => {
+      assert.deepEqual(options.environment, { STATE: "here" });
+      return fakeCommand(options, undefined, () => events.push("command stopped"));
+    }),
   });
   services.onRelease = () => Promise.resolve(void events.push("released"));
   services.elect();

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, forever, rejects, StateFixture } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
+import { bytesOf, ENTRIES, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
 
 Deno.test("delete() reports a missing or already deleted entry", async () => {
   const fixture = new StateFixture();

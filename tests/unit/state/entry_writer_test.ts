@@ -5,14 +5,12 @@ import { nextTurn } from "./event_loop.ts";
 import {
   bytesOf,
   ENTRIES,
-  forever,
   NAMESPACE,
+  OPTIONS,
   rejects,
   ROOT,
   StateFixture,
 } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
 
 Deno.test("put() increments the version and keeps the configured history", async () => {
   const fixture = new StateFixture();

@@ -1,10 +1,7 @@
 import assert from "node:assert/strict";
 import type { Entry } from "../../../src/state/entry.ts";
-import { isStateError } from "../../../src/state/errors.ts";
 import { nextTurn } from "./event_loop.ts";
-import { ENTRIES, forever, StateFixture } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
+import { ENTRIES, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
 
 function follow(fixture: StateFixture, name = "a") {
   const stop = new AbortController();
@@ -72,7 +69,7 @@ Deno.test("follow() reports an unreadable pointer", async () => {
   await next();
   const following = next();
   fixture.overwrite(`${ENTRIES}/a`, "garbage");
-  await assert.rejects(following, (error) => isStateError(error, "broken"));
+  await rejects(following, "broken");
 });
 
 Deno.test("follow() fails when the session expires, unless its signal aborted", async () => {
@@ -85,7 +82,7 @@ Deno.test("follow() fails when the session expires, unless its signal aborted", 
     fixture.ensemble.expire(1n);
     fixture.zk.changeState({ kind: "expired", sessionId: 1n });
     if (isAborted) assert.equal(await following, "end");
-    else await assert.rejects(following, (error) => isStateError(error, "unavailable"));
+    else await rejects(following, "unavailable");
   }
 });
 

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { newBlobName } from "../../../src/state/blobs.ts";
-import { isStateError } from "../../../src/state/errors.ts";
 import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, forever, StateFixture } from "./state_fixture.ts";
+import { bytesOf, ENTRIES, forever, rejects, StateFixture } from "./state_fixture.ts";
 
 const NOW = { graceMs: 0, isDryRun: false, signal: forever };
 const NOTHING = { removed: [], waiting: [], finishedDeletions: [] };
@@ -88,21 +87,12 @@ Deno.test("collect() keeps files that are not blobs, and blobs that may still be
 });
 
 Deno.test("collect() keeps a blob that is being written or whose pointer is", async () => {
-  const { fixture, store, zk } = await setUp().then(({ fixture }) => ({ ...fixture, fixture }));
-  const written = Promise.withResolvers<void>();
-  const go = Promise.withResolvers<void>();
-  const multi = zk.multi.bind(zk);
-  zk.multi = async (steps, options) => {
-    if (steps.length > 1) {
-      written.resolve();
-      await go.promise;
-    }
-    return await multi(steps, options);
-  };
+  const { fixture, store } = await setUp();
+  const { reached, go } = fixture.holdWrites();
   const putting = fixture.put("a", "v2");
-  await written.promise;
+  await reached;
   assert.deepEqual(await store.collect(NOW), NOTHING);
-  go.resolve();
+  go();
   await putting;
   assert.equal(await fixture.get("a"), "v2");
 });
@@ -111,7 +101,7 @@ Deno.test("collect() of a former leader deletes nothing", async () => {
   const { fixture, store, addOrphan } = await setUp();
   addOrphan("a");
   fixture.ensemble.remove(fixture.latch);
-  await assert.rejects(store.collect(NOW), (error) => isStateError(error, "not-leading"));
+  await rejects(store.collect(NOW), "not-leading");
   assert.equal(fixture.blobs.length, 2);
 });
 
@@ -174,6 +164,6 @@ Deno.test("collect() of a former leader keeps unfinished blobs", async () => {
   const { fixture, storage, store, directory } = await setUp();
   storage.unfinished.add(`${directory}/.unfinished-1`);
   fixture.ensemble.remove(fixture.latch);
-  await assert.rejects(store.collect(NOW), (error) => isStateError(error, "not-leading"));
+  await rejects(store.collect(NOW), "not-leading");
   assert.equal(storage.unfinished.size, 1);
 });

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { isStateError } from "../../../src/state/errors.ts";
 import {
   blobDirectory,
   encodeIdentity,
@@ -13,9 +12,8 @@ import { stateLayout } from "../../../src/state/layout.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { FakeEnsemble } from "./fake_ensemble.ts";
 import { FakeZooKeeper } from "./fake_zookeeper.ts";
-import { bytesOf, ENTRIES, forever, NAMESPACE, ROOT } from "./state_fixture.ts";
+import { bytesOf, ENTRIES, NAMESPACE, OPTIONS, rejects, ROOT } from "./state_fixture.ts";
 
-const OPTIONS = { signal: forever };
 const URL = "file:///mnt/a";
 
 function setUp(root?: unknown) {
@@ -45,11 +43,8 @@ Deno.test("readIdentity() returns nothing if nothing was ever written", async ()
 Deno.test("readIdentity() does not treat entries without a directory as an empty state", async () => {
   const { ensemble, read } = setUp();
   ensemble.make(`${ENTRIES}/a`);
-  await assert.rejects(read(), (error) => {
-    assert.ok(isStateError(error, "broken"));
-    assert.match(error.message, /holds 1 entries, but does not contain the location/);
-    return true;
-  });
+  const { message } = await rejects(read(), "broken");
+  assert.match(message, /holds 1 entries, but does not contain the location/);
 });
 
 Deno.test("readIdentity() reads again when entries appear while it reads", async () => {

@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { stateLayout } from "../../../src/state/layout.ts";
 import { readPointer, readPointers } from "../../../src/state/pointers.ts";
-import { ENTRIES, forever, NAMESPACE, StateFixture } from "./state_fixture.ts";
+import { ENTRIES, NAMESPACE, OPTIONS, StateFixture } from "./state_fixture.ts";
 
 const LAYOUT = stateLayout(NAMESPACE);
-const OPTIONS = { signal: forever };
 
 async function setUp(count: number) {
   const fixture = new StateFixture();

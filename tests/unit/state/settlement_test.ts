@@ -1,9 +1,7 @@
 import assert from "node:assert/strict";
 import { TransactionError } from "zookeeper";
 import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, forever, rejects, StateFixture } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
+import { bytesOf, ENTRIES, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
 
 for (const kind of ["lost-before", "lost-after"] as const) {
   Deno.test(`put() writes once when the connection is lost (${kind})`, async () => {

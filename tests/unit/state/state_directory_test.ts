@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { CREATOR_ACL } from "zookeeper";
-import { isStateError } from "../../../src/state/errors.ts";
 import { StateDirectory } from "../../../src/state/state_directory.ts";
 import { blobDirectory, encodeIdentity, newIdentity } from "../../../src/state/identity.ts";
 import { until } from "../../support/until.ts";
-import { ENTRIES, forever, ROOT, StateFixture } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
+import { ENTRIES, OPTIONS, rejects, ROOT, StateFixture } from "./state_fixture.ts";
 
 function setUp(from?: StateFixture) {
   const fixture = from ?? new StateFixture();
@@ -86,14 +83,14 @@ Deno.test("open() finds the outcome after a lost answer", async () => {
 Deno.test("open() keeps the marker while its node may still be written", async () => {
   const { directory, zk, ensemble, latch, directories } = setUp();
   zk.faults.push({ operation: "multi", kind: "lost-after", then: () => ensemble.remove(latch) });
-  await assert.rejects(directory.open(OPTIONS), (error) => isStateError(error, "unknown-outcome"));
+  await rejects(directory.open(OPTIONS), "unknown-outcome");
   assert.equal(directories().length, 1);
 });
 
 Deno.test("open() of a former leader changes nothing, and deletes its marker", async () => {
   const { directory, ensemble, latch, directories } = setUp();
   ensemble.remove(latch);
-  await assert.rejects(directory.open(OPTIONS), (error) => isStateError(error, "not-leading"));
+  await rejects(directory.open(OPTIONS), "not-leading");
   assert.ok(!ensemble.tree.has(ROOT));
   assert.deepEqual(directories(), []);
 });
@@ -139,7 +136,7 @@ Deno.test("restore() fails if the nodes were created for another directory", asy
   const theirs = newIdentity(storage);
   ensemble.remove(ROOT);
   ensemble.make(ROOT, { data: encodeIdentity(theirs) });
-  await assert.rejects(directory.restore(OPTIONS), (error) => isStateError(error, "unavailable"));
+  await rejects(directory.restore(OPTIONS), "unavailable");
   assert.deepEqual(await directory.find(OPTIONS), theirs);
 });
 

@@ -7,7 +7,7 @@ import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { FakeEnsemble } from "./fake_ensemble.ts";
 import { FakeZooKeeper } from "./fake_zookeeper.ts";
-import { textOf } from "./storage/contents.ts";
+import { textOf, watched } from "./storage/contents.ts";
 
 export const NAMESPACE = "/flink/c";
 export const ROOT = `${NAMESPACE}/masterd/state`;
@@ -15,6 +15,8 @@ export const ENTRIES = `${ROOT}/entries`;
 
 /** A signal that never aborts. */
 export const forever = new AbortController().signal;
+
+export const OPTIONS = { signal: forever };
 
 /** Options of a fixture. */
 export type FixtureOptions =
@@ -79,6 +81,20 @@ export class StateFixture {
     return await textOf((await this.reader.get(name, { signal: forever })).content);
   }
 
+  /** Holds back transactions with several steps; `reached` resolves when the first one waits. */
+  holdWrites(): { reached: Promise<void>; go: () => void } {
+    const [reached, released] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    const multi = this.zk.multi.bind(this.zk);
+    this.zk.multi = async (steps, options) => {
+      if (steps.length > 1) {
+        reached.resolve();
+        await released.promise;
+      }
+      return await multi(steps, options);
+    };
+    return { reached: reached.promise, go: released.resolve };
+  }
+
   /** Names of the blobs, without the directory. */
   get blobs(): string[] {
     return [...this.storage.blobs.keys()]
@@ -119,15 +135,10 @@ export async function* bytesOf(text: string, pieceBytes = 4): Bytes & AsyncGener
 /** Content that blocks until the test continues it. */
 export function haltingContent(): { content: Bytes; isClosed: () => boolean; go: () => void } {
   const { promise, resolve: go } = Promise.withResolvers<void>();
-  let isClosed = false;
-  const content = async function* () {
-    try {
-      yield new TextEncoder().encode("some");
-      await promise;
-      yield new TextEncoder().encode("thing");
-    } finally {
-      isClosed = true;
-    }
-  };
-  return { content: content(), isClosed: () => isClosed, go };
+  async function* content() {
+    yield new TextEncoder().encode("some");
+    await promise;
+    yield new TextEncoder().encode("thing");
+  }
+  return { ...watched(content()), go };
 }

@@ -6,15 +6,13 @@ import { nextTurn } from "./event_loop.ts";
 import {
   bytesOf,
   ENTRIES,
-  forever,
   NAMESPACE,
+  OPTIONS,
   rejects,
   ROOT,
   StateFixture,
 } from "./state_fixture.ts";
 import { textOf } from "./storage/contents.ts";
-
-const OPTIONS = { signal: forever };
 
 /** A reader with its own session and storage. */
 function readerOf({ ensemble, storage }: StateFixture, own = new MemoryStorage(storage)) {

@@ -4,13 +4,11 @@ import { nextTurn } from "./event_loop.ts";
 import {
   bytesOf,
   ENTRIES,
-  forever,
   haltingContent,
+  OPTIONS,
   rejects,
   StateFixture,
 } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
 
 for (const name of ["", "..", "a/b", "../a", ".a", "x".repeat(1000), "😀", "a b", "__proto__"]) {
   const shown = name.length > 20 ? `${name.length} characters` : JSON.stringify(name);
@@ -133,22 +131,14 @@ Deno.test("a disposed store aborts running operations, and refuses new ones", as
 
 Deno.test("a disposed store waits for a pointer that is being written", async () => {
   const fixture = await StateFixture.withEntry();
-  const { zk } = fixture;
-  const asked = Promise.withResolvers<void>();
-  const go = Promise.withResolvers<void>();
-  const multi = zk.multi.bind(zk);
-  zk.multi = async (steps, options) => {
-    asked.resolve();
-    await go.promise;
-    return await multi(steps, options);
-  };
+  const { reached, go } = fixture.holdWrites();
   const putting = fixture.put("a", "v2");
-  await asked.promise;
+  await reached;
   let isDisposed = false;
   const disposing = fixture.store[Symbol.asyncDispose]().then(() => isDisposed = true);
   await nextTurn();
   assert.ok(!isDisposed);
-  go.resolve();
+  go();
   await putting;
   await disposing;
   assert.equal(await fixture.get("a"), "v2");

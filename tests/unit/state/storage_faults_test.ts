@@ -2,9 +2,8 @@ import assert from "node:assert/strict";
 import { isStorageError, type StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import { until } from "../../support/until.ts";
 import { nextTurn } from "./event_loop.ts";
-import { bytesOf, forever, haltingContent, rejects, StateFixture } from "./state_fixture.ts";
-
-const OPTIONS = { signal: forever };
+import { bytesOf, haltingContent, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
+import { pieces } from "./storage/contents.ts";
 
 const KINDS: StorageErrorKind[] = [
   "exists",
@@ -37,11 +36,8 @@ for (const kind of KINDS) {
 
 Deno.test("put() rejects with the error of its content, and leaves nothing behind", async () => {
   const fixture = await StateFixture.withEntry();
-  const failing = async function* () {
-    yield* bytesOf("some");
-    throw new Error("the sender went away");
-  };
-  await assert.rejects(fixture.store.put("a", failing(), OPTIONS), /the sender went away/);
+  const failing = pieces("some", new Error("the sender went away"));
+  await assert.rejects(fixture.store.put("a", failing, OPTIONS), /the sender went away/);
   await nextTurn();
   assert.equal(await fixture.get("a"), "v1");
   assert.equal(fixture.blobs.length, 1);

@@ -11,7 +11,7 @@ import {
 import { StorageError } from "../../../src/state/storage/errors.ts";
 import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { bytesOf, forever } from "./state_fixture.ts";
-import { pieces, textOf } from "./storage/contents.ts";
+import { endless, manyPieces, pieces, textOf, watched } from "./storage/contents.ts";
 
 const measureOf = (text: string): Measure => ({
   length: text.length,
@@ -66,22 +66,15 @@ for (const [what, texts, kind, detail] of DAMAGED) {
 
 Deno.test("verified() closes content that is too long or not read completely", async () => {
   for (const [expected, count] of [[measureOf("a"), 5], [measureOf("abcd"), 2]] as const) {
-    let isClosed = false;
-    const content = async function* () {
-      try {
-        for (const text of ["a", "b", "c", "d"]) yield new TextEncoder().encode(text);
-      } finally {
-        isClosed = true;
-      }
-    };
+    const { content, isClosed } = watched(pieces("a", "b", "c", "d"));
     let read = 0;
     const reading = async () => {
-      for await (const _ of verified(content(), { name: "a", expected })) {
+      for await (const _ of verified(content, { name: "a", expected })) {
         if (++read === count) break;
       }
     };
     await reading().catch(() => {});
-    assert.ok(isClosed);
+    assert.ok(isClosed());
   }
 });
 
@@ -93,41 +86,30 @@ Deno.test("measured() passes content through and returns its length and hash", a
 });
 
 Deno.test("measured() stops content that is too long, and closes it", async () => {
-  let isClosed = false;
-  const endless = async function* () {
-    try {
-      while (true) yield new Uint8Array(4);
-    } finally {
-      isClosed = true;
-    }
-  };
+  const { content: tooLong, isClosed } = watched(manyPieces(Infinity, 4));
   const onEnd = () => assert.fail("it has no end");
-  const content = measured(endless(), { maxBytes: 6, onEnd, signal: forever });
+  const content = measured(tooLong, { maxBytes: 6, onEnd, signal: forever });
   const { error } = await readUntilFailure(content);
   assert.ok(isStateError(error, "too-large"));
   assert.match(error.message, /longer than 6 bytes/);
   await Promise.resolve();
-  assert.ok(isClosed);
+  assert.ok(isClosed());
 });
 
 Deno.test("measured() rejects when its signal aborts even if no data arrives", async () => {
   const stop = new AbortController();
-  const silent = async function* () {
-    yield new Uint8Array(1);
-    await new Promise(() => {});
-  };
-  const content = measured(silent(), { maxBytes: 6, onEnd: () => {}, signal: stop.signal });
+  const content = measured(endless().content, {
+    maxBytes: 6,
+    onEnd: () => {},
+    signal: stop.signal,
+  });
   const reading = readUntilFailure(content);
   stop.abort(new Error("enough"));
   assert.match(String((await reading).error), /enough/);
 });
 
 Deno.test("startReading() reports a missing blob, and throws other errors", async () => {
-  // deno-lint-ignore require-yield
-  const failing = async function* (kind: "not-found" | "failed"): AsyncGenerator<Uint8Array> {
-    await Promise.resolve();
-    throw new StorageError(kind, kind);
-  };
+  const failing = (kind: "not-found" | "failed") => pieces(new StorageError(kind, kind));
   assert.equal(await startReading(failing("not-found")), undefined);
   await assert.rejects(startReading(failing("failed")), { kind: "failed" });
 });
@@ -135,15 +117,7 @@ Deno.test("startReading() reports a missing blob, and throws other errors", asyn
 Deno.test("startReading() returns the complete content, and closes it with its reader", async () => {
   assert.equal(await textOf((await startReading(pieces("a", "b", "c")))!), "abc");
   assert.equal(await textOf((await startReading(pieces()))!), "");
-  let isClosed = false;
-  const content = async function* () {
-    try {
-      yield new Uint8Array(1);
-      yield new Uint8Array(1);
-    } finally {
-      isClosed = true;
-    }
-  };
-  for await (const _ of (await startReading(content()))!) break;
-  assert.ok(isClosed);
+  const { content, isClosed } = watched(pieces("a", "b"));
+  for await (const _ of (await startReading(content))!) break;
+  assert.ok(isClosed());
 });

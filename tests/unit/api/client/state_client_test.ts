@@ -6,6 +6,7 @@ import { isStorageError } from "../../../../src/state/storage/errors.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../../support/fake_leader.ts";
 import { pieces } from "../../state/storage/contents.ts";
 import { RawServer } from "../../../support/raw_server.ts";
+import { rejects } from "../../state/state_fixture.ts";
 
 const signal = new AbortController().signal;
 const TOKEN = "a-token-of-16-signs";
@@ -17,13 +18,8 @@ function clientOf(
   return new StateClient(address, { leaderSessionId, token: TOKEN, timeoutMs });
 }
 
-function rejectsWith(act: Promise<unknown>, kind: StateErrorKind, message: RegExp): Promise<void> {
-  return assert.rejects(act, (error) => {
-    assert.ok(error instanceof StateError, String(error));
-    assert.equal(error.kind, kind, error.message);
-    assert.match(error.message, message);
-    return true;
-  });
+async function rejectsWith(act: Promise<unknown>, kind: StateErrorKind, message: RegExp) {
+  assert.match((await rejects(act, kind)).message, message);
 }
 
 Deno.test("put() sends the content with token and session ID, and returns the entry", async () => {

@@ -4,14 +4,11 @@ import { delay } from "../../../../src/base/async/delay.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { StorageError } from "../../../../src/state/storage/errors.ts";
 import { until } from "../../../support/until.ts";
+import { pieces } from "../storage/contents.ts";
 import { diskFull, entry, fakeLeaderState, NEVER } from "./fake_store.ts";
 
 const signal = new AbortController().signal;
 const BROKEN = { name: "b", problem: "b is broken: its blob is missing" };
-
-async function* content(): AsyncGenerator<Uint8Array, void, void> {
-  yield new Uint8Array([1]);
-}
 
 Deno.test("LeaderState recovers and reports damaged entries, which do not block others", async () => {
   const { state, store, log } = fakeLeaderState();
@@ -71,16 +68,16 @@ Deno.test("LeaderState is degraded after a storage error until a write succeeds"
   const { put } = store;
   await state.recover(signal);
   store.put = () => Promise.reject(diskFull());
-  await assert.rejects(state.put("a", content(), {}), { kind: "storage" });
+  await assert.rejects(state.put("a", pieces("x"), {}), { kind: "storage" });
   assert.deepEqual([state.status.kind, state.status.lastError], [
     "degraded",
     "Cannot write a: no space left",
   ]);
   store.put = () => Promise.reject(new StateError("version-mismatch", "a has version 7"));
-  await assert.rejects(state.put("a", content(), {}), { kind: "version-mismatch" });
+  await assert.rejects(state.put("a", pieces("x"), {}), { kind: "version-mismatch" });
   assert.equal(state.status.kind, "degraded");
   store.put = put;
-  await state.put("a", content(), {});
+  await state.put("a", pieces("x"), {});
   assert.deepEqual([state.status.kind, state.status.entries], ["healthy", 1]);
 });
 
@@ -89,7 +86,7 @@ Deno.test("LeaderState is not degraded by invalid requests", async () => {
   await state.recover(signal);
   for (const kind of ["invalid-name", "too-large", "not-leading", "unknown-outcome"] as const) {
     store.put = () => Promise.reject(new StateError(kind, kind));
-    await assert.rejects(state.put("a", content(), {}), { kind });
+    await assert.rejects(state.put("a", pieces("x"), {}), { kind });
   }
   store.delete = () => Promise.reject(new StateError("not-found", "none"));
   await assert.rejects(state.delete("a", {}), { kind: "not-found" });
@@ -107,7 +104,7 @@ Deno.test("LeaderState checks a failed storage periodically with a test write", 
     return Promise.reject(new StorageError("full", "no space left"));
   };
   state.startMaintenance();
-  await state.put("a", content(), {}).catch(() => {});
+  await state.put("a", pieces("x"), {}).catch(() => {});
   await until(() => trials, (trials) => trials >= 3);
   assert.equal(state.status.kind, "degraded");
   storage.write = write;
@@ -201,7 +198,7 @@ Deno.test("LeaderState aborts running operations when it is closed", async () =>
     await aborted(signal);
     throw signal.reason;
   };
-  const putting = state.put("a", content(), {});
+  const putting = state.put("a", pieces("x"), {});
   putting.catch(() => {});
   await state[Symbol.asyncDispose]();
   await assert.rejects(putting, { message: "This leadership has ended" });
@@ -222,10 +219,10 @@ Deno.test("LeaderState reports only errors of its storage", async () => {
   const { state, store, storageFailures } = fakeLeaderState();
   await state.recover(signal);
   store.put = () => Promise.reject(new StateError("version-mismatch", "a has version 7"));
-  await assert.rejects(state.put("a", content(), {}));
+  await assert.rejects(state.put("a", pieces("x"), {}));
   assert.deepEqual(storageFailures, []);
   store.put = () => Promise.reject(diskFull());
-  await assert.rejects(state.put("a", content(), {}));
-  await assert.rejects(state.put("a", content(), {}));
+  await assert.rejects(state.put("a", pieces("x"), {}));
+  await assert.rejects(state.put("a", pieces("x"), {}));
   assert.equal(storageFailures.length, 2);
 });

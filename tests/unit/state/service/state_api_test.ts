@@ -28,6 +28,12 @@ function api(changes: Partial<StateApiOptions> & { isStandby?: boolean } = {}) {
   };
 }
 
+/** Follows an entry that does not exist and never changes. */
+async function* followed(_name: string, { signal }: { signal: AbortSignal }) {
+  yield undefined;
+  await aborted(signal);
+}
+
 Deno.test("StateApi answers only requests for the current leadership", async () => {
   const { api: calls, own } = api();
   const stale = { leaderSessionId: crypto.randomUUID(), signal };
@@ -85,10 +91,6 @@ Deno.test("StateApi does not redirect to a leadership that has just ended", asyn
 
 Deno.test("StateApi ends waiting requests when their leadership ends", async () => {
   const { api: calls, store, own, leadership } = api();
-  async function* followed(_name: string, { signal }: { signal: AbortSignal }) {
-    yield undefined;
-    await aborted(signal);
-  }
   store.read = { ...store.read, follow: followed } as never;
   const [mine, anybodys] = [calls.follow("a", own), calls.follow("a", CURRENT)];
   await Promise.all([mine.next(), anybodys.next()]);
@@ -164,10 +166,6 @@ Deno.test("StateApi stops when its client disconnects, and ends waiting requests
     openReader: () => Promise.resolve({ ...store.read, follow: followed } as never),
     stopping: stop.signal,
   });
-  async function* followed(_name: string, { signal }: { signal: AbortSignal }) {
-    yield undefined;
-    await aborted(signal);
-  }
   const changes = calls.follow("a", CURRENT);
   assert.deepEqual(await changes.next(), { done: false, value: undefined });
   const next = changes.next();

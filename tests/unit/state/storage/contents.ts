@@ -35,6 +35,21 @@ export function endless(): { content: Bytes; isWaiting: Promise<void> } {
   return { content: content(), isWaiting: waiting.promise };
 }
 
+/** Passes content on, and reports whether it was closed or read to its end. */
+export function watched(
+  source: AsyncIterable<Uint8Array>,
+): { content: AsyncGenerator<Uint8Array, void, void>; isClosed: () => boolean } {
+  let isClosed = false;
+  async function* content(): AsyncGenerator<Uint8Array, void, void> {
+    try {
+      yield* source;
+    } finally {
+      isClosed = true;
+    }
+  }
+  return { content: content(), isClosed: () => isClosed };
+}
+
 /** Reads the whole content as text. */
 export async function textOf(content: Bytes): Promise<string> {
   return Buffer.concat(await Array.fromAsync(content)).toString();

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import type { StorageErrorKind } from "../../../../src/state/storage/errors.ts";
 import type { FileStorage } from "../../../../src/state/storage/file_storage.ts";
+import { delay } from "../../../../src/base/async/delay.ts";
 import type { FileCall } from "../../../support/failing_file_system.ts";
 import { until } from "../../../support/until.ts";
-import { endless, manyPieces, pieces, textOf } from "./contents.ts";
+import { endless, manyPieces, pieces, textOf, watched } from "./contents.ts";
 import { StorageFixture } from "./file_storage_fixture.ts";
 
 async function withOldBlob(): Promise<StorageFixture> {
@@ -139,11 +140,8 @@ Deno.test("write() logs a temporary file that it could not delete", async () => 
 
 Deno.test("write() rejects with the error of its content, and leaves nothing behind", async () => {
   await using fixture = await withOldBlob();
-  async function* broken() {
-    yield new Uint8Array(10);
-    throw new TypeError("no more");
-  }
-  await assert.rejects(fixture.storage.write("state/new", broken(), fixture), {
+  const broken = pieces(new Uint8Array(10), new TypeError("no more"));
+  await assert.rejects(fixture.storage.write("state/new", broken, fixture), {
     name: "TypeError",
     message: "no more",
   });
@@ -152,17 +150,10 @@ Deno.test("write() rejects with the error of its content, and leaves nothing beh
 
 Deno.test("write() closes content that it does not read completely", async () => {
   await using fixture = await withOldBlob();
-  let hasEnded = false;
-  async function* content() {
-    try {
-      yield* manyPieces(10, 10);
-    } finally {
-      hasEnded = true;
-    }
-  }
+  const { content, isClosed } = watched(manyPieces(10, 10));
   fixture.failing.fail("append", { code: "ENOSPC" });
-  await assert.rejects(fixture.storage.write("state/new", content(), fixture), { kind: "full" });
-  assert.ok(hasEnded);
+  await assert.rejects(fixture.storage.write("state/new", content, fixture), { kind: "full" });
+  assert.ok(isClosed());
 });
 
 Deno.test("write() waits for slow content without a timeout", async () => {
@@ -172,7 +163,10 @@ Deno.test("write() waits for slow content without a timeout", async () => {
   const { content, isWaiting } = endless();
   const writing = storage.write("state/new", content, stop);
   await isWaiting;
-  const isOver = await Promise.race([writing.then(() => true, () => true), after(1.3 * LIMIT_MS)]);
+  const isOver = await Promise.race([
+    writing.then(() => true, () => true),
+    delay(1.3 * LIMIT_MS, fixture),
+  ]);
   assert.equal(isOver, undefined);
   stop.abort(new Error("enough"));
   await assert.rejects(writing, { message: "enough" });
@@ -263,7 +257,3 @@ Deno.test("a storage can be closed while its file system hangs", async () => {
   await undone(fixture);
   await fixture[Symbol.asyncDispose]();
 });
-
-function after(ms: number): Promise<undefined> {
-  return new Promise((resolve) => setTimeout(resolve, ms, undefined));
-}

@@ -3,13 +3,8 @@ import { delay } from "../../../../../src/base/async/delay.ts";
 import { RawServer, type Visit } from "../../../../support/raw_server.ts";
 import { SilentServer } from "../../../../support/silent_server.ts";
 import { until } from "../../../../support/until.ts";
+import { pieces, watched } from "../../../state/storage/contents.ts";
 import { answering, ask, FOREVER, HEAD_END, letters, signal } from "./exchanges.ts";
-
-async function readAll(body: AsyncIterable<Uint8Array>): Promise<number> {
-  let length = 0;
-  for await (const piece of body) length += piece.length;
-  return length;
-}
 
 Deno.test("exchange() fails if the server closes the connection at any stage", async () => {
   const stages: Record<string, (visit: Visit) => Promise<void>> = {
@@ -130,7 +125,7 @@ Deno.test("exchange() rejects with the signal's reason at every stage, and leave
     const body = path === "sending" ? letters(FOREVER, 65_536) : undefined;
     const url = new URL(path, server.url);
     const asked = ask(url, { method: "PUT", body, signal: stop.signal })
-      .then(({ body }) => readAll(body));
+      .then(({ body }) => Array.fromAsync(body));
     asked.catch(() => {});
     await until(() => server.openCount, (count) => count > 0);
     await delay(20, { signal });
@@ -144,11 +139,8 @@ Deno.test("exchange() rejects with the signal's reason at every stage, and leave
 
 Deno.test("exchange() fails with the error of its request content, and closes the content if it fails itself", async () => {
   await using server = RawServer.start(async (visit) => void await visit.count(FOREVER));
-  const failing = async function* () {
-    yield* letters(1, 10);
-    throw new RangeError("no more");
-  };
-  await assert.rejects(ask(server.url, { method: "PUT", body: failing() }), {
+  const failing = pieces("0123456789", new RangeError("no more"));
+  await assert.rejects(ask(server.url, { method: "PUT", body: failing }), {
     name: "RangeError",
     message: "no more",
   });
@@ -157,17 +149,10 @@ Deno.test("exchange() fails with the error of its request content, and closes th
     const asked = ask(server.url, { method: "PUT", headers, body: letters(1, given) });
     await assert.rejects(asked, { kind: "failed", message: /not have the expected \d+ bytes/ });
   }
-  let isOver = false;
-  const waiting = async function* () {
-    try {
-      yield* letters(FOREVER, 65_536);
-    } finally {
-      isOver = true;
-    }
-  };
+  const { content, isClosed } = watched(letters(FOREVER, 65_536));
   await using rude = RawServer.start(async (visit) => void await visit.count(10));
-  await assert.rejects(ask(rude.url, { method: "PUT", body: waiting() }), { kind: "unavailable" });
-  await until(() => isOver, Boolean);
+  await assert.rejects(ask(rude.url, { method: "PUT", body: content }), { kind: "unavailable" });
+  await until(isClosed, Boolean);
 });
 
 Deno.test("exchange() applies backpressure to the server, and closes the connection when the reader stops", async () => {

@@ -1,16 +1,8 @@
 import assert from "node:assert/strict";
 import { readJson } from "../../../../../src/net/http/server/request_body.ts";
-import { RequestError } from "../../../../../src/net/http/server/responses.ts";
 import { request } from "../../../api/requests.ts";
 
 const limits = { maxBytes: 10, timeoutMs: 1000 };
-
-function rejectsWith(status: number, reading: Promise<unknown>): Promise<void> {
-  return assert.rejects(
-    reading,
-    (error) => error instanceof RequestError && error.status === status,
-  );
-}
 
 Deno.test("readJson() reads a body up to the limit, in any number of chunks", async () => {
   const body = new ReadableStream({
@@ -25,14 +17,23 @@ Deno.test("readJson() reads a body up to the limit, in any number of chunks", as
 });
 
 Deno.test("readJson() answers 413 if the body is one byte too long", async () => {
-  await rejectsWith(413, readJson(request("POST", "/", '{"a":12345}'), limits));
+  await assert.rejects(readJson(request("POST", "/", '{"a":12345}'), limits), {
+    name: "RequestError",
+    status: 413,
+  });
 });
 
 Deno.test("readJson() answers 400 if the body is not JSON", async () => {
   for (const body of ["{", "", "nonsense", new Uint8Array([0x22, 0xff, 0x22])]) {
-    await rejectsWith(400, readJson(request("POST", "/", body), limits));
+    await assert.rejects(readJson(request("POST", "/", body), limits), {
+      name: "RequestError",
+      status: 400,
+    });
   }
-  await rejectsWith(400, readJson(request("POST", "/"), limits));
+  await assert.rejects(readJson(request("POST", "/"), limits), {
+    name: "RequestError",
+    status: 400,
+  });
 });
 
 Deno.test("readJson() answers 408 if the body does not end in time", async () => {
@@ -43,7 +44,10 @@ Deno.test("readJson() answers 408 if the body does not end in time", async () =>
     },
   });
   const slow = { maxBytes: 10, timeoutMs: 5 };
-  await rejectsWith(408, readJson(request("POST", "/", endless), slow));
+  await assert.rejects(readJson(request("POST", "/", endless), slow), {
+    name: "RequestError",
+    status: 408,
+  });
   assert.ok(isCancelled);
 });
 
@@ -53,5 +57,8 @@ Deno.test("readJson() answers 400 if the body is incomplete", async () => {
       controller.error(new TypeError("connection reset"));
     },
   });
-  await rejectsWith(400, readJson(request("POST", "/", broken), limits));
+  await assert.rejects(readJson(request("POST", "/", broken), limits), {
+    name: "RequestError",
+    status: 400,
+  });
 });

@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { RepeatableContent } from "../../../../../src/state/storage/hdfs/file_write.ts";
+import { pieces, watched } from "../contents.ts";
+import { until } from "../../../../support/until.ts";
 
 async function* numbered(count: number): AsyncGenerator<Uint8Array> {
   for (let i = 0; i < count; i++) {
@@ -8,10 +10,8 @@ async function* numbered(count: number): AsyncGenerator<Uint8Array> {
   }
 }
 
-async function rest(pieces: AsyncIterable<Uint8Array>): Promise<number[]> {
-  const bytes: number[] = [];
-  for await (const piece of pieces) bytes.push(...piece);
-  return bytes;
+async function rest(content: AsyncIterable<Uint8Array>): Promise<number[]> {
+  return (await Array.fromAsync(content)).flatMap((piece) => [...piece]);
 }
 
 Deno.test("read() starts again from the beginning after a reader stopped midway", async () => {
@@ -48,28 +48,16 @@ Deno.test("isRepeatable is false, and the buffer freed, once the content exceeds
 
 Deno.test("failure contains the error of the content", async () => {
   const broken = new Error("the client is gone");
-  // deno-lint-ignore require-yield
-  async function* failing(): AsyncGenerator<Uint8Array> {
-    await Promise.reject(broken);
-  }
-  using content = new RepeatableContent(failing());
+  using content = new RepeatableContent(pieces(broken));
   await assert.rejects(rest(content.read()), broken);
   assert.deepEqual([content.failure?.error, content.isRepeatable], [broken, false]);
 });
 
 Deno.test("disposal closes the content, without waiting if it hangs", async () => {
-  const ended = Promise.withResolvers<void>();
-  async function* open(): AsyncGenerator<Uint8Array> {
-    try {
-      await Promise.resolve();
-      yield Uint8Array.of(1);
-    } finally {
-      ended.resolve();
-    }
-  }
+  const source = watched(numbered(1));
   {
-    using content = new RepeatableContent(open());
+    using content = new RepeatableContent(source.content);
     await content.read().next();
   }
-  await ended.promise;
+  await until(source.isClosed, Boolean);
 });

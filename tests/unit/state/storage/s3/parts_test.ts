@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { PART_BYTES, Parts, payloadOfText } from "../../../../../src/state/storage/s3/parts.ts";
-import { digestOf, endless, manyPieces } from "../contents.ts";
+import { digestOf, endless, manyPieces, pieces } from "../contents.ts";
 
 const { signal } = new AbortController();
 
@@ -38,10 +38,7 @@ Deno.test("Parts splits long content at 8 MiB, whatever the size of its chunks",
 Deno.test("Parts returns 8 MiB as one part, and one byte more as two", async () => {
   using exact = new Parts(manyPieces(8, PART_BYTES / 8), { signal });
   assert.ok((await exact.next()).isLast);
-  async function* more() {
-    yield* manyPieces(1, PART_BYTES + 1);
-  }
-  using longer = new Parts(more(), { signal });
+  using longer = new Parts(manyPieces(1, PART_BYTES + 1), { signal });
   assert.ok(!(await longer.next()).isLast);
   const second = await longer.next();
   assert.deepEqual([second.payload.length, second.isLast], [1, true]);
@@ -54,11 +51,8 @@ Deno.test("Parts rejects when its signal aborts while the content hangs, and wit
   await isWaiting;
   stop.abort(new Error("enough"));
   await assert.rejects(waiting, { message: "enough" });
-  // deno-lint-ignore require-yield
-  async function* failing(): AsyncGenerator<Uint8Array> {
-    throw new RangeError("no more");
-  }
-  await assert.rejects(new Parts(failing(), { signal }).next(), { name: "RangeError" });
+  const failing = pieces(new RangeError("no more"));
+  await assert.rejects(new Parts(failing, { signal }).next(), { name: "RangeError" });
 });
 
 Deno.test("payloadOfText() returns all of a long text", async () => {
