@@ -105,8 +105,8 @@ sanitized.test("runWorker() stays registered while no leader is known", async ()
   worker.services.leader.set(leader.information);
   await leader.answered("PUT 204");
   worker.services.leader.set(undefined);
-  await leader.answered("PUT 204", 5);
-  await leader.answered("POST 200", 1);
+  const calls = await leader.answered("PUT 204", 5);
+  assert.deepEqual(calls.filter((call) => call !== "PUT 204"), ["POST 200"]);
 });
 
 sanitized.test("runWorker() registers again when the leader has forgotten it", async () => {
