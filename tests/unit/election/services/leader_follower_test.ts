@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import { followLeader } from "../../../../src/election/services/leader_follower.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
+import { runInBackground } from "../../../support/background.ts";
 import { FakeServices, recordedLog } from "./fakes.ts";
 
 const LEADER: LeaderInformation = { leaderSessionId: "s-1", address: "http://localhost:8081" };
@@ -9,18 +10,16 @@ const LEADER: LeaderInformation = { leaderSessionId: "s-1", address: "http://loc
 function follow(services: Pick<FakeServices, "followLeader">) {
   const leader = new LatestValue<LeaderInformation | undefined>(undefined);
   const log = recordedLog();
-  const stop = new AbortController();
   const pauses = { initialMs: 1, maxMs: 2 };
-  const running = followLeader({ services, leader, logger: log.logger, pauses }, stop.signal);
+  const running = runInBackground((signal) =>
+    followLeader({ services, leader, logger: log.logger, pauses }, signal)
+  );
   return {
     leader,
     log,
     is: (information: LeaderInformation | undefined) =>
       leader.until((value) => value === information, { signal: new AbortController().signal }),
-    async [Symbol.asyncDispose]() {
-      stop.abort();
-      await running.catch((error) => assert.equal(error, stop.signal.reason));
-    },
+    ...running,
   };
 }
 

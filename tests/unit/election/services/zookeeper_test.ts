@@ -1,33 +1,23 @@
 import assert from "node:assert/strict";
 import { openZooKeeperServices } from "../../../../src/election/services/zookeeper.ts";
+import { ErrorCode } from "../../../../src/zookeeper/wire/constants.ts";
+import { connectResponseFrame, replyFrame } from "../../zookeeper/client/frames.ts";
 import { recordedLog, testConfiguration } from "./fakes.ts";
-
-/** A connect response; with a timeout of 0, the session has expired. */
-function connectAnswer(session: { timeoutMs: number; id: number }): Uint8Array {
-  const bytes = new Uint8Array(41);
-  const view = new DataView(bytes.buffer);
-  view.setInt32(0, 37);
-  view.setInt32(8, session.timeoutMs);
-  view.setBigInt64(12, BigInt(session.id));
-  view.setInt32(20, 16);
-  return bytes;
-}
 
 /**
  * A ZooKeeper server that opens one session, reports it as expired at the reconnect, and then
  * stops.
  */
 async function expireOnce(listener: Deno.Listener): Promise<void> {
-  for (const session of [{ timeoutMs: 10_000, id: 1 }, { timeoutMs: 0, id: 0 }]) {
+  for (const session of [{ timeoutMs: 10_000, sessionId: 1n }, { timeoutMs: 0, sessionId: 0n }]) {
     using connection = await listener.accept();
-    if (session.id === 0) listener.close();
+    if (session.sessionId === 0n) listener.close();
     await connection.read(new Uint8Array(1024));
-    await connection.write(connectAnswer(session));
+    await connection.write(connectResponseFrame(session));
     // The first request tests the server; any reply will do.
     if (await connection.read(new Uint8Array(100)) === null) continue;
-    await connection.write(
-      Uint8Array.fromHex("00000010" + "00000001" + "0".repeat(16) + "ffffff9b"),
-    );
+    const request = { xid: 1, operation: "multiRead", body: [] } as const;
+    await connection.write(replyFrame(request, { zxid: 0n, error: ErrorCode.NoNode }));
   }
 }
 

@@ -2,12 +2,10 @@ import assert from "node:assert/strict";
 import { connect, ErrorCode, RefusedError } from "zookeeper";
 import { Admission } from "../../../../src/zookeeper/client/admission.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
-import { JuteWriter } from "../../../../src/zookeeper/wire/jute_writer.ts";
-import { replyHeader } from "../../../../src/zookeeper/wire/records.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { FakeServer } from "./fake_server.ts";
-import { openSession } from "./opened_session.ts";
+import { serverAndSession } from "./opened_session.ts";
 
 const REFUSED = new RefusedError("login", "wrong password");
 const UNIMPLEMENTED = { error: ErrorCode.Unimplemented };
@@ -51,9 +49,8 @@ Deno.test("ZooKeeper 3.4 is reported as too old", async () => {
 
 for (const hasWatch of [true, false]) {
   Deno.test(`a session ${hasWatch ? "with" : "without"} a watch ends if only its handshakes succeed`, async () => {
-    await using server = FakeServer.start();
-    await using session = await openSession(server);
-    const { zk, connection } = session;
+    await using session = await serverAndSession();
+    const { server, zk, connection } = session;
     const watch = hasWatch ? () => {} : undefined;
     await Promise.all([zk.getData("/a", { watch }), connection.answer("getData")]);
     const signal = testTimeout();
@@ -72,14 +69,8 @@ for (const hasWatch of [true, false]) {
 }
 
 Deno.test("a refusal in the reply to a ping ends the session", async () => {
-  await using server = FakeServer.start();
-  await using session = await openSession(server);
-  const reply = new JuteWriter();
-  replyHeader.write(reply, {
-    xid: SpecialXid.ping,
-    zxid: 0n,
-    error: ErrorCode.SessionClosedRequireSaslAuth,
-  });
-  await session.connection.send(reply.finishFrame());
+  await using session = await serverAndSession();
+  const ping = { xid: SpecialXid.ping, operation: "ping", body: {} } as const;
+  await session.connection.reply(ping, { zxid: 0n, error: ErrorCode.SessionClosedRequireSaslAuth });
   await until(() => session.zk.state.kind, (kind) => kind === "auth-failed");
 });

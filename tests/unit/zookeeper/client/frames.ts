@@ -4,6 +4,7 @@ import { JuteWriter } from "../../../../src/zookeeper/wire/jute_writer.ts";
 import { type Operation, operations } from "../../../../src/zookeeper/wire/operations.ts";
 import * as records from "../../../../src/zookeeper/wire/records.ts";
 import { isZkError, type ZkErrorCode } from "zookeeper";
+import { frameOf } from "../wire/bytes.ts";
 
 /** A request as decoded by a server. */
 export interface FakeRequest {
@@ -77,8 +78,7 @@ export function eventFrame(type: number, path: string): Uint8Array {
 export function connectResponseFrame(
   response: Partial<records.ConnectResponse> = {},
 ): Uint8Array<ArrayBuffer> {
-  const writer = new JuteWriter();
-  records.connectResponse.write(writer, {
+  return frameOf(records.connectResponse, {
     protocolVersion: 0,
     timeoutMs: 10_000,
     sessionId: 0x1234n,
@@ -86,7 +86,6 @@ export function connectResponseFrame(
     isReadOnly: false,
     ...response,
   });
-  return writer.finishFrame();
 }
 
 export function failsWith(code: ZkErrorCode): (error: unknown) => boolean {

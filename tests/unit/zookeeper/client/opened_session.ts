@@ -4,6 +4,7 @@ import { type FakeConnection, FakeServer } from "./fake_server.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 export interface OpenedSession extends AsyncDisposable {
+  server: FakeServer;
   zk: ZooKeeper;
   /** The server's end of the first connection. */
   connection: FakeConnection;
@@ -17,7 +18,7 @@ export interface OpenedSession extends AsyncDisposable {
 export function startSession(
   server: FakeServer | string,
   options: ClientOptions = {},
-): Omit<OpenedSession, "connection"> {
+): Omit<OpenedSession, "server" | "connection"> {
   const events: SessionEvent[] = [];
   const address = typeof server === "string" ? server : server.address;
   const zk = unshuffled(() =>
@@ -30,26 +31,17 @@ export function startSession(
   return { zk, events, [Symbol.asyncDispose]: () => zk.close() };
 }
 
-/** Opens a client that is connected to the server. */
-export async function openSession(
-  server: FakeServer,
+/** Starts a server, and opens a client that is connected to it. */
+export async function serverAndSession(
   options: ClientOptions & { chroot?: string; response?: Partial<ConnectResponse> } = {},
 ): Promise<OpenedSession> {
   const { chroot = "", response, ...rest } = options;
-  const started = startSession(`${server.address}${chroot}`, rest);
-  const connection = await server.establish(response);
-  await started.zk.connected({ signal: testTimeout() });
-  return { ...started, connection };
-}
-
-/** Starts a server, and opens a client that is connected to it. */
-export async function serverAndSession(
-  options?: Parameters<typeof openSession>[1],
-): Promise<OpenedSession & { server: FakeServer }> {
   const stack = new AsyncDisposableStack();
   const server = stack.use(FakeServer.start());
-  const session = stack.use(await openSession(server, options));
-  return { ...session, server, [Symbol.asyncDispose]: () => stack.disposeAsync() };
+  const { zk, events } = stack.use(startSession(`${server.address}${chroot}`, rest));
+  const connection = await server.establish(response);
+  await zk.connected({ signal: testTimeout() });
+  return { server, zk, connection, events, [Symbol.asyncDispose]: () => stack.disposeAsync() };
 }
 
 /** With a number close to 1, the shuffle does not change the order. */

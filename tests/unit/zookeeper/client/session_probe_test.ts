@@ -10,7 +10,7 @@ const LIMIT = { connectTimeoutMs: 250 };
 const OTHER_ID = 0x99n;
 
 /** Closes the first connection, and does not answer the following reconnect. */
-async function leaveUnanswered({ server, zk, connection }: OpenedSession & { server: FakeServer }) {
+async function leaveUnanswered({ server, zk, connection }: OpenedSession) {
   connection.close();
   const attempt = await server.accept();
   assert.equal((await attempt.connectRequest).sessionId, zk.credentials.id);

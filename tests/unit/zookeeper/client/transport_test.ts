@@ -4,6 +4,11 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { RawServer } from "../../../support/raw_server.ts";
 import { until } from "../../../support/until.ts";
 import { sanitized } from "../../../support/sanitized.ts";
+import { freePort } from "../../../support/ports.ts";
+
+function open(port: number, signal = testTimeout()) {
+  return openTcpSocket({ hostname: "127.0.0.1", port }, { serverName: "zk", signal });
+}
 
 Deno.test("resolveHost() returns an IP address unchanged", async () => {
   assert.deepEqual(await resolveHost("127.0.0.1"), ["127.0.0.1"]);
@@ -18,10 +23,7 @@ Deno.test("resolveHost() returns every address of a host name", async () => {
 sanitized.test("openTcpSocket() reads, writes and closes", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const [socket, peer] = await Promise.all([
-    openTcpSocket({ hostname: "127.0.0.1", port: listener.addr.port }, {
-      serverName: "zk",
-      signal: testTimeout(),
-    }),
+    open(listener.addr.port),
     listener.accept(),
   ]);
   assert.equal(await socket.write(new Uint8Array([1, 2])), 2);
@@ -35,16 +37,7 @@ sanitized.test("openTcpSocket() reads, writes and closes", async () => {
 });
 
 sanitized.test("openTcpSocket() rejects if the port is closed", async () => {
-  const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const { port } = listener.addr;
-  listener.close();
-  await assert.rejects(
-    openTcpSocket({ hostname: "127.0.0.1", port }, {
-      serverName: "zk",
-      signal: testTimeout(),
-    }),
-    Deno.errors.ConnectionRefused,
-  );
+  await assert.rejects(open(freePort()), Deno.errors.ConnectionRefused);
 });
 
 sanitized.test("openTcpSocket() closes a socket that opens while its signal aborts", async () => {
@@ -53,11 +46,10 @@ sanitized.test("openTcpSocket() closes a socket that opens while its signal abor
     await visit.count(1);
     ended++;
   });
-  const address = { hostname: "127.0.0.1", port: server.port };
   for (let count = 0; count < 20; count++) {
     const controller = new AbortController();
     const timer = setTimeout(() => controller.abort(new Error("too late")), 1);
-    const opening = openTcpSocket(address, { serverName: "zk", signal: controller.signal });
+    const opening = open(server.port, controller.signal);
     // Now both the kernel and the timer are done, but no callback has run.
     blockFor(5);
     await opening.then((socket) => socket.close(), () => {});
@@ -74,14 +66,10 @@ function blockFor(milliseconds: number): void {
 sanitized.test("openTcpSocket() rejects when its signal aborts during the TCP handshake", async () => {
   // A full queue of unaccepted connections: the kernel then ignores new ones.
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0, tcpBacklog: 1 });
-  const open = (signal: AbortSignal) =>
-    openTcpSocket({ hostname: "127.0.0.1", port: listener.addr.port }, {
-      serverName: "zk",
-      signal,
-    });
-  const queued = [await open(testTimeout()), await open(testTimeout())];
+  const { port } = listener.addr;
+  const queued = [await open(port), await open(port)];
   const controller = new AbortController();
-  const opening = open(controller.signal);
+  const opening = open(port, controller.signal);
   controller.abort(new Error("stop"));
   await assert.rejects(opening, /stop/);
   for (const socket of queued) socket.close();

@@ -1,39 +1,25 @@
 import assert from "node:assert/strict";
 import { ConnectionWatch } from "../../../../src/zookeeper/relay/connection_watch.ts";
-import { JuteWriter } from "../../../../src/zookeeper/wire/jute_writer.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import * as records from "../../../../src/zookeeper/wire/records.ts";
+import { frameOf } from "../wire/bytes.ts";
+import { REQUEST } from "../client/frames.ts";
 
 const PASSWORD = new Uint8Array(16).fill(7);
 
-function frame<T>(write: (writer: JuteWriter) => T): Uint8Array {
-  const writer = new JuteWriter();
-  write(writer);
-  return writer.finishFrame();
-}
-
 function connect(sessionId: bigint): Uint8Array {
-  return frame((writer) =>
-    records.connectRequest.write(writer, {
-      protocolVersion: 0,
-      lastZxidSeen: 0n,
-      timeoutMs: 4000,
-      sessionId,
-      password: PASSWORD,
-      isReadOnlyAllowed: true,
-    })
-  );
+  const session = { timeoutMs: 4000, sessionId, password: PASSWORD, isReadOnlyAllowed: true };
+  return frameOf(records.connectRequest, { ...REQUEST, ...session });
 }
 
 function granted(sessionId: bigint, { timeoutMs = 4000, isReadOnly = false } = {}): Uint8Array {
   const response = { protocolVersion: 0, timeoutMs, sessionId, password: PASSWORD, isReadOnly };
-  return frame((writer) => records.connectResponse.write(writer, response));
+  return frameOf(records.connectResponse, response);
 }
 
 const request = (xid: number, operation: number) =>
-  frame((writer) => records.requestHeader.write(writer, { xid, operation }));
-const reply = (xid: number, error = 0) =>
-  frame((writer) => records.replyHeader.write(writer, { xid, zxid: 9n, error }));
+  frameOf(records.requestHeader, { xid, operation });
+const reply = (xid: number, error = 0) => frameOf(records.replyHeader, { xid, zxid: 9n, error });
 const text = (content: string) => new TextEncoder().encode(content);
 
 /** Passes both streams, in pieces of random sizes; returns the events. */

@@ -10,6 +10,13 @@ export function encode<T>(codec: Codec<T>, value: T): Uint8Array<ArrayBuffer> {
   return writer.finishPayload();
 }
 
+/** Encodes a value as a frame, which begins with its length. */
+export function frameOf<T>(codec: Codec<T>, value: T): Uint8Array<ArrayBuffer> {
+  const writer = new JuteWriter();
+  codec.write(writer, value);
+  return writer.finishFrame();
+}
+
 /** Decodes a value, and returns the number of remaining bytes. */
 export function read<T>(codec: Codec<T>, bytes: Uint8Array): { value: T; remaining: number } {
   const reader = new JuteReader(bytes);

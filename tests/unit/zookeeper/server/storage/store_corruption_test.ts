@@ -16,6 +16,10 @@ async function longDirectory(): Promise<TestDirectory> {
   return directory;
 }
 
+function assertCorrupt(directory: TestDirectory, message: string | RegExp): Promise<void> {
+  return assert.rejects(OpenedStore.open(directory.path()), { name: "CorruptDataError", message });
+}
+
 async function flip(path: string, offset: number): Promise<void> {
   const bytes = await Deno.readFile(path);
   bytes[offset]! ^= 0x10;
@@ -26,11 +30,11 @@ Deno.test("open() refuses a log with a flipped byte, and reports the file and th
   await using directory = await TestDirectory.create();
   await fill(directory.path(), [[1n, "one"], [2n, "two"]]);
   await flip(directory.path(FIRST), 64 + 20);
-  await assert.rejects(OpenedStore.open(directory.path()), {
-    name: "CorruptDataError",
-    message: `The data is corrupt: ${directory.path(FIRST)}, offset 64: this batch is damaged, ` +
+  await assertCorrupt(
+    directory,
+    `The data is corrupt: ${directory.path(FIRST)}, offset 64: this batch is damaged, ` +
       "but the batch at 111 is valid",
-  });
+  );
 });
 
 Deno.test("open() seals the last batch of a killed server, so that later damage to it is detected", async () => {
@@ -40,10 +44,10 @@ Deno.test("open() seals the last batch of a killed server, so that later damage 
   await Deno.truncate(directory.path(FIRST), 158);
   await fill(directory.path(), []);
   await flip(directory.path(FIRST), 157);
-  await assert.rejects(OpenedStore.open(directory.path()), {
-    name: "CorruptDataError",
-    message: /offset 111: this batch is damaged, but the batch at 158 is valid$/,
-  });
+  await assertCorrupt(
+    directory,
+    /offset 111: this batch is damaged, but the batch at 158 is valid$/,
+  );
 });
 
 Deno.test("open() truncates records that were not durable, and logs this", async () => {
@@ -93,10 +97,7 @@ Deno.test("open() refuses stale bytes of the same file from an earlier run", asy
   await fill(directory.path(), [[1n, "new"]]);
   const mixed = (await Deno.readFile(directory.path(FIRST))).subarray(0, 111);
   await Deno.writeFile(directory.path(FIRST), new Uint8Array([...mixed, ...old.subarray(111)]));
-  await assert.rejects(OpenedStore.open(directory.path()), {
-    name: "CorruptDataError",
-    message: /offset 111: this batch does not continue the previous one$/,
-  });
+  await assertCorrupt(directory, /offset 111: this batch does not continue the previous one$/);
 });
 
 Deno.test("open() uses the previous snapshot if the newest is damaged, and renames that one", async () => {
@@ -123,10 +124,10 @@ Deno.test("open() refuses a damaged snapshot if the log does not go back far eno
   await flip(directory.path("0000000000000001.snapshot"), 70);
   await flip(directory.path("0000000000000002.snapshot"), 70);
   await Deno.remove(directory.path(FIRST));
-  await assert.rejects(OpenedStore.open(directory.path()), {
-    name: "CorruptDataError",
-    message: /0000000000000002.snapshot, offset 64: .*; without this snapshot, no log file/,
-  });
+  await assertCorrupt(
+    directory,
+    /0000000000000002.snapshot, offset 64: .*; without this snapshot, no log file/,
+  );
   const left = await directory.names();
   assert.ok(left.includes("0000000000000002.snapshot"), "a start that is refused changes nothing");
 });
@@ -155,10 +156,7 @@ for (
         await Deno.remove(directory.path(name));
       }
     }
-    await assert.rejects(OpenedStore.open(directory.path()), {
-      name: "CorruptDataError",
-      message: refusal,
-    });
+    await assertCorrupt(directory, refusal);
   });
 }
 
@@ -172,10 +170,7 @@ Deno.test("open() refuses a log that ends before its snapshot", async () => {
     await opened.takeSnapshot("state 3");
   }
   await Deno.writeFile(directory.path(FIRST), short);
-  await assert.rejects(OpenedStore.open(directory.path()), {
-    name: "CorruptDataError",
-    message: /offset 190: the log ends before zxid 0x3, which was durable$/,
-  });
+  await assertCorrupt(directory, /offset 190: the log ends before zxid 0x3, which was durable$/);
 });
 
 Deno.test("open() refuses a file of another database", async () => {
@@ -183,10 +178,10 @@ Deno.test("open() refuses a file of another database", async () => {
   await using other = await longDirectory();
   const name = "0000000000000003.log";
   await Deno.copyFile(other.path(name), directory.path(name));
-  await assert.rejects(OpenedStore.open(directory.path()), {
-    name: "CorruptDataError",
-    message: /0000000000000003.log, offset 0: the file belongs to another database than /,
-  });
+  await assertCorrupt(
+    directory,
+    /0000000000000003.log, offset 0: the file belongs to another database than /,
+  );
 });
 
 Deno.test("a crash between the creation of a log file and the end of the previous one loses nothing", async () => {

@@ -4,10 +4,10 @@ import {
   type Transaction,
   transactionCodec,
 } from "../../../../../src/zookeeper/server/tree/transaction.ts";
-import { JuteReader, ProtocolError } from "../../../../../src/zookeeper/wire/jute_reader.ts";
-import { JuteWriter } from "../../../../../src/zookeeper/wire/jute_writer.ts";
+import { ProtocolError } from "../../../../../src/zookeeper/wire/jute_reader.ts";
 import { type RandomSource, randomSource } from "../../../election/random_source.ts";
 import { shortOrFull } from "../../../../support/full_run.ts";
+import { encode, read } from "../../wire/bytes.ts";
 import { contentsOf, inChunks } from "./contents.ts";
 import { RandomProgram } from "./program.ts";
 import { OPEN, TestTree } from "./test_tree.ts";
@@ -17,9 +17,7 @@ const STEPS = 150;
 
 /** Returns the transaction after it was written to the log and read back. */
 function logged(transaction: Transaction): Transaction {
-  const writer = new JuteWriter();
-  transactionCodec.write(writer, transaction);
-  return transactionCodec.read(new JuteReader(writer.finishPayload()));
+  return read(transactionCodec, encode(transactionCodec, transaction)).value;
 }
 
 /** Takes a snapshot while the program continues, and records the transactions since its start. */
