@@ -11,7 +11,7 @@ import {
 } from "./fake_guard.ts";
 import { supervised } from "./supervised.ts";
 
-const SLOW_TO_STOP = { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 };
+const SLOW_TO_STOP = { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 } as const;
 
 Deno.test("Supervisor starts a guard in advance", async () => {
   await using own = supervised();
