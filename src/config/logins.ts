@@ -20,12 +20,3 @@ export async function loadSshHosts(confDir: string): Promise<Map<string, SshHost
   }
   return hosts;
 }
-
-/** The ssh logins of the hosts in conf/masters and conf/workers. */
-export async function loadLogins(confDir: string): Promise<(host: string) => Login> {
-  const hosts = await loadSshHosts(confDir);
-  return (name) => {
-    const { host: _host, ...login } = hosts.get(normalHost(name)) ?? { host: name };
-    return login;
-  };
-}

@@ -14,7 +14,6 @@ import {
   fromYarn,
   type MainFile,
 } from "./sources.ts";
-import { type UnknownKey, unknownKeyWarnings } from "./unknown_keys.ts";
 
 /**
  * Merges all sources. Later ones override earlier ones: environment variables of other programs, file,
@@ -114,4 +113,29 @@ function overridden(ignored: GivenSetting, effective: GivenSetting): Problem {
   const place = formatPlace(effective.place);
   const message = `is ignored, because ${effective.key} is set at ${place}; remove one of the two`;
   return { ...ignored.place, key: ignored.key, message };
+}
+
+/** An unknown key, and the known key that is most similar to it. */
+type UnknownKey = GivenSetting & { readonly nearest?: string };
+
+const MAX_REPORTED = 20;
+
+/** Returns a warning for each unknown key. If there are too many, it prefers misspelled keys and counts the others. */
+function unknownKeyWarnings(unknown: readonly UnknownKey[]): Problem[] {
+  if (unknown.length <= MAX_REPORTED) return unknown.map(warningOf);
+  const isMisspelled = ({ nearest }: UnknownKey) => nearest !== undefined;
+  const reported = [
+    ...unknown.filter(isMisspelled),
+    ...unknown.filter((key) => !isMisspelled(key)),
+  ].slice(0, MAX_REPORTED);
+  const others = unknown.length - reported.length;
+  const message = `${others} more unknown keys are ignored`;
+  return [...reported.map(warningOf), { file: unknown[0]!.place.file, message }];
+}
+
+function warningOf({ key, place, nearest }: UnknownKey): Problem {
+  const hint = nearest === undefined
+    ? "check-config lists the known keys"
+    : `did you mean ${nearest}?`;
+  return { ...place, key, message: `unknown key, it is ignored; ${hint}` };
 }

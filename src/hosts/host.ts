@@ -2,7 +2,7 @@ import { loadMasters, loadWorkers, loadZooCfg } from "../config/syntax/conf_file
 import type { Configuration } from "../config/configuration.ts";
 import { normalHost } from "../config/values/locality.ts";
 import type { Login } from "../config/values/login.ts";
-import { loadLogins, type SshHost } from "../config/logins.ts";
+import { loadSshHosts, type SshHost } from "../config/logins.ts";
 import { currentUser, localHostTest, resolveLocalNames } from "../config/local_host.ts";
 
 /** A host of the cluster, and how to log in to it. */
@@ -100,7 +100,9 @@ export async function configuredServers(
   { confDir, homeDir }: { confDir: string; homeDir: string },
 ): Promise<ServerDaemon[]> {
   const { servers } = await loadZooCfg(confDir, { homeDir });
-  const loginOf = await loadLogins(confDir);
-  const hosts = await locateHosts(servers.map(({ host }) => ({ host, ...loginOf(host) })));
+  const logins = await loadSshHosts(confDir);
+  const hosts = await locateHosts(
+    servers.map(({ host }) => ({ ...logins.get(normalHost(host)), host })),
+  );
   return hosts.map((host, index) => ({ kind: "server", host, id: servers[index]!.id }));
 }

@@ -52,21 +52,10 @@ export function resolveCommands(
   const jobmanager = resolveJobmanager(resolver, { sessionTimeoutMs, logMaxBytes });
   const taskmanager = resolveTaskmanager(resolver, { logMaxBytes });
   warnOfUnusedKeys(resolver);
-  warnOfStopTimeout(
-    resolver,
-    [LEADER_KEYS.jobmanagerStopTimeout, LEADER_KEYS.jobmanagerStopGrace],
-    {
-      shutdownLimitMs,
-      ...jobmanager,
-    },
-  );
-  warnOfStopTimeout(resolver, [
-    WORKER_KEYS.taskmanagerStopTimeout,
-    WORKER_KEYS.taskmanagerStopGrace,
-  ], {
-    shutdownLimitMs,
-    ...taskmanager,
-  });
+  const leaderStop = [LEADER_KEYS.jobmanagerStopTimeout, LEADER_KEYS.jobmanagerStopGrace];
+  const workerStop = [WORKER_KEYS.taskmanagerStopTimeout, WORKER_KEYS.taskmanagerStopGrace];
+  warnOfStopTimeout(resolver, leaderStop, { shutdownLimitMs, ...jobmanager });
+  warnOfStopTimeout(resolver, workerStop, { shutdownLimitMs, ...taskmanager });
   warnOfDetaching(resolver, jobmanager, taskmanager);
   warnOfArguments(resolver, LEADER_KEYS.jobmanagerCommand, jobmanager?.argv);
   warnOfArguments(resolver, WORKER_KEYS.taskmanagerCommand, taskmanager?.argv);
@@ -131,19 +120,13 @@ function warnOfDetaching(
     key: LEADER_KEYS.jobmanagerAfterStop.name,
     isSet: jobmanager?.afterStop !== undefined,
   };
-  const options = { afterStop, userKey: LEADER_KEYS.jobmanagerUser.name };
-  for (const message of detachingWarnings(jobmanager?.argv ?? [], options)) {
-    resolver.warn(LEADER_KEYS.jobmanagerCommand, message);
-  }
-  for (
-    const message of detachingWarnings(jobmanager?.beforeStart?.argv ?? [], {
-      afterStop,
-      isHook: true,
-    })
-  ) resolver.warn(LEADER_KEYS.jobmanagerBeforeStart, message);
-  for (const message of detachingWarnings(taskmanager?.argv ?? [])) {
-    resolver.warn(WORKER_KEYS.taskmanagerCommand, message);
-  }
+  const warn = (key: Key<unknown>, ...command: Parameters<typeof detachingWarnings>) => {
+    for (const message of detachingWarnings(...command)) resolver.warn(key, message);
+  };
+  const { jobmanagerCommand, jobmanagerBeforeStart, jobmanagerUser } = LEADER_KEYS;
+  warn(jobmanagerCommand, jobmanager?.argv ?? [], { afterStop, userKey: jobmanagerUser.name });
+  warn(jobmanagerBeforeStart, jobmanager?.beforeStart?.argv ?? [], { afterStop, isHook: true });
+  warn(WORKER_KEYS.taskmanagerCommand, taskmanager?.argv ?? []);
 }
 
 function parseVariableNames(text: string): string[] {

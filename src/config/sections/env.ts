@@ -1,8 +1,8 @@
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
-import { parseLogLevel } from "../values/log_level.ts";
-import { integerIn, parsePath } from "../values/plain_values.ts";
+import { integerIn, parseChoice, parsePath } from "../values/plain_values.ts";
 import { checkSshOptions, parseSshOptions } from "../values/ssh_option_syntax.ts";
+import type { Threshold } from "../../base/log/logger.ts";
 
 /** The settings that begin with `env.`; the scripts in bin use them, too. */
 export const KEYS = {
@@ -43,4 +43,18 @@ export function resolveEnv(resolver: SettingResolver) {
     logLevel: resolver.get(KEYS.logLevel),
     sshOptions: resolver.get(KEYS.sshOpts),
   };
+}
+
+/** Parses a Log4j level and returns the nearest of masterd's four levels. */
+function parseLogLevel(text: string): Threshold {
+  return parseChoice<Threshold>(text, {
+    all: "debug",
+    trace: "debug",
+    debug: "debug",
+    info: "info",
+    warn: "warn",
+    error: "error",
+    fatal: "error",
+    off: "off",
+  });
 }

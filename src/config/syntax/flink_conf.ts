@@ -3,11 +3,11 @@ import {
   type ConfLine,
   correctLine,
   isEntry,
+  isMisplaced,
   keyWithoutSeparator,
   parseConfLine,
 } from "./conf_line.ts";
 import type { Problem } from "../config_error.ts";
-import { isMisplaced } from "./nested_name.ts";
 import { type InlineValue, readByFlinkRules, readInline, withoutComment } from "./yaml_inline.ts";
 
 export type ConfEntry = Omit<GivenSetting, "place"> & { readonly line: number };

@@ -9,6 +9,7 @@ import { findAddresses } from "../values/loose_address.ts";
 export interface HostLine extends Login {
   readonly host: string;
   readonly port?: number;
+  /** Higher is preferred. Default: 0. */
   readonly priority?: number;
   readonly line: number;
 }

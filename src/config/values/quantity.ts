@@ -17,7 +17,7 @@ export function parseQuantity(
   { name, example, baseUnit, units }: Quantity,
   { min, max }: { min: number; max: number },
 ): number {
-  const fail = (fact: string) => invalidText(text, `${fact}`);
+  const fail = (fact: string) => invalidText(text, fact);
   const [, number, unitName = ""] = /^(\d+)\s*(\p{L}*)$/u.exec(text.trim()) ?? [];
   if (number === undefined) {
     throw fail(`is not ${name}; write a whole number and a unit, for example ${example}`);

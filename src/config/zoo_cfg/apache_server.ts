@@ -2,6 +2,7 @@ import { invalidText, type Problem, ProblemList } from "../config_error.ts";
 import { parseChoice, splitList } from "../values/plain_values.ts";
 import {
   formatJavaProperty,
+  isEnabled,
   javaLines,
   parseJavaProperties,
   propertyReader,
@@ -127,7 +128,7 @@ function* checkCombinations(
     const message = "needs a port; write secureClientPort=2281, or remove this line";
     yield { key: "secureClientPortAddress", message };
   }
-  const isTrue = (key: string) => settings.get(`quorum.auth.${key}`)?.toLowerCase() === "true";
+  const isTrue = (key: string) => isEnabled({ settings }, `quorum.auth.${key}`);
   for (const key of ["learnerRequireSasl", "serverRequireSasl"]) {
     if (!isTrue(key) || isTrue("enableSasl")) continue;
     const message = "needs SASL between the servers; write quorum.auth.enableSasl=true";

@@ -1,5 +1,5 @@
 import type { Problem } from "../config_error.ts";
-import { parseJavaProperties } from "./java_properties.ts";
+import { findProperty } from "./java_properties.ts";
 import { hostKey } from "../values/locality.ts";
 import type { ZooCfg } from "./zoo_cfg.ts";
 
@@ -47,7 +47,7 @@ export function checkConnectionLimit(
   { connectionsPerAddress, host }: ConnectionDemand,
 ): Problem[] {
   const key = "maxClientCnxns";
-  const property = parseJavaProperties(text).findLast((candidate) => candidate.key === key);
+  const property = findProperty({ text }, key);
   const limit = property === undefined ? DEFAULT_CONNECTIONS_PER_ADDRESS : Number(property.value);
   // 0 means no limit.
   if (!(limit > 0 && limit < connectionsPerAddress)) return [];

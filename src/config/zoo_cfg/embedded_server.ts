@@ -1,6 +1,7 @@
 import { type Problem, ProblemList } from "../config_error.ts";
 import type { Resolved } from "../setting_resolver.ts";
 import {
+  findProperty,
   parseJavaProperties,
   type Property,
   propertyReader,
@@ -45,11 +46,7 @@ export function resolveEmbeddedZooCfg(zooCfg: ZooCfg, peerId: number | undefined
       `${limits.maxSessionTimeoutMs}; write at most that`;
     problems.add({ file, key: "minSessionTimeout", message });
   }
-  const placeOf = (key: string) => ({
-    file,
-    line: properties.findLast((it) => it.key === key)?.line,
-    key,
-  });
+  const placeOf = (key: string) => ({ file, line: findProperty(zooCfg, key)?.line, key });
   const security = readSecurity(zooCfg, {
     read,
     reject: (key, message) => problems.add({ ...placeOf(key), message }),

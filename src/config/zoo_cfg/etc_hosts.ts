@@ -2,6 +2,7 @@ import type { Problem } from "../config_error.ts";
 import { isIPv6 } from "../values/host_port.ts";
 import type { ZooCfg } from "./zoo_cfg.ts";
 import { isLoopback } from "../values/locality.ts";
+import { isEnabled } from "./java_properties.ts";
 
 const FILE = "/etc/hosts";
 
@@ -27,8 +28,8 @@ export function checkEtcHosts(
   text: string,
   { zooCfg, ...host }: HostIdentity & { zooCfg: ZooCfg },
 ): Problem[] {
-  const { servers, settings } = zooCfg;
-  if (settings.get("quorumListenOnAllIPs")?.toLowerCase() === "true") return [];
+  const { servers } = zooCfg;
+  if (isEnabled(zooCfg, "quorumListenOnAllIPs")) return [];
   const lines = parseLines(text);
   const local = servers.filter((server) => isLoopback(addressOf(server.host, lines)));
   // If all servers have loopback addresses, they are all on this host and can reach each other.
@@ -53,9 +54,10 @@ export function withoutOwnLoopback(
   zooCfg: ZooCfg,
   { peerId, etcHosts }: { peerId: number; etcHosts: string },
 ): ZooCfg {
-  const isSet = (key: string) => zooCfg.settings.get(key)?.toLowerCase() === "true";
   // With reconfiguration, the servers adopt the addresses in the file of their leader.
-  if (!isSet("quorumListenOnAllIPs") || isSet("reconfigEnabled")) return zooCfg;
+  if (!isEnabled(zooCfg, "quorumListenOnAllIPs") || isEnabled(zooCfg, "reconfigEnabled")) {
+    return zooCfg;
+  }
   const lines = parseLines(etcHosts);
   const isLocal = ({ host }: { host: string }) => isLoopback(addressOf(host, lines));
   if (zooCfg.servers.every(isLocal)) return zooCfg;

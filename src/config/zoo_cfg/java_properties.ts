@@ -26,6 +26,16 @@ export function parseJavaProperties(text: string): Property[] {
   return properties;
 }
 
+/** The last setting of a key in a file, which is the one that Java uses. */
+export function findProperty({ text }: { text: string }, key: string): Property | undefined {
+  return parseJavaProperties(text).findLast((property) => property.key === key);
+}
+
+/** Whether a setting is `true`, in any case. */
+export function isEnabled(file: { settings: ReadonlyMap<string, string> }, key: string): boolean {
+  return file.settings.get(key)?.toLowerCase() === "true";
+}
+
 /** The text after a value that looks like a comment. For Java it is part of the value: a comment needs its own line. */
 export function commentIn(value: string): string | undefined {
   return /(?:^|\s)((?:#|\/\/|[;!](?=\s|$)).*)$/s.exec(value)?.[1];

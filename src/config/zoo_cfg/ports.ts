@@ -2,6 +2,7 @@ import type { Problem } from "../config_error.ts";
 import { formatHost } from "../values/host_port.ts";
 import { hostKey, isWildcard, normalHost } from "../values/locality.ts";
 import type { ClientListener, ZooServer } from "./server_address.ts";
+import { isEnabled } from "./java_properties.ts";
 
 interface Listener {
   /** Normalized; `*` for all addresses. */
@@ -63,8 +64,8 @@ function listeners(server: ZooServer, zooCfg: Ports): Listener[] {
   return [...listenersForServers(server, zooCfg), ...forClients];
 }
 
-function listenersForServers({ endpoints }: ZooServer, { settings }: Ports): Listener[] {
-  if (settings.get("quorumListenOnAllIPs")?.toLowerCase() !== "true") {
+function listenersForServers({ endpoints }: ZooServer, zooCfg: Ports): Listener[] {
+  if (!isEnabled(zooCfg, "quorumListenOnAllIPs")) {
     return endpoints.flatMap(({ host, peerPort, electionPort }) =>
       [peerPort, electionPort].map((port) => ({ address: listenAddress(host), port }))
     );
