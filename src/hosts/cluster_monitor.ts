@@ -86,40 +86,27 @@ export async function monitorCluster(
         ),
       };
     },
-    switchOver: (timeoutMs, { isForced }) =>
-      switchOver(configuration, {
-        timeoutMs: Math.min(timeoutMs, MAX_SWITCHOVER_MS),
-        isForced,
-        output,
-        signal,
-      }),
+    async switchOver(wantedMs, { isForced }) {
+      const timeoutMs = Math.min(wantedMs, MAX_SWITCHOVER_MS);
+      try {
+        const result = await planAndSwitchOver(configuration, {
+          to: undefined,
+          timeoutMs,
+          isForced,
+          onPlan: ({ from, target }) =>
+            output.printError(`switching over from ${from.participant} to ${target.participant}`),
+          onWait: (message) => output.printError(message),
+          signal,
+        });
+        return { isDone: result.kind === "switched", message: switchoverText(result, timeoutMs) };
+      } catch (error) {
+        if (!(error instanceof StateError)) throw error;
+        return { isDone: false, message: error.message };
+      }
+    },
     async [Symbol.asyncDispose]() {
       closed.abort();
       await collector[Symbol.asyncDispose]();
     },
   };
-}
-
-async function switchOver(
-  configuration: Configuration,
-  { timeoutMs, isForced, output, signal }: Pick<Operation, "output" | "signal"> & {
-    timeoutMs: number;
-    isForced: boolean;
-  },
-): Promise<{ isDone: boolean; message: string }> {
-  try {
-    const result = await planAndSwitchOver(configuration, {
-      to: undefined,
-      timeoutMs,
-      isForced,
-      onPlan: ({ from, target }) =>
-        output.printError(`switching over from ${from.participant} to ${target.participant}`),
-      onWait: (message) => output.printError(message),
-      signal,
-    });
-    return { isDone: result.kind === "switched", message: switchoverText(result, timeoutMs) };
-  } catch (error) {
-    if (!(error instanceof StateError)) throw error;
-    return { isDone: false, message: error.message };
-  }
 }

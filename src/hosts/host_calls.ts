@@ -26,6 +26,8 @@ export interface HostCommand {
   readonly precondition?: string;
 }
 
+type CallOptions = { ssh: SshSettings; output: Output; signal: AbortSignal };
+
 interface Call {
   readonly host: Host;
   /** Output that waits until the hosts before this one are done. */
@@ -43,7 +45,7 @@ export class HostCalls {
   readonly #unreachable = new Set<string>();
   #exitCode = 0;
 
-  constructor({ ssh, output, signal }: { ssh: SshSettings; output: Output; signal: AbortSignal }) {
+  constructor({ ssh, output, signal }: CallOptions) {
     this.#ssh = ssh;
     this.#output = output;
     this.#signal = signal;
@@ -135,6 +137,16 @@ export class HostCalls {
     const unfinished = { exitCode: 1, reason: state === "running" ? "interrupted" : state };
     this.record(host, state === "done" ? failure : unfinished);
   }
+}
+
+/** Runs one command, and prints its output. */
+export async function callHost(
+  command: HostCommand,
+  options: CallOptions,
+): Promise<HostFailure | undefined> {
+  const calls = new HostCalls(options);
+  await calls.run([command]);
+  return calls.failureOf(command.host);
 }
 
 /** The script exits with the code of the first command that failed. */

@@ -1,6 +1,5 @@
 import { poll } from "../base/async/delay.ts";
-import type { MasterRole } from "../diagnosis/snapshot.ts";
-import { formatHostPort } from "../config/values/host_port.ts";
+import { type MasterRole, nameOf } from "../diagnosis/snapshot.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { ClusterDaemons } from "./cluster_control.ts";
 import type { ClusterMonitor, EnsembleState } from "./cluster_monitor.ts";
@@ -12,7 +11,7 @@ import {
   type MasterDaemon,
   type ServerDaemon,
 } from "./host.ts";
-import { HostCalls } from "./host_calls.ts";
+import { callHost, HostCalls } from "./host_calls.ts";
 import { checkInstallation, daemonCommand, type Operation } from "./installation.ts";
 import { isInMaintenance } from "./maintenance.ts";
 import type { HostFailure } from "./ssh.ts";
@@ -41,16 +40,11 @@ const POLL_INTERVAL_MS = 200;
 
 /** Restarts daemons with the scripts in bin. */
 export function scriptRestarter(operation: Operation): Restarter {
+  const call = (verb: "start" | "stop", daemon: ConfiguredDaemon) =>
+    callHost(daemonCommand(verb, daemon, operation.installation), operation);
   return {
     check: (host) => checkInstallation(host, operation),
-    async restart(daemon) {
-      const calls = new HostCalls(operation);
-      await calls.run([daemonCommand("stop", daemon, operation.installation)]);
-      if (calls.exitCode === 0) {
-        await calls.run([daemonCommand("start", daemon, operation.installation)]);
-      }
-      return calls.failureOf(daemon.host);
-    },
+    restart: async (daemon) => await call("stop", daemon) ?? await call("start", daemon),
   };
 }
 
@@ -365,7 +359,7 @@ export function daemonName(daemon: ConfiguredDaemon): string {
 }
 
 function addressOf({ host, port }: MasterDaemon): string {
-  return port === undefined ? host.name : formatHostPort({ host: host.name, port });
+  return nameOf({ host: host.name, port });
 }
 
 function isActive(role: MasterRole | undefined): boolean {

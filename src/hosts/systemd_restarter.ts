@@ -1,5 +1,5 @@
 import type { ConfiguredDaemon, Host } from "./host.ts";
-import { HostCalls } from "./host_calls.ts";
+import { callHost } from "./host_calls.ts";
 import type { Operation } from "./installation.ts";
 import type { Restarter, RestartPlan } from "./rolling_restart.ts";
 import { type HostFailure, quoted, runShell } from "./ssh.ts";
@@ -18,12 +18,8 @@ export class SystemdUnits {
       restart: async (daemon) => {
         const unit = this.#units.get(daemon);
         if (unit === undefined) return await scripts.restart(daemon);
-        const calls = new HostCalls(operation);
-        await calls.run([{
-          host: daemon.host,
-          command: restartCommand(unit, operation.timeoutMs),
-        }]);
-        return calls.failureOf(daemon.host);
+        const command = restartCommand(unit, operation.timeoutMs);
+        return await callHost({ host: daemon.host, command }, operation);
       },
     };
   }

@@ -68,15 +68,19 @@ export function readTimeouts(
 
 /** The same path for all links to a configuration directory, and for all deployed versions of it. */
 export function canonicalConfDir(confDir: string, homeDir: string): string {
-  let path = confDir;
-  try {
-    path = Deno.realPathSync(confDir);
-  } catch {
-    // The directory of a running daemon may have been deleted.
-  }
+  const path = realPath(confDir);
   const isDeployed = basename(path) === "conf" &&
     dirname(dirname(path)) === join(homeDir, "versions");
   return isDeployed ? join(homeDir, "conf") : path;
+}
+
+/** The path without links, or as it is: the directory of a running daemon may have been deleted. */
+export function realPath(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return path;
+  }
 }
 
 /** Makes the name of an instance safe for file names. */

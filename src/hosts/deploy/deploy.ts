@@ -7,10 +7,24 @@ import {
   configuredWorkers,
   distinctHosts,
   type Host,
+  localHost,
 } from "../host.ts";
-import type { Installation, Operation } from "../installation.ts";
+import {
+  EXIT_NOT_INSTALLED,
+  type Installation,
+  type Operation,
+  requireInstallation,
+} from "../installation.ts";
 import { Deployment } from "./deployment.ts";
 import { PARTS, readManifest } from "./manifest.ts";
+import { realPath } from "../daemons/settings.ts";
+import { HostCalls } from "../host_calls.ts";
+import { pipeToShell, quoted, runShell } from "../ssh.ts";
+import { listed } from "../../base/text/phrases.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import receiveScript from "./receive_configuration.sh" with { type: "text" };
+
+const CONF_FILES = "flink-conf.yaml config.yaml masters workers zoo.cfg";
 
 export interface DeployOptions {
   readonly mode?: "deploy" | "dry-run" | "rollback";
@@ -54,8 +68,7 @@ export async function whyNotDeployable(
   if (!await hasBinary(homeDir)) {
     return `There is no binary ${homeDir}/masterd. In a source tree, run make dist and deploy from the unpacked tarball.`;
   }
-  const real = (path: string) => Deno.realPath(path).catch(() => path);
-  if (await real(confDir) === await real(`${homeDir}/conf`)) return undefined;
+  if (realPath(confDir) === realPath(`${homeDir}/conf`)) return undefined;
   return `Only ${homeDir}/conf can be deployed, but the configuration directory is ${confDir}.`;
 }
 
@@ -87,4 +100,66 @@ export async function clusterHosts(
       (host.sshPort === undefined || host.sshPort === first.sshPort)
     )
   );
+}
+
+/**
+ * Deploys to the hosts that have no installation. A different configuration on the others is only reported: it may be
+ * the newer one. Hosts that fail here also fail in the start that follows, which sets the exit code.
+ */
+export async function installOnNewHosts(
+  hosts: readonly Host[],
+  operation: Operation,
+): Promise<void> {
+  const { installation, output } = operation;
+  const others = hosts.filter(({ isLocal }) => !isLocal);
+  if (others.length === 0) return;
+  const script = `${requireInstallation(installation)}; cd ${quoted(installation.confDir)} && ` +
+    `cat ${CONF_FILES} 2>/dev/null | sha256sum`;
+  const [ownChecksum = ""] = (await runShell(localHost(), script, operation)).output;
+  const different = new Set<Host>();
+  const calls = new HostCalls(operation);
+  await calls.forEach(others, async (host) => {
+    const { output: lines, failure } = await runShell(host, script, operation);
+    if (failure === undefined && !lines.some((line) => line.endsWith(ownChecksum))) {
+      different.add(host);
+    }
+    return failure;
+  });
+  const names = (hosts: readonly Host[]) => listed(hosts.map(({ name }) => name));
+  if (different.size > 0) {
+    const where = names(others.filter((host) => different.has(host)));
+    const remedy = installation.package ? "masterd deploy-cluster" : "bin/deploy-cluster.sh";
+    output.printError(
+      `[WARN] The configuration is different on ${where}: ${remedy} copies that of this host to all others.`,
+    );
+  }
+  const missing = others.filter((host) => calls.failureOf(host)?.exitCode === EXIT_NOT_INSTALLED);
+  if (missing.length === 0 || installation.package) return;
+  output.print(`Installing masterd on ${names(missing)}.`);
+  await deployTo(missing, operation, { isPartial: true });
+}
+
+/** Copies the configuration directory to hosts whose program comes from a package. Returns the exit code. */
+export async function deployConfiguration(
+  hosts: readonly Host[],
+  operation: Operation,
+): Promise<number> {
+  const { installation, signal } = operation;
+  const { confDir } = installation;
+  // The checksum of gzip detects an incomplete transfer.
+  const args = ["-czf", "-", "-C", confDir, "."];
+  const { success, stdout, stderr } = await new Deno.Command("tar", { args, signal }).output();
+  if (!success) {
+    throw new OperationError(`Cannot read ${confDir}: ${new TextDecoder().decode(stderr).trim()}`);
+  }
+  const script = `${requireInstallation(installation)}; conf=${quoted(confDir)}; ` +
+    `$(mkdir -p "$conf" 2>/dev/null && [[ -w $conf ]] || echo sudo -n) ` +
+    `bash -c ${quoted(withoutComments(receiveScript))} masterd "$conf"`;
+  const calls = new HostCalls(operation);
+  await calls.forEach(
+    hosts,
+    (host) => pipeToShell(host, script, { ...operation, input: new Blob([stdout]).stream() }),
+  );
+  calls.printSummary((_, failure) => failure?.reason ?? `copied ${confDir}`);
+  return calls.exitCode;
 }

@@ -6,6 +6,7 @@ import type { Host } from "../host.ts";
 import { type HostFailure, quoted, runShell, type ShellOptions } from "../ssh.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import factsScript from "./host_facts.sh" with { type: "text" };
+import type { Resolved } from "../../config/setting_resolver.ts";
 
 /** What the daemons of a host need. */
 export interface HostNeeds {
@@ -27,28 +28,7 @@ export interface HostNeeds {
 }
 
 /** What a host has. */
-export interface HostFacts {
-  /** The same for all names of a host. */
-  readonly identity: string;
-  readonly uid: number;
-  readonly user: string;
-  readonly architecture: string;
-  readonly glibc?: string;
-  /** How far its clock is at least ahead of the local one; negative if it is behind. */
-  readonly clockOffsetMs: number;
-  readonly freeBytes: number;
-  readonly addresses: readonly string[];
-  readonly resolved: ReadonlyMap<string, readonly string[]>;
-  readonly usedPorts: readonly number[];
-  readonly unwritable: readonly string[];
-  readonly missingPrograms: readonly string[];
-  readonly hasSystemd?: boolean;
-  readonly hasJava: boolean;
-  readonly apache: "installed" | "invalid home" | "absent";
-  readonly isInstalled: boolean;
-  /** The IDs of the ZooKeeper servers that have data in the installation. */
-  readonly serverIds: readonly number[];
-}
+export type HostFacts = Resolved<ReturnType<typeof parseFacts>>;
 
 /** Distinguishes facts from the output of a login profile. */
 const MARK = "masterd-fact";
@@ -70,7 +50,7 @@ export async function readHostFacts(
 export function parseFacts(
   lines: readonly string[],
   { calledMs, answeredMs }: { calledMs: number; answeredMs: number },
-): HostFacts {
+) {
   const all = (name: string) => {
     const prefix = `${MARK} ${name} `;
     return lines.filter((line) => line.startsWith(prefix)).map((line) => line.slice(prefix.length));
@@ -80,12 +60,13 @@ export function parseFacts(
   const timeMs = 1000 * Number(one("time"));
   const [blocks, blockSize] = words(one("free"));
   return {
+    /** The same for all names of a host. */
     identity: one("identity"),
     uid: Number(one("uid")),
     user: one("user") || one("uid"),
     architecture: one("architecture"),
     glibc: words(one("libc"))[1],
-    // The host read its clock at some time during the call.
+    /** How far its clock, read at some time during the call, is at least ahead; negative if it is behind. */
     clockOffsetMs: timeMs - Math.min(Math.max(timeMs, calledMs), answeredMs),
     freeBytes: Number(blocks) * Number(blockSize),
     addresses: words(one("addresses")),
@@ -96,8 +77,9 @@ export function parseFacts(
     hasSystemd: one("systemd") === "yes",
     hasJava: one("java") === "yes",
     apache: (["installed", "invalid home"] as const).find((state) => state === one("apache")) ??
-      "absent",
+      "absent" as const,
     isInstalled: one("installed") === "yes",
+    /** The IDs of the ZooKeeper servers that have data in the installation. */
     serverIds: all("server").map(Number).filter(Number.isInteger),
   };
 }

@@ -12,6 +12,7 @@ import {
   DAEMON_KINDS,
   type DaemonKind,
   type DaemonSettings,
+  realPath,
 } from "../daemons/settings.ts";
 import { stopInstances } from "../daemons/stop.ts";
 import { OperationError } from "../errors.ts";
@@ -179,12 +180,4 @@ async function selectUnits(
     selected[await isRunning(unit) ? "running" : "stopped"].push(unit);
   }
   return selected;
-}
-
-function realPath(path: string): string {
-  try {
-    return Deno.realPathSync(path);
-  } catch {
-    return path;
-  }
 }

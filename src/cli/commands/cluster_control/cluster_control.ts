@@ -3,8 +3,7 @@ import type { Configuration } from "../../../config/configuration.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { controlDaemons, stopDaemons } from "../../../hosts/cluster_control.ts";
 import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
-import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
-import { installOnNewHosts } from "../../../hosts/deploy/new_hosts.ts";
+import { clusterHosts, installOnNewHosts } from "../../../hosts/deploy/deploy.ts";
 import { createConfFromExample } from "../../../hosts/example_conf.ts";
 import {
   configuredMasters,

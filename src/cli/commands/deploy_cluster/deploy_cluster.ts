@@ -1,6 +1,5 @@
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
-import { deployConfiguration } from "../../../hosts/deploy/configuration.ts";
-import { clusterHosts, deployTo } from "../../../hosts/deploy/deploy.ts";
+import { clusterHosts, deployConfiguration, deployTo } from "../../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";

@@ -28,6 +28,7 @@ function healthy(name: string, address: string): InspectedHost {
     usedPorts: [22],
     unwritable: [],
     missingPrograms: [],
+    hasSystemd: true,
     hasJava: true,
     apache: "installed",
     isInstalled: false,
