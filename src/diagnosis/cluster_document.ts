@@ -7,7 +7,6 @@ import type {
   LeaseStatus,
   PastLeadership,
 } from "../api/cluster_document.ts";
-import { formatHostPort } from "../config/values/host_port.ts";
 import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
 import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../api/status.ts";
@@ -16,7 +15,7 @@ import { diagnose } from "./rules/diagnosis.ts";
 import { stateName } from "./ensemble/server_state.ts";
 import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
 import type { MasterStatus } from "./collect/master_status.ts";
-import type { ClusterSnapshot, MasterSnapshot } from "./snapshot.ts";
+import { type ClusterSnapshot, masterName, type MasterSnapshot } from "./snapshot.ts";
 import { shortText } from "../base/text/printable.ts";
 
 /** What the API adds to a snapshot. */
@@ -69,7 +68,7 @@ export function clusterDocument(
 /** A master that stops does not follow the cluster any more, so it cannot know of problems. */
 function verdictOf(snapshot: ClusterSnapshot, { role, node }: MasterStatus): ClusterVerdict {
   if (role === "stopping") {
-    const name = shortText(formatHostPort({ host: node.host, port: node.webuiPort }));
+    const name = shortText(masterName(node));
     const sentence = `${name} is stopping, and no longer observes the cluster`;
     return { severity: "warning", sentence, advice: "Open the page of another master" };
   }

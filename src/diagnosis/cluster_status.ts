@@ -1,6 +1,6 @@
 import { delay } from "../base/async/delay.ts";
 import { monotonicNow } from "../os/clock.ts";
-import type { ClusterCollector, CollectOptions } from "./collect/cluster_collector.ts";
+import type { ClusterCollector } from "./collect/cluster_collector.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";
 
@@ -26,10 +26,10 @@ export async function collectStatus(
   { signal }: { signal: AbortSignal },
 ): Promise<ClusterStatus> {
   const options = { limitMs: LIMIT_MS, signal };
-  const first = await collectOnce(cluster, options);
+  const first = statusOf(await cluster.collect(options));
   if (!first.mayBeTransient) return first;
   await delay(SECOND_TRY_MS, { signal });
-  return await collectOnce(cluster, options);
+  return statusOf(await cluster.collect(options));
 }
 
 /** Collects the status until there is no obstacle or `waitMs` has passed; returns the last status. */
@@ -47,7 +47,7 @@ export async function waitUntilHealthy(
   let looksAgain = true;
   while (true) {
     const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));
-    const status = await collectOnce(cluster, { limitMs, signal });
+    const status = statusOf(await cluster.collect({ limitMs, signal }));
     if (leftMs() <= 0) return status;
     if (status.obstacles.length > 0) onStatus(status);
     // A cluster that has just started would show a warning that is about to disappear.
@@ -55,13 +55,6 @@ export async function waitUntilHealthy(
     else return status;
     await delay(Math.min(INTERVAL_MS, leftMs()), { signal });
   }
-}
-
-async function collectOnce(
-  cluster: SnapshotSource,
-  options: CollectOptions,
-): Promise<ClusterStatus> {
-  return statusOf(await cluster.collect(options));
 }
 
 export function statusOf(snapshot: ClusterSnapshot): ClusterStatus {

@@ -229,7 +229,7 @@ export function publishedLeader(
   const leader = seenElection(snapshot)?.leader;
   if (leader === undefined) return undefined;
   const { address, details } = leader;
-  const place = details && formatHostPort({ host: details.host, port: details.webuiPort });
+  const place = details && masterName(details);
   if (snapshot.mode === "module") {
     return { name: place ?? address.replace(/^https?:\/\//, ""), isMasterd: true };
   }
@@ -284,6 +284,11 @@ export function isConnected({ connection: { kind } }: Pick<MasterStatus, "connec
 /** `host:port`, or the host alone where the port is not known. */
 export function nameOf({ host, port }: Pick<MasterSnapshot, "host" | "port">): string {
   return port === undefined ? host : formatHostPort({ host, port });
+}
+
+/** `host:port` of the web port of a master. */
+export function masterName({ host, webuiPort }: Pick<LeaderAddress, "host" | "webuiPort">): string {
+  return formatHostPort({ host, port: webuiPort });
 }
 
 /** The roles that decide in which order masters are stopped and restarted. */

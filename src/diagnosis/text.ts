@@ -23,8 +23,3 @@ export function describePause({ since, by, reason }: Pause): string {
 export function isSameName(one: string, other: string): boolean {
   return one.toLowerCase() === other.toLowerCase();
 }
-
-/** A string value as safe text; `otherwise` for any other value. */
-export function textOr<T>(otherwise: T, value: unknown): string | T {
-  return typeof value === "string" ? shortText(value) : otherwise;
-}

@@ -1,5 +1,5 @@
 import { applyRules, type Diagnosis } from "../diagnosis/rules/diagnosis.ts";
-import { type Rule, rule, type RuleSpec, some } from "../diagnosis/rules/finding.ts";
+import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import { ZOOKEEPER_RULES } from "../diagnosis/rules/zookeeper_rules.ts";
 import { isActive } from "./rest_api.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
@@ -13,7 +13,7 @@ const READ_LOGS = "If this lasts, read `masterd logs`";
 
 const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   ...ZOOKEEPER_RULES,
-  flinkRule({
+  rule({
     name: "flink-stopped",
     severity: "critical",
     when: ({ election, candidates, jobManagers }) =>
@@ -23,7 +23,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     advice: () => "Run `masterd start-cluster`",
     explains: ["no-leader", "jobmanagers-unreachable"],
   }),
-  flinkRule({
+  rule({
     name: "no-leader",
     severity: "critical",
     when: ({ jobManagers }) =>
@@ -31,7 +31,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     sentence: (_, { clusterId }) => `No JobManager leads the cluster ${clusterId}`,
     advice: () => `${READ_LOGS}, and repeat the -D and -z options with which Flink was started`,
   }),
-  flinkRule({
+  rule({
     name: "jobmanagers-unreachable",
     severity: "critical",
     when: ({ jobManagers }) => some(jobManagers.filter(({ role }) => role === "unreachable")),
@@ -43,7 +43,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
         : START) +
       ". If it runs, check rest.bind-address and the firewall",
   }),
-  flinkRule({
+  rule({
     name: "rest-unreadable",
     severity: "critical",
     when: ({ restFailure }) => restFailure,
@@ -52,7 +52,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     advice: () =>
       `${READ_LOGS}. With TLS, masterd needs PEM files instead of Flink's keystores: see docs/flink.md`,
   }),
-  flinkRule({
+  rule({
     name: "jobmanagers-outside-election",
     severity: "warning",
     when: ({ jobManagers, candidates }) => {
@@ -66,7 +66,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
       `The port of JobManager ${described(outside)} answers, but it is not in the election`,
     advice: () => `${READ_LOGS}, and check whether another program has the port`,
   }),
-  flinkRule({
+  rule({
     name: "taskmanagers-unregistered",
     severity: "warning",
     when: ({ taskManagers }) => some(taskManagers.filter(({ state }) => state === "unregistered")),
@@ -74,14 +74,14 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     advice: () => `masterd restarts a TaskManager that has exited. ${READ_LOGS}`,
     explains: ["taskmanagers-dead"],
   }),
-  flinkRule({
+  rule({
     name: "taskmanagers-dead",
     severity: "warning",
     when: ({ taskManagers }) => some(taskManagers.filter(({ state }) => state === "dead")),
     sentence: (dead) => `Flink has not yet noticed the exit of TaskManager ${described(dead)}`,
     advice: () => "Wait: Flink restarts its tasks after two failed heartbeats (heartbeat.interval)",
   }),
-  flinkRule({
+  rule({
     name: "taskmanagers-missing",
     severity: "warning",
     when: ({ jobs, taskManagers, workerHosts }) => {
@@ -94,7 +94,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
       }, but the cluster has ${count}`,
     advice: () => START,
   }),
-  flinkRule({
+  rule({
     name: "jobs-not-running",
     severity: "warning",
     when: ({ jobs = [] }) =>
@@ -110,7 +110,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     advice: (_, { leader }) =>
       `If this lasts, check the exceptions and free slots at ${leader?.address}`,
   }),
-  flinkRule({
+  rule({
     name: "slow-failover",
     severity: "warning",
     isTolerated: true,
@@ -127,7 +127,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     advice: () =>
       "If Flink encrypts its connection, let the relay do that: see docs/secure-zookeeper.md",
   }),
-  flinkRule({
+  rule({
     name: "well",
     severity: "ok",
     when: ({ jobManagers }) => jobManagers.find(({ role }) => role === "leader"),
@@ -142,10 +142,6 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
 /** Applies the rules about ZooKeeper and Flink. */
 export function diagnoseFlink(snapshot: FlinkSnapshot): Diagnosis {
   return applyRules(snapshot, FLINK_RULES);
-}
-
-function flinkRule<Case>(spec: RuleSpec<Case, FlinkSnapshot>): Rule<FlinkSnapshot> {
-  return rule(spec);
 }
 
 function described(daemons: readonly Daemon[]): string {

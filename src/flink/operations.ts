@@ -1,7 +1,7 @@
 import { failureText, isSameName } from "../diagnosis/text.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { distinctHosts } from "../hosts/host.ts";
-import { HostCalls } from "../hosts/host_calls.ts";
+import { callHost, HostCalls } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { completeUnits, type UnitOperation } from "../hosts/units/cluster_units.ts";
 import { monotonicNow } from "../os/clock.ts";
@@ -238,9 +238,8 @@ export class FlinkOperations {
   }
 
   async #require(verb: FlinkVerb, daemon: FlinkDaemon): Promise<void> {
-    const calls = new HostCalls(this.#options);
-    await this.#call(verb, [daemon], calls);
-    const failure = calls.failureOf(daemon.host);
+    const command = flinkCommand(verb, daemon, this.#options.installation);
+    const failure = await callHost(command, this.#options);
     if (failure) {
       throw incomplete(
         `Cannot ${verb} ${daemonName(daemon)}: ${failure.reason.replace(/\.$/, "")}`,

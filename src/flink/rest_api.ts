@@ -1,25 +1,20 @@
 import { call } from "../api/client/call.ts";
 import { withLimit } from "../base/async/abortable.ts";
-import { fields } from "../base/json_document.ts";
+import { fields, type JsonObject } from "../base/json_document.ts";
 import { KEYS } from "../config/keys.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
-import { textOr } from "../diagnosis/text.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import * as v from "valibot";
+import { Printable } from "../base/schema.ts";
 
-export interface FlinkJob {
-  id: string;
-  name: string;
-  state: string;
-  tasks: { running: number; finished: number; total: number };
-}
+const Text = v.fallback(Printable, "");
+const Count = v.fallback(v.number(), 0);
+const Tasks = v.object({ running: Count, finished: Count, total: Count });
+const Job = v.object({ id: Text, name: Text, state: Text, tasks: Tasks });
+const TaskManager = v.object({ id: Text, slots: Count, freeSlots: Count });
 
-export interface RegisteredTaskManager {
-  id: string;
-  slots: number;
-  freeSlots: number;
-}
-
-type Fields = Readonly<Record<string, unknown>>;
+export type FlinkJob = v.InferOutput<typeof Job>;
+export type RegisteredTaskManager = v.InferOutput<typeof TaskManager>;
 
 const TIMEOUT_MS = 5000;
 const MAX_BYTES = 32 * 1024 * 1024;
@@ -64,29 +59,17 @@ export class RestApi {
   /** The ZooKeeper addresses with which this JobManager was started. */
   async quorum(): Promise<string> {
     const settings = listOf(await this.#get("jobmanager/config"));
-    return textOr("", settings.find(({ key }) => key === KEYS.quorum.name)?.value);
+    return v.parse(Text, settings.find(({ key }) => key === KEYS.quorum.name)?.value);
   }
 
   async jobs(): Promise<FlinkJob[]> {
-    return listOf((await this.#get("jobs/overview")).jobs).map((job) => {
-      const { running, finished, total } = fields(job.tasks);
-      return {
-        id: textOr("", job.jid),
-        name: textOr("", job.name),
-        state: textOr("", job.state),
-        tasks: { running: countOf(running), finished: countOf(finished), total: countOf(total) },
-      };
-    });
+    return listOf((await this.#get("jobs/overview")).jobs)
+      .map((job) => v.parse(Job, { ...job, id: job.jid, tasks: { ...fields(job.tasks) } }));
   }
 
   async taskManagers(): Promise<RegisteredTaskManager[]> {
-    return listOf((await this.#get("taskmanagers")).taskmanagers).map((entry) => (
-      {
-        id: textOr("", entry.id),
-        slots: countOf(entry.slotsNumber),
-        freeSlots: countOf(entry.freeSlots),
-      }
-    ));
+    return listOf((await this.#get("taskmanagers")).taskmanagers)
+      .map((entry) => v.parse(TaskManager, { ...entry, slots: entry.slotsNumber }));
   }
 
   /** Whether the job has a checkpoint from which it can resume. */
@@ -98,7 +81,7 @@ export class RestApi {
     return Boolean(completed ?? restored);
   }
 
-  async #get(path: string, { isOptional = false } = {}): Promise<Fields> {
+  async #get(path: string, { isOptional = false } = {}): Promise<JsonObject> {
     const { values, configuration: { http } } = this.#flink;
     const enabled = values.get("security.ssl.rest.enabled") ?? values.get("security.ssl.enabled");
     const tls = enabled?.toLowerCase() === "true" ? http.restTls?.client ?? {} : undefined;
@@ -112,11 +95,7 @@ export class RestApi {
   }
 }
 
-function listOf(value: unknown): Fields[] {
+function listOf(value: unknown): JsonObject[] {
   if (!Array.isArray(value)) throw new Error(NOT_FLINK);
   return value.map(fields);
-}
-
-function countOf(value: unknown): number {
-  return typeof value === "number" ? value : 0;
 }

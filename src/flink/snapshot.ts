@@ -1,7 +1,7 @@
 import { joinPath, orGone, resolveHost, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import { poll } from "../base/async/delay.ts";
-import { createLogger } from "../base/log/logger.ts";
+import { SILENT_LOGGER } from "../base/log/logger.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../config/values/host_port.ts";
 import { isLoopback } from "../config/values/locality.ts";
 import { stateOf } from "../diagnosis/ensemble/server_state.ts";
@@ -73,9 +73,7 @@ export class FlinkCollector implements AsyncDisposable {
   constructor(flink: FlinkInstallation, { signal }: { signal: AbortSignal }) {
     this.flink = flink;
     this.#signal = signal;
-    this.#services = openZooKeeperServices(flink.configuration, {
-      logger: createLogger("flink", { write: () => {} }),
-    });
+    this.#services = openZooKeeperServices(flink.configuration, { logger: SILENT_LOGGER });
   }
 
   /** Rejects only with the signal's reason: all other errors are part of the snapshot. */
@@ -125,11 +123,8 @@ export class FlinkCollector implements AsyncDisposable {
     accepts: (snapshot: FlinkSnapshot) => boolean,
     { timeoutMs, intervalMs = 500 }: { timeoutMs: number; intervalMs?: number },
   ): Promise<FlinkSnapshot> {
-    return await poll(() => this.collect(), accepts, {
-      timeoutMs,
-      intervalMs,
-      signal: this.#signal,
-    });
+    const signal = this.#signal;
+    return await poll(() => this.collect(), accepts, { timeoutMs, intervalMs, signal });
   }
 
   restApi(address: HostPort): RestApi {
@@ -142,21 +137,15 @@ export class FlinkCollector implements AsyncDisposable {
 
   async #readElection(): Promise<FlinkElection> {
     const { namespace } = this.flink.configuration.zookeeper;
+    const read = async (signal: AbortSignal) =>
+      await readElection(await this.#services.zookeeper!.connected(signal), namespace, { signal });
     try {
-      return await withLimit(
-        async (signal) =>
-          await readElection(await this.#services.zookeeper!.connected(signal), namespace, {
-            signal,
-          }),
-        { act: "Reading the election", timeoutMs: TIMEOUT_MS, signal: this.#signal },
-      );
+      const limit = { act: "Reading the election", timeoutMs: TIMEOUT_MS, signal: this.#signal };
+      return await withLimit(read, limit);
     } catch (error) {
       const { value } = this.#services.connection;
-      return {
-        queue: [],
-        reports: [],
-        failure: "lastError" in value && value.lastError || failureText(error),
-      };
+      const failure = "lastError" in value && value.lastError || failureText(error);
+      return { queue: [], reports: [], failure };
     }
   }
 

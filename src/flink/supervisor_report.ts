@@ -3,32 +3,33 @@ import { withLimit } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
-import { parseObject } from "../base/json_document.ts";
+import { encodeJson, parseObject } from "../base/json_document.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
-import { textOr } from "../diagnosis/text.ts";
 import { register } from "../election/registration.ts";
 import type { SessionSource } from "../election/services/services.ts";
 import { nodeAcl } from "../election/services/zookeeper_access.ts";
-import type { FlinkKind } from "./distribution.ts";
+import * as v from "valibot";
+import { orAbsent, orNull, Printable, tryParse } from "../base/schema.ts";
 
 /** What the supervisor of a Flink daemon publishes in an ephemeral node. Flink's own nodes do not name standbys. */
-export interface SupervisorReport {
-  kind: FlinkKind;
+export type SupervisorReport = v.InferOutput<typeof SupervisorReport>;
+const SupervisorReport = v.object({
+  kind: v.picklist(["jobmanager", "taskmanager"]),
   /** `host:port` of a JobManager, `host-N` of a TaskManager. */
-  name: string;
+  name: v.fallback(Printable, ""),
   /** Null between two runs. */
-  pid: number | null;
-  restarts: number;
+  pid: orNull(v.number()),
+  restarts: v.fallback(v.number(), 0),
   /** When and how the last run ended. */
-  lastExit: string | null;
+  lastExit: orNull(Printable),
   /** The sessions that a JobManager has opened through the relay. */
-  sessions: readonly string[];
+  sessions: v.array(v.fallback(Printable, "")),
   /** The ID with which the current run of a TaskManager registers. */
-  resourceId: string | null;
+  resourceId: orNull(Printable),
   /** Whether its unit was enabled when it started; absent under an unknown service manager. */
-  startsAtBoot?: boolean;
-}
+  startsAtBoot: orAbsent(v.boolean()),
+});
 
 const WRITE_TIMEOUT_MS = 10_000;
 const CHECK_INTERVAL_MS = 1000;
@@ -54,7 +55,7 @@ export async function publishReport(
     const { path } = node;
     const { value } = report;
     const write = async (signal: AbortSignal) => {
-      const data = new TextEncoder().encode(JSON.stringify(value));
+      const data = encodeJson(value);
       await register(zk, { path, data, acl: nodeAcl(zookeeper) }, signal);
       await zk.setData(path, data, { signal });
     };
@@ -88,27 +89,10 @@ export async function readReports(
   );
   const reports = nodes.filter((node) => node !== undefined)
     .sort((one, other) => Number(one.stat.czxid - other.stat.czxid))
-    .flatMap(({ data }) => decode(data) ?? []);
+    .flatMap(({ data }) => tryParse(SupervisorReport, parseObject(data)) ?? []);
   return [...new Map(reports.map((report) => [report.name, report])).values()];
 }
 
 function parentOf(namespace: string): string {
   return joinPath(namespace, "masterd-supervisors");
-}
-
-function decode(data: Uint8Array): SupervisorReport | undefined {
-  const { kind, name, pid, restarts, lastExit, sessions, resourceId, startsAtBoot } = parseObject(
-    data,
-  );
-  if (kind !== "jobmanager" && kind !== "taskmanager" || !Array.isArray(sessions)) return undefined;
-  return {
-    kind,
-    name: textOr("", name),
-    pid: typeof pid === "number" ? pid : null,
-    restarts: typeof restarts === "number" ? restarts : 0,
-    lastExit: textOr(null, lastExit),
-    sessions: sessions.map((session) => textOr("", session)),
-    resourceId: textOr(null, resourceId),
-    ...typeof startsAtBoot === "boolean" && { startsAtBoot },
-  };
 }

@@ -40,6 +40,9 @@ export function createLogger(name: string, options: LoggerOptions = {}): Logger 
   };
 }
 
+/** For code whose caller reports the errors itself. */
+export const SILENT_LOGGER: Logger = createLogger("silent", { level: "off" });
+
 /** Formats a line like Flink's log files, so that the same tools can parse it: date, level, name, event. */
 export function formatLine(
   time: Date,

@@ -2,53 +2,34 @@ import { formatProblem } from "../../config/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { findDisks } from "../../os/disk_space.ts";
-import { runPreflight } from "../preflight/preflight.ts";
+import { type PreflightOptions, runPreflight } from "../preflight/preflight.ts";
 import { checkProtection } from "../preflight/security_warnings.ts";
 import type { HostCheck, MasterSnapshot } from "../snapshot.ts";
 
 const LOW_SPACE_MIB = 64;
 
-export interface HostOptions {
-  masters: readonly MasterSnapshot[];
-  /** Directories that the configuration was read from. */
-  directories: { confDir: string; homeDir: string };
-  zookeeperHome: string | undefined;
-  signal: AbortSignal;
-}
-
 /** Checks what the masters of this host need, and its configuration. */
 export async function checkHost(
   loaded: LoadedConfiguration,
-  options: HostOptions,
+  masters: readonly MasterSnapshot[],
+  options: PreflightOptions,
 ): Promise<HostCheck> {
-  const { masters, signal } = options;
   const { configuration } = loaded;
   const missing = masters.filter(({ isLocal, isListed, answer }) =>
     isLocal && isListed && answer.kind !== "master"
   );
   const { env: { pidDir, logDir }, highAvailability: { storageDir } } = configuration;
   const paths = [pidDir, logDir, ...(storageDir?.scheme === "file" ? [storageDir.path] : [])];
-  const disks = await findDisks(paths, { signal });
+  const disks = await findDisks(paths, options);
+  const { problems, warnings } = await runPreflight(loaded, options);
   return {
     name: Deno.hostname(),
     takenPorts: takenPorts(configuration, missing),
     fullRanges: fullRanges(configuration, missing.length),
     fullDisks: disks.filter(({ freeMiB }) => freeMiB < LOW_SPACE_MIB),
-    warnings: await configurationFindings(loaded, options),
+    warnings: [...problems, ...loaded.warnings, ...warnings].map(formatProblem),
     unprotected: checkProtection(loaded).map(formatProblem),
   };
-}
-
-async function configurationFindings(
-  loaded: LoadedConfiguration,
-  { directories, zookeeperHome, signal }: HostOptions,
-): Promise<string[]> {
-  const { problems, warnings } = await runPreflight(loaded, {
-    ...directories,
-    zookeeperHome,
-    signal,
-  });
-  return [...problems, ...loaded.warnings, ...warnings].map(formatProblem);
 }
 
 type Ports = Pick<Configuration, "highAvailability" | "jobmanager" | "rest">;

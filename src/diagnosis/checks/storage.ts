@@ -3,12 +3,7 @@ import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { StartError } from "../../base/start_error.ts";
 import { isStateError } from "../../state/errors.ts";
-import {
-  blobDirectory,
-  readIdentity,
-  type StateIdentity,
-  verifyStorage,
-} from "../../state/identity.ts";
+import { blobDirectory, readIdentity, verifyStorage } from "../../state/identity.ts";
 import { stateLayout } from "../../state/layout.ts";
 import { isStorageError } from "../../state/storage/errors.ts";
 import type { Storage } from "../../state/storage/storage.ts";
@@ -37,9 +32,16 @@ export async function checkStorage(
   try {
     await using storage = await openStorage(() => zk!);
     if (storage === undefined) return undefined;
-    const isDirectory = storageDir?.scheme === "file";
-    const check = (signal: AbortSignal) =>
-      checkAccess(storage, { namespace, zk, isDirectory, signal });
+    const check = async (signal: AbortSignal) => {
+      const identity = zk && await readIdentity(zk, stateLayout(namespace), { signal });
+      // Listing any directory shows that the storage answers, even if the directory does not exist.
+      if (identity === undefined) return await Array.fromAsync(storage.list("doctor", { signal }));
+      await verifyStorage(storage, identity, { signal });
+      if (storageDir?.scheme !== "file") return;
+      const name = `${blobDirectory(identity)}/doctor-${crypto.randomUUID()}`;
+      await storage.write(name, ReadableStream.from([new Uint8Array(1)]), { signal });
+      await storage.delete(name, { signal });
+    };
     await withLimit(check, { act: "Checking the storage", timeoutMs: LIMIT_MS, signal });
     return { url: storage.url };
   } catch (error) {
@@ -47,39 +49,6 @@ export async function checkStorage(
     const problem = { kind: kindOf(error), text: failureText(error) };
     return { url: storageDir?.url ?? "", problem };
   }
-}
-
-async function checkAccess(
-  storage: Storage,
-  { namespace, zk, isDirectory, signal }: {
-    namespace: string;
-    zk: ZooKeeper | undefined;
-    isDirectory: boolean;
-    signal: AbortSignal;
-  },
-): Promise<void> {
-  const identity = zk && await readIdentity(zk, stateLayout(namespace), { signal });
-  if (identity === undefined) {
-    // Listing any directory shows that the storage answers, even if the directory does not exist.
-    await Array.fromAsync(storage.list("doctor", { signal }));
-    return;
-  }
-  await verifyStorage(storage, identity, { signal });
-  if (isDirectory) await checkWriting(storage, identity, signal);
-}
-
-async function checkWriting(
-  storage: Storage,
-  identity: StateIdentity,
-  signal: AbortSignal,
-): Promise<void> {
-  const name = `${blobDirectory(identity)}/doctor-${crypto.randomUUID()}`;
-  await storage.write(name, oneByte(), { signal });
-  await storage.delete(name, { signal });
-}
-
-async function* oneByte(): AsyncGenerator<Uint8Array, void, void> {
-  yield new Uint8Array(1);
 }
 
 function kindOf(error: unknown): "unreachable" | "wrong" | "failing" {

@@ -49,13 +49,13 @@ export async function checkZooKeeper(
       withLimit(check, { act: "Checking permissions", timeoutMs: READ_LIMIT_MS, signal }),
       storageWith(zk),
     ]);
-    return { ...nodes, isRefused: false, ...(storage === undefined ? {} : { storage }) };
+    return { ...nodes, isRefused: false, storage };
   } catch (error) {
     signal.throwIfAborted();
     const storage = await storageWith(undefined);
     const isRefused = isZkError(error, "AuthFailed");
     const mismatch = isRefused && error.cause instanceof RefusedError && { mismatch: error.cause };
-    return { refusals: [], isRefused, ...mismatch, ...(storage === undefined ? {} : { storage }) };
+    return { refusals: [], isRefused, ...mismatch, storage };
   }
 }
 
@@ -72,10 +72,7 @@ async function checkNodes(
   ]);
   const hasLeader = await zk.exists(layout.connectionInfo, { signal }) !== undefined;
   const clock = clockOf(stamps, { sessionTimeoutMs, hasHeartbeats: hasLeader });
-  return {
-    refusals: refusals.filter((refusal) => refusal !== undefined),
-    ...(clock === undefined ? {} : { clock }),
-  };
+  return { refusals: refusals.filter((refusal) => refusal !== undefined), clock };
 }
 
 /**

@@ -10,6 +10,8 @@ import { actingLeader, answering, type ClusterSnapshot, type MasterSnapshot } fr
 
 export type { CollectOptions };
 
+type Sources = { expected: ConfiguredCluster; election: ElectionSource; web: WebClient };
+
 /** Collects snapshots of a cluster from outside: from ZooKeeper, and from the masters over HTTP. */
 export class ClusterCollector implements AsyncDisposable {
   readonly #expected: ConfiguredCluster;
@@ -27,14 +29,7 @@ export class ClusterCollector implements AsyncDisposable {
     return new ClusterCollector(configuration, { expected, election, web });
   }
 
-  private constructor(
-    configuration: Configuration,
-    { expected, election, web }: {
-      expected: ConfiguredCluster;
-      election: ElectionSource;
-      web: WebClient;
-    },
-  ) {
+  private constructor(configuration: Configuration, { expected, election, web }: Sources) {
     this.#survey = new NodeSurvey(configuration, web);
     this.#web = web;
     this.#expected = expected;

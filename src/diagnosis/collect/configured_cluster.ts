@@ -57,8 +57,7 @@ export async function reloadConfiguredCluster(
 
 function singleMaster({ rest, jobmanager }: Configuration): ConfiguredMaster {
   const { address: host = jobmanager.rpcAddress, port: linePort } = rest;
-  const range = rest.bindPort ?? rest.portRange;
-  const ports = range === undefined ? [linePort] : firstPorts(range);
+  const ports = firstPorts(rest.bindPort ?? rest.portRange, linePort);
   return { host, linePort, ports: ports.filter((port) => port !== 0) };
 }
 
@@ -67,20 +66,14 @@ async function electedMasters({ confDir, rest }: Configuration): Promise<Configu
   return entries.map(({ host, webuiPort, priority }) => {
     const linePort = webuiPort ?? rest.port;
     const range = rest.bindPort ?? (webuiPort === undefined ? rest.portRange : undefined);
-    const bound = range === undefined ? [linePort] : firstPorts(range);
+    const bound = firstPorts(range, linePort);
     // With several ports, only the registration contains the one in use.
-    const ports = bound.length === 1 ? bound : [];
-    return {
-      host,
-      linePort,
-      ports: ports.filter((port) => port !== 0),
-      ...(priority ? { priority } : {}),
-    };
+    const ports = bound.length === 1 && bound[0] !== 0 ? bound : [];
+    return { host, linePort, ports, ...(priority ? { priority } : {}) };
   });
 }
 
-function firstPorts(range: PortRange): number[] {
-  const ports: number[] = [];
-  for (const port of range.ports()) if (ports.push(port) === MAX_TRIED) break;
-  return ports;
+/** The ports on which a master may listen, if it has a range or only the port of its line. */
+function firstPorts(range: PortRange | undefined, linePort: number): number[] {
+  return range ? Iterator.from(range.ports()).take(MAX_TRIED).toArray() : [linePort];
 }

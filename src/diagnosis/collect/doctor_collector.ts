@@ -3,21 +3,17 @@ import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { localHostTest } from "../../config/local_host.ts";
 import { collectStatus } from "../cluster_status.ts";
 import { ClusterCollector } from "./cluster_collector.ts";
-import { checkHost, type HostOptions } from "../checks/host.ts";
+import { checkHost } from "../checks/host.ts";
 import type { ClusterSnapshot, Election, Refusal } from "../snapshot.ts";
 import { failureText } from "../text.ts";
 import type { OpenStorage } from "../checks/storage.ts";
 import { checkZooKeeper, type ZooKeeperCheck } from "../checks/zookeeper.ts";
-
-export interface FullOptions extends Omit<HostOptions, "masters"> {
-  openStorage: OpenStorage;
-  signal: AbortSignal;
-}
+import type { PreflightOptions } from "../preflight/preflight.ts";
 
 /** Collects everything for `masterd doctor`: also permissions, ZooKeeper's clock, the storage and this host. */
 export async function collectEverything(
   loaded: LoadedConfiguration,
-  options: FullOptions,
+  options: PreflightOptions & { openStorage: OpenStorage; signal: AbortSignal },
 ): Promise<ClusterSnapshot> {
   const { signal } = options;
   const { configuration } = loaded;
@@ -32,8 +28,8 @@ export async function collectEverything(
     election: withCheck(snapshot.election, check),
     masters,
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
-    ...(check.storage === undefined ? {} : { storage: check.storage }),
-    host: await checkHost(loaded, { ...options, masters }),
+    storage: check.storage,
+    host: await checkHost(loaded, masters, options),
   };
 }
 

@@ -5,9 +5,9 @@ import { openHighAvailabilityServices } from "../../election/services/open.ts";
 import type { HighAvailabilityServices } from "../../election/services/services.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { readPause } from "../../election/pause.ts";
+import { type Pause, readPause } from "../../election/pause.ts";
 import { readLeader } from "../../election/leader_retrieval.ts";
-import { createLogger } from "../../base/log/logger.ts";
+import { SILENT_LOGGER } from "../../base/log/logger.ts";
 import { ElectionReader } from "./election_reader.ts";
 import type { Election, ElectionFacts } from "../snapshot.ts";
 import { failureText } from "../text.ts";
@@ -34,7 +34,7 @@ export class ElectionSource implements AsyncDisposable {
     const services = await openHighAvailabilityServices(
       { ...configuration, zookeeper: { ...zookeeper, connectionTimeoutMs } },
       // Errors are part of the snapshot.
-      { logger: createLogger("status", { write: () => {} }), signal },
+      { logger: SILENT_LOGGER, signal },
     );
     return new ElectionSource(services, layout);
   }
@@ -104,18 +104,11 @@ class Reading implements Disposable {
         signal,
       }),
     ]);
-    const { since, by, reason } = pause ?? {};
     return {
       ...candidates,
       ...published,
       refusals: [...candidates.refusals, ...published.refusals ?? []],
-      ...(pause === undefined ? {} : {
-        pause: {
-          since: shortText(since!),
-          by: shortText(by!),
-          reason: reason ? shortText(reason) : null,
-        },
-      }),
+      ...(pause && { pause: printablePause(pause) }),
     };
   }
 
@@ -145,8 +138,8 @@ class Reading implements Disposable {
       const isDisturbed = change.hasChanged || this.zk.state.kind !== "connected";
       if (leader?.details !== undefined || !isDisturbed) {
         return {
-          ...(leader === undefined ? {} : { leader: printableLeader(leader) }),
-          ...(damage === undefined ? {} : { damage }),
+          ...(leader && { leader: printableLeader(leader) }),
+          ...(damage !== undefined && { damage }),
         };
       }
       await this.zk.connected({ signal });
@@ -162,6 +155,10 @@ export function printableLeader(leader: LeaderInformation): LeaderInformation {
     leaderSessionId: shortText(leaderSessionId),
     ...(details === undefined ? {} : { details: { ...details, host: shortText(details.host) } }),
   };
+}
+
+export function printablePause({ since, by, reason }: Pause): Pause {
+  return { since: shortText(since), by: shortText(by), reason: reason && shortText(reason) };
 }
 
 async function firstLeader(

@@ -1,12 +1,7 @@
-import {
-  formatHost,
-  formatHostPort,
-  type HostPort,
-  parseHostPort,
-} from "../../config/values/host_port.ts";
+import { formatHost, type HostPort, parseHostPort } from "../../config/values/host_port.ts";
 import type { LeaderAddress } from "../../election/leadership.ts";
 import type { ConfiguredMaster } from "./configured_cluster.ts";
-import { answering, type AnsweringMaster, type MasterSnapshot, nameOf } from "../snapshot.ts";
+import { answering, isAt, masterName, type MasterSnapshot, nameOf } from "../snapshot.ts";
 import { isSameName } from "../text.ts";
 import type { MasterStatus } from "./master_status.ts";
 
@@ -56,16 +51,14 @@ function otherPlaces(
 ): MasterPlace[] {
   const others = registered.map((place) => otherPlace(place, true));
   if (leader === undefined) return others;
-  const isKnown = [...places, ...others].some((place) => isAt(place, leader));
+  const isKnown = [...places, ...others].some(({ host, ports }) =>
+    isSameName(host, leader.host) && ports.includes(leader.port)
+  );
   return isKnown ? others : [...others, otherPlace(leader, false)];
 }
 
 function otherPlace({ host, port }: HostPort, isRegistered: boolean): MasterPlace {
   return { expected: undefined, host, ports: [port], isRegistered };
-}
-
-function isAt({ host, ports }: MasterPlace, place: HostPort): boolean {
-  return isSameName(host, place.host) && ports.includes(place.port);
 }
 
 /** Parses the names that masters wrote into ZooKeeper; skips invalid ones. */
@@ -84,8 +77,7 @@ export function parsePlaces(candidates: readonly string[]): HostPort[] {
 export function leaderPlace(
   details: Pick<LeaderAddress, "host" | "webuiPort"> | undefined,
 ): HostPort | undefined {
-  if (details === undefined) return undefined;
-  return parsePlaces([formatHostPort({ host: details.host, port: details.webuiPort })])[0];
+  return details && parsePlaces([masterName(details)])[0];
 }
 
 function keyOf({ host, port }: HostPort): string {
@@ -119,7 +111,7 @@ function withoutDuplicates(masters: readonly MasterSnapshot[]): MasterSnapshot[]
   const owners = new Map<string, MasterSnapshot>();
   for (const master of answering({ masters })) {
     const key = processOf(master.status);
-    if (!owners.has(key) || isOwnName(master)) owners.set(key, master);
+    if (!owners.has(key) || isAt(master, master.status.node)) owners.set(key, master);
   }
   return masters.map((master) => {
     if (master.answer.kind !== "master") return master;
@@ -133,8 +125,4 @@ function withoutDuplicates(masters: readonly MasterSnapshot[]): MasterSnapshot[]
 function processOf({ node }: MasterStatus): string {
   const { host, webuiPort, pid, startedAt } = node;
   return [host, webuiPort, pid, startedAt].join(" ");
-}
-
-function isOwnName({ host, port, status }: AnsweringMaster): boolean {
-  return isSameName(host, status.node.host) && port === status.node.webuiPort;
 }

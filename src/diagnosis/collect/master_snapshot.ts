@@ -1,16 +1,17 @@
-import { formatHostPort, isIPv6 } from "../../config/values/host_port.ts";
+import { isIPv6 } from "../../config/values/host_port.ts";
 import { type LeaderInformation, serviceOf } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
 import type { Candidates } from "./election_reader.ts";
-import { printableLeader } from "./election_source.ts";
+import { printableLeader, printablePause } from "./election_source.ts";
 import type { MasterStatus } from "./master_status.ts";
-import type {
-  Candidate,
-  ClusterSnapshot,
-  Election,
-  MasterAnswer,
-  MasterSnapshot,
-  Registration,
+import {
+  type Candidate,
+  type ClusterSnapshot,
+  type Election,
+  type MasterAnswer,
+  masterName,
+  type MasterSnapshot,
+  type Registration,
 } from "../snapshot.ts";
 import { isSameName } from "../text.ts";
 import { shortText } from "../../base/text/printable.ts";
@@ -75,12 +76,10 @@ function mastersOf(view: MasterView, leader: LeaderInformation | undefined): Mas
   const { registrations = [], queue = [] } = candidates ?? {};
   const { details } = leader ?? {};
   const names = new Set([
-    formatHostPort({ host: node.host, port: node.webuiPort }),
+    masterName(node),
     ...registrations.map(({ participant }) => participant),
     ...queue.map(({ participant }) => participant),
-    ...(details === undefined
-      ? []
-      : [formatHostPort({ host: details.host, port: details.webuiPort })]),
+    ...(details === undefined ? [] : [masterName(details)]),
   ]);
   const missing = (survey?.masters ?? []).filter(({ name, isListed }) =>
     isListed && !names.values().some((known) => isSameName(known, name))
@@ -113,13 +112,8 @@ function toMaster(
     isRegistered: registration !== undefined,
     ...(registration === undefined ? {} : { registration }),
   };
-  const isSelf = name === formatHostPort({ host: node.host, port: node.webuiPort });
-  const answer = isSelf ? { kind: "master", status: view.own } as const : answerOf(
-    master,
-    view,
-    leader,
-  );
-  return { ...master, answer };
+  const own = { kind: "master", status: view.own } as const;
+  return { ...master, answer: name === masterName(node) ? own : answerOf(master, view, leader) };
 }
 
 function answerOf(
@@ -151,7 +145,7 @@ export function isLeader(
   if (leader === undefined) return false;
   const { details } = leader;
   if (details === undefined) return queuePlace(master, queue) === 0;
-  return formatHostPort({ host: details.host, port: details.webuiPort }) === master.name;
+  return masterName(details) === master.name;
 }
 
 /** The position of a master in the queue, 0 for the leader; undefined if it is not a candidate. */
@@ -173,9 +167,4 @@ export function parsePlace(participant: string): { host: string; port: number | 
   return host === undefined || Number(port) > 65535
     ? { host: text, port: undefined }
     : { host, port: Number(port) };
-}
-
-function printablePause({ since, by, reason }: Pause): Pause {
-  const text = reason === null ? null : shortText(reason);
-  return { since: shortText(since), by: shortText(by), reason: text };
 }

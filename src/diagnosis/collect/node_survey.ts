@@ -96,19 +96,13 @@ export class NodeSurvey {
   /** Asks all possible ports; prefers the answer of a master to that of another program. */
   async #ask(
     { expected, host, ports, isRegistered }: MasterPlace,
-    { signal, limitMs }: CollectOptions,
+    options: CollectOptions,
   ): Promise<MasterSnapshot> {
     const { clusterId } = this.#settings.highAvailability;
-    const answers = await Promise.all(ports.map(async (port) => ({
-      port,
-      answer: await askMaster({ host, port }, {
-        signal,
-        limitMs,
-        clusterId,
-        web: this.#web,
-        resolve: resolveHost,
-      }),
-    })));
+    const asking = { ...options, clusterId, web: this.#web, resolve: resolveHost };
+    const answers = await Promise.all(
+      ports.map(async (port) => ({ port, answer: await askMaster({ host, port }, asking) })),
+    );
     const { port, answer }: { port?: number; answer: MasterAnswer } =
       answers.find(({ answer }) => answer.kind === "master") ??
         answers.find(({ answer }) => answer.kind === "foreign") ?? answers[0] ??

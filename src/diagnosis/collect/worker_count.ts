@@ -23,11 +23,8 @@ export interface WorkerCount {
   registered: number;
 }
 
-interface Row {
-  host: string;
+interface Row extends Omit<HostWorkers, "assumed"> {
   identity: HostIdentity;
-  expected: number;
-  registered: number;
   assumed: Set<string>;
 }
 
@@ -63,11 +60,6 @@ export function countWorkers(
     { host, expected, registered, assumed: [...assumed] }
   ));
   return { hosts, others, registered: registeredHosts.length };
-}
-
-/** Whether each host has all its workers. */
-export function isComplete({ hosts }: WorkerCount): boolean {
-  return !hosts.some(lacksWorkers);
 }
 
 function rowsOf(

@@ -1,5 +1,5 @@
 import { resolveHost } from "zookeeper";
-import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { withLimit } from "../../base/async/abortable.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
 import { isLoopback, isWildcard } from "../../config/values/locality.ts";
 import { clientListener, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
@@ -69,11 +69,8 @@ async function isHere(
 ): Promise<boolean> {
   if (isLocal(host)) return true;
   try {
-    const addresses = await withLimit(
-      (signal) => abortable(resolveHost(host), signal),
-      { act: "Resolving", timeoutMs, signal },
-    );
-    return addresses.some(isLocal);
+    const limit = { act: "Resolving", timeoutMs, signal };
+    return (await withLimit(() => resolveHost(host), limit)).some(isLocal);
   } catch {
     signal.throwIfAborted();
     return false;

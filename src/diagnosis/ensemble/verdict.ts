@@ -1,7 +1,7 @@
 import { formatHost } from "../../config/values/host_port.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import type { SurveyedServer } from "./survey.ts";
-import { isAtLimit, modeOf, type ServerMode } from "./server_state.ts";
+import { isAtLimit, modeOf } from "./server_state.ts";
 
 /** The state of the whole ensemble. */
 export interface QuorumVerdict {
@@ -27,12 +27,17 @@ export function evaluateQuorum(
   const canChange = servers.some(({ state }) => state.kind !== "not-asked");
   const isGrowing = servers.some(({ state }) => state.kind === "not-serving");
   const outlook = { canChange, isGrowing };
-  const warnings = findWarnings(servers, voters.length, zooCfg.file);
+  const warnings = servers.flatMap((server) => {
+    const fact = contradiction(server, voters.length);
+    return fact ? `${named(server)} ${fact}: it was started with another ${zooCfg.file}` : [];
+  });
   const leaders = servers.filter((server) => modeOf(server) === "leader");
   if (leaders.length > 1) {
-    const sentence = `Servers ${
-      listed(leaders)
-    } report that they are the leader: there may be no quorum.`;
+    const fact = `${listed(leaders)} report that they are the leader`;
+    const advice =
+      "if this does not change, they belong to different ensembles, or the old leader is disconnected";
+    warnings.push(`servers ${fact}; ${advice}`);
+    const sentence = `Servers ${fact}: there may be no quorum.`;
     return { ...outlook, hasQuorum: false, sentence, warnings };
   }
   const alone = voters.length === 1 && modeOf(voters[0]!) === "standalone" ? voters[0] : undefined;
@@ -42,7 +47,7 @@ export function evaluateQuorum(
   const [leader] = leaders;
   // With groups and weights, the number of servers does not decide; a leader without a majority steps down.
   const isWeighted = [...zooCfg.settings.keys()].some((key) => /^(?:group|weight)/.test(key));
-  const hasQuorum = isWeighted ? leader !== undefined : isMajority(voters, leader);
+  const hasQuorum = leader !== undefined && (isWeighted || isMajority(voters));
   const sentence = leader === undefined || !hasQuorum
     ? whatIsMissing(voters, leader)
     : whoLeads(servers, leader);
@@ -50,11 +55,7 @@ export function evaluateQuorum(
 }
 
 // Servers that cannot be asked may follow the leader.
-function isMajority(
-  voters: readonly SurveyedServer[],
-  leader: SurveyedServer | undefined,
-): boolean {
-  if (leader === undefined) return false;
+function isMajority(voters: readonly SurveyedServer[]): boolean {
   const possible = voters.filter((voter) => serves(voter) || isUnknown(voter));
   return possible.length > voters.length / 2;
 }
@@ -107,30 +108,9 @@ function whatIsMissing(
   return `${answers} of ${all} ${answers === 1 ? "answers" : "answer"}: no quorum.`;
 }
 
-function findWarnings(
-  servers: readonly SurveyedServer[],
-  voterCount: number,
-  file: string,
-): string[] {
-  const found = servers.flatMap((server): string[] => {
-    const mode = modeOf(server);
-    const fact = mode && contradiction(mode, server.isObserver, voterCount);
-    return fact === undefined
-      ? []
-      : [`${named(server)} ${fact}: it was started with another ${file}`];
-  });
-  const leaders = servers.filter((server) => modeOf(server) === "leader");
-  if (leaders.length < 2) return found;
-  const advice =
-    "if this does not change, they belong to different ensembles, or the old leader is disconnected";
-  return [...found, `servers ${listed(leaders)} report that they are the leader; ${advice}`];
-}
-
-function contradiction(
-  mode: ServerMode,
-  isObserver: boolean,
-  voterCount: number,
-): string | undefined {
+function contradiction(server: SurveyedServer, voterCount: number): string | undefined {
+  const { isObserver } = server;
+  const mode = modeOf(server);
   if (mode === "standalone" && voterCount > 1) return "runs as a standalone server";
   if (mode === "follower" && voterCount === 1) return "follows another server";
   if (mode === "observer" && !isObserver) return "is an observer, but should have a vote";

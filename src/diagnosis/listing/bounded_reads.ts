@@ -1,7 +1,7 @@
 import {
-  isZkError,
   joinPath,
   type NodeData,
+  orGone,
   retryOnConnectionLoss,
   type Stat,
   type ZooKeeper,
@@ -55,10 +55,6 @@ export class BoundedReads {
     if (this.#left === 0) throw new TooManyReadsError("The limit of reads is reached");
     this.#left -= 1;
     const options = { signal: this.#signal };
-    try {
-      return await retryOnConnectionLoss(() => act(options), options);
-    } catch (error) {
-      if (!isZkError(error, "NoNode")) throw error;
-    }
+    return await orGone(retryOnConnectionLoss(() => act(options), options));
   }
 }

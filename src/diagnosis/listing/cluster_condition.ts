@@ -30,20 +30,13 @@ export type ClusterCondition =
 /** Reads the condition of the cluster at a path. */
 export async function readCondition(
   reads: BoundedReads,
-  cluster: { path: string; kind: ClusterKind },
+  { path, kind }: { path: string; kind: ClusterKind },
 ): Promise<ClusterCondition> {
-  if (cluster.kind === "masterd") return await readOwn(reads, cluster);
-  return { kind: "flink", leader: await readFlinkLeader(reads, cluster.path) };
-}
-
-async function readOwn(
-  reads: BoundedReads,
-  cluster: { path: string },
-): Promise<ClusterCondition> {
-  const nodes = await readNodes(reads, cluster);
+  if (kind === "flink") return { kind, leader: await readFlinkLeader(reads, path) };
+  const nodes = await readNodes(reads, path);
   if (nodes.leader === undefined || nodes.isFirst) return conditionOf(nodes);
   // The leader may have changed between two reads.
-  return conditionOf(await readNodes(reads, cluster));
+  return conditionOf(await readNodes(reads, path));
 }
 
 interface OwnNodes extends ClusterSize {
@@ -53,16 +46,13 @@ interface OwnNodes extends ClusterSize {
   isFirst: boolean;
 }
 
-async function readNodes(
-  reads: BoundedReads,
-  cluster: { path: string },
-): Promise<OwnNodes> {
-  const layout = electionLayout(cluster.path);
+async function readNodes(reads: BoundedReads, path: string): Promise<OwnNodes> {
+  const layout = electionLayout(path);
   const [candidates, registrations, information, entries] = await Promise.all([
     ownersBelow(reads, layout.latch, (children) => latchQueue(children).candidates),
     ownersBelow(reads, layout.masters),
     reads.data(layout.connectionInfo),
-    reads.stat(stateLayout(cluster.path).entries),
+    reads.stat(stateLayout(path).entries),
   ]);
   const masters = registrations.filter(isSession).length;
   const leader = currentLeader(information);

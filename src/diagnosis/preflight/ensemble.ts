@@ -2,7 +2,7 @@ import type { Problem } from "../../config/config_error.ts";
 import { hostKey, isLoopback, isWildcard } from "../../config/values/locality.ts";
 import type { VirtualIp } from "../../config/values/virtual_ip.ts";
 import { etcHostsResolver } from "../../config/zoo_cfg/etc_hosts.ts";
-import { parseJavaProperties } from "../../config/zoo_cfg/java_properties.ts";
+import { findProperty, isEnabled } from "../../config/zoo_cfg/java_properties.ts";
 import { findPortConflicts } from "../../config/zoo_cfg/ports.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { isInIpRange } from "../../net/ip_ranges.ts";
@@ -24,7 +24,7 @@ export function checkEnsemble(
   zooCfg: ZooCfg,
   { virtualIps = [], etcHosts }: { virtualIps?: readonly VirtualIp[]; etcHosts: string },
 ): Findings {
-  const { file, servers, settings } = zooCfg;
+  const { file, servers } = zooCfg;
   const [problems, warnings]: [Problem[], Problem[]] = [[], []];
   if (servers.length < 2) return { problems, warnings };
   const resolve = etcHostsResolver(etcHosts);
@@ -37,24 +37,17 @@ export function checkEnsemble(
     for (const { host } of endpoints) {
       const [, kind] = ranges.find(([range]) => isInIpRange(resolve(host), range)) ?? [];
       if (kind) {
-        problems.push(
-          at(`${host} is ${kind}, at which the other servers cannot reach this one; ${ADVICE}`),
-        );
+        const fact = `${host} is ${kind}, at which the other servers cannot reach this one`;
+        problems.push(at(`${fact}; ${ADVICE}`));
       }
       if (isWildcard(host) && servers.some(({ host }) => isSpecific(host))) {
-        warnings.push(
-          at(
-            `other servers with this file cannot reach ${host}; ${ADVICE}, and set quorumListenOnAllIPs=true`,
-          ),
-        );
+        const fact = `other servers with this file cannot reach ${host}`;
+        warnings.push(at(`${fact}; ${ADVICE}, and set quorumListenOnAllIPs=true`));
       }
     }
-    if (endpoints.length > 1 && settings.get("multiAddress.enabled")?.toLowerCase() !== "true") {
-      warnings.push(
-        at(
-          "ZooKeeper rejects several addresses by default; write one, or multiAddress.enabled=true",
-        ),
-      );
+    if (endpoints.length > 1 && !isEnabled(zooCfg, "multiAddress.enabled")) {
+      const fact = "ZooKeeper rejects several addresses by default";
+      warnings.push(at(`${fact}; write one, or multiAddress.enabled=true`));
     }
   }
   const resolved = servers.map((server) => (
@@ -82,7 +75,7 @@ function* sharedListeners(
     if (
       !address || !isSpecific(address) || new Set(users.map(({ host }) => hostKey(host))).size < 2
     ) continue;
-    const line = parseJavaProperties(text).findLast((property) => property.key === key)?.line;
+    const line = findProperty({ text }, key)?.line;
     const message =
       `only one host can listen on ${address}, so the servers on the others exit; remove this line`;
     yield { file, line, key, message };

@@ -14,8 +14,9 @@ import type { TokenRole } from "../../auth/tokens.ts";
 import { readTokens } from "../../api/access/token_file.ts";
 import { StartError } from "../../base/start_error.ts";
 import type { LocalHostTest } from "./hosts.ts";
-import type { Installation } from "./installation.ts";
+import { type Installation, problemAt } from "./installation.ts";
 import { ignoreMissing } from "../../os/files.ts";
+import type { Configuration } from "../../config/configuration.ts";
 
 /** Something that a daemon needs, and the reason if it cannot be used. */
 interface Need {
@@ -24,42 +25,45 @@ interface Need {
   readonly problem: Promise<string | undefined>;
 }
 
+type ProgramPlace = { homeDir: string; userName?: string; signal?: AbortSignal };
+
 /**
  * Finds files, directories and programs that the daemons of this host need and cannot use. Another host may
  * have what is missing here, so nothing is checked if no daemon runs on this one.
  */
 export async function checkFiles(
-  installation: Installation,
-  options: { isLocal: LocalHostTest; signal?: AbortSignal },
+  { loaded, masters, workers, homeDir }: Installation,
+  { isLocal, signal }: { isLocal: LocalHostTest; signal?: AbortSignal },
 ): Promise<Problem[]> {
-  const { loaded: { configuration, places }, masters, workers } = installation;
-  const { isLocal } = options;
+  const { configuration } = loaded;
+  const place = { homeDir, signal };
   const hasMaster = configuration.highAvailability.mode.kind === "none" ||
     masters.some(({ host }) => isLocal(host));
   const hasWorker = workers.some(({ host }) => isLocal(host));
   const roles: TokenRole[] = [];
   if (workers.length > 0) roles.push("worker");
   if (hasMaster && configuration.isReadProtected) roles.push("read");
+  const ofWorker = hasWorker ? configuration.taskmanager.command : undefined;
   const needs = [
-    ...(hasMaster ? masterNeeds(installation, options) : []),
-    ...(hasWorker ? workerNeeds(installation, options) : []),
-    ...(hasMaster || hasWorker ? commonNeeds(installation, roles) : []),
+    ...(hasMaster ? masterNeeds(configuration, place) : []),
+    ...(ofWorker ? [programNeed(KEYS.taskmanagerCommand, ofWorker.argv, place)] : []),
+    ...(hasMaster || hasWorker ? commonNeeds(configuration, roles) : []),
   ];
-  const problems = await Promise.all(needs.map(async ({ key: { name: key }, value, problem }) => {
+  const problems = await Promise.all(needs.map(async ({ key, value, problem }) => {
     const message = await problem;
-    return message === undefined ? [] : [{ ...places.get(key), key, value, message }];
+    return message === undefined ? [] : [problemAt(loaded, key, { value, message })];
   }));
   return problems.flat();
 }
 
-function masterNeeds(installation: Installation, options: { signal?: AbortSignal }): Need[] {
-  const { highAvailability: { mode }, jobmanager: { command } } = installation.loaded.configuration;
+function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] {
+  const { highAvailability: { mode }, jobmanager: { command } } = configuration;
   const needs: Need[] = [];
   const addProgram = (key: Key<unknown>, argv: Argv) => {
-    needs.push(programNeed(key, argv, { installation, userName: command?.user, ...options }));
+    needs.push(programNeed(key, argv, { ...place, userName: command?.user }));
   };
   const addHook = (key: Key<unknown>, hook: Hook | undefined) => {
-    if (hook !== undefined) needs.push(programNeed(key, hook.argv, { installation, ...options }));
+    if (hook !== undefined) needs.push(programNeed(key, hook.argv, place));
   };
   addHook(KEYS.jobmanagerBeforeStart, command?.beforeStart);
   addHook(KEYS.jobmanagerAfterStop, command?.afterStop);
@@ -85,16 +89,7 @@ function masterNeeds(installation: Installation, options: { signal?: AbortSignal
   return needs;
 }
 
-function workerNeeds(installation: Installation, options: { signal?: AbortSignal }): Need[] {
-  const { command } = installation.loaded.configuration.taskmanager;
-  if (command === undefined) return [];
-  return [programNeed(KEYS.taskmanagerCommand, command.argv, { installation, ...options })];
-}
-
-function commonNeeds(
-  { loaded: { configuration } }: Installation,
-  roles: readonly TokenRole[],
-): Need[] {
+function commonNeeds(configuration: Configuration, roles: readonly TokenRole[]): Need[] {
   const { tokenFile, env: { pidDir, logDir } } = configuration;
   return [
     { key: KEYS.pidDir, value: pidDir, problem: directoryProblem(pidDir) },
@@ -108,11 +103,7 @@ function commonNeeds(
 function programNeed(
   key: Key<unknown>,
   [program]: Argv,
-  { installation: { homeDir }, userName, signal }: {
-    installation: Installation;
-    userName?: string;
-    signal?: AbortSignal;
-  },
+  { homeDir, userName, signal }: ProgramPlace,
 ): Need {
   const problem = usableUser(userName)
     .then((user) => findProgramProblem(program, { cwd: homeDir, user, signal }))
@@ -141,19 +132,15 @@ async function tokenProblem(
 }
 
 async function fileProblem(path: string): Promise<string | undefined> {
-  const info = await statOf(path);
+  const info = await Deno.stat(path).catch(ignoreMissing);
   if (info === undefined) return `${path} does not exist; write the path of a module`;
   return info.isFile ? undefined : `${path} is not a file; write the path of a module`;
 }
 
 /** A directory that does not exist yet is created at the start. */
 async function directoryProblem(path: string): Promise<string | undefined> {
-  const info = await statOf(path);
+  // If a parent is a file, or this user has no permission, the daemon would fail in the same way.
+  const info = await Deno.stat(path).catch(ignoreMissing);
   if (info === undefined || info.isDirectory) return undefined;
   return `${path} is not a directory; write the path of a directory`;
-}
-
-async function statOf(path: string): Promise<Deno.FileInfo | undefined> {
-  // If a parent is a file, or this user has no permission, the daemon would fail in the same way.
-  return await Deno.stat(path).catch(ignoreMissing);
 }

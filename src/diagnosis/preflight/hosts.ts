@@ -1,10 +1,10 @@
 import type { Problem } from "../../config/config_error.ts";
 import { formatHost, formatHostPort } from "../../config/values/host_port.ts";
-import { parseJavaProperties } from "../../config/zoo_cfg/java_properties.ts";
+import { findProperty } from "../../config/zoo_cfg/java_properties.ts";
 import { KEYS } from "../../config/keys.ts";
 import { hostKey, isLoopback } from "../../config/values/locality.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
-import type { Installation } from "./installation.ts";
+import { type Installation, problemAt } from "./installation.ts";
 
 /** Whether a host name or address belongs to this machine. */
 export type LocalHostTest = (host: string) => boolean;
@@ -51,17 +51,17 @@ function otherHosts({ masters, workers, zooCfg }: Installation, isLocal: LocalHo
 const LOCALHOST = "localhost";
 
 function loopbackListeners({ loaded }: Installation, others: string): Problem[] {
-  const { configuration: { jobmanager, rest, http }, places } = loaded;
+  const { jobmanager, rest, http } = loaded.configuration;
   const webAddress = http.publicUrl === undefined ? rest.bindAddress : undefined;
   const listeners = [
     { key: KEYS.bindHost, address: jobmanager.bindHost, users: "workers" },
     { key: KEYS.restBindAddress, address: webAddress, users: "clients and other masters" },
   ];
-  return listeners.flatMap(({ key: { name: key }, address, users }) => {
+  return listeners.flatMap(({ key, address, users }) => {
     if (address === undefined || !isLoopback(address)) return [];
     const message = `${users} on other hosts (${others}) cannot connect to ${address}; remove ` +
       `this line to listen on all interfaces`;
-    return [{ ...places.get(key), key, value: address, message }];
+    return [problemAt(loaded, key, { value: address, message })];
   });
 }
 
@@ -70,13 +70,13 @@ function loopbackNames({ loaded }: Installation, others: string): Problem[] {
   const { highAvailability: { mode }, jobmanager, taskmanager } = loaded.configuration;
   const names = [
     {
-      key: KEYS.taskmanagerHost.name,
+      key: KEYS.taskmanagerHost,
       host: taskmanager.host,
       effect: `every worker (${others}) would register under the same name`,
       advice: "remove this line to use the name of each host",
     },
     {
-      key: KEYS.rpcAddress.name,
+      key: KEYS.rpcAddress,
       // With high availability workers learn the address of the leader from the election.
       host: mode.kind === "none" ? jobmanager.rpcAddress : undefined,
       effect: `workers on other hosts (${others}) would look for the master on their own machine`,
@@ -85,7 +85,7 @@ function loopbackNames({ loaded }: Installation, others: string): Problem[] {
   ];
   return names.flatMap(({ key, host, effect, advice }) => {
     if (host === undefined || !isLoopback(host)) return [];
-    return [{ ...loaded.places.get(key), key, value: host, message: `${effect}; ${advice}` }];
+    return [problemAt(loaded, key, { value: host, message: `${effect}; ${advice}` })];
   });
 }
 
@@ -103,24 +103,23 @@ function loopbackMasters({ masters, mastersFile }: Installation, others: string)
 
 /** With `localhost`, each host uses its own ZooKeeper, and may elect its own leader. */
 function loopbackQuorum({ loaded, zooCfg }: Installation, others: string): Problem[] {
-  const { configuration: { highAvailability: { mode }, zookeeper: { servers } }, places } = loaded;
+  const { highAvailability: { mode }, zookeeper: { servers } } = loaded.configuration;
   if (mode.kind !== "zookeeper" || servers.length === 0) return [];
   // With a member of one ensemble on every host, each host may use its own.
   const serverHosts = new Set(zooCfg?.servers.map(({ host }) => hostKey(host)));
   if (serverHosts.size > 1 || !servers.every(({ host }) => isLoopback(host))) return [];
-  const { name: key } = KEYS.quorum;
   const example = servers.map(({ port }) => `zk1.example.com:${port}`)[0];
   const message = `every host (${others}) would use the ZooKeeper server on its own machine, and ` +
     `each of these would elect its own leader; write names that all hosts reach, for example ${example}`;
-  return [{ ...places.get(key), key, message }];
+  return [problemAt(loaded, KEYS.quorum, { message })];
 }
 
 function loopbackServers(zooCfg: ZooCfg, others: string): Problem[] {
-  const { file, text, clientAddress, servers } = zooCfg;
+  const { file, clientAddress, servers } = zooCfg;
   const problems: Problem[] = [];
   if (clientAddress !== undefined && isLoopback(clientAddress)) {
     const key = "clientPortAddress";
-    const line = parseJavaProperties(text).findLast((property) => property.key === key)?.line;
+    const line = findProperty(zooCfg, key)?.line;
     const message = `masters and workers on other hosts (${others}) cannot connect to ` +
       `${clientAddress}; remove this line to listen on all interfaces`;
     problems.push({ file, line, key, value: clientAddress, message });

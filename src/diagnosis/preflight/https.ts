@@ -4,7 +4,7 @@ import { TlsError } from "../../net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../net/tls/files.ts";
 import { checkServerSettings } from "../../net/listen.ts";
 import type { LocalHostTest } from "./hosts.ts";
-import type { Findings, Installation } from "./installation.ts";
+import type { Findings, Installation, Loaded } from "./installation.ts";
 
 const WARNING_DAYS = 14;
 
@@ -41,7 +41,7 @@ export function checkHttps({ loaded, masters }: Installation, isLocal: LocalHost
 }
 
 /** Whether security.ssl.enabled has enabled TLS on a port, and was therefore meant for the other, too. */
-function isEnabledForBoth({ configuration: { http }, places }: Installation["loaded"]): boolean {
+function isEnabledForBoth({ configuration: { http }, places }: Loaded): boolean {
   return (["restTls", "internalTls"] as const)
     .some((port) => http[port] !== undefined && !places.has(KEYS[port].name));
 }

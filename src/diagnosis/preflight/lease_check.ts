@@ -1,16 +1,13 @@
 import { ConfigError, type Place, type Problem } from "../../config/config_error.ts";
-import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { KEYS } from "../../config/keys.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { UNUSABLE_LEASE_MS } from "../../supervisor/virtual_ip/addresses.ts";
-import type { Findings } from "./installation.ts";
+import { type Findings, joinFindings, type Loaded, problemAt } from "./installation.ts";
 
 const SESSION_TIMEOUT = KEYS.sessionTimeout.name;
 const TICK_TIME = KEYS.tickTime.name;
 const STOP_GRACE = KEYS.jobmanagerStopGrace.name;
-
-type Loaded = Pick<LoadedConfiguration, "configuration" | "places">;
 
 /**
  * The longest stop grace period that fits into a lease. The command gets SIGTERM this long before the lease ends,
@@ -24,26 +21,21 @@ export function longestStopGrace(terms: LeaseTerms): number {
 
 /** Checks the durations that determine the lease; without ZooKeeper there is no lease. */
 export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
-  const report = { problems: [] as Problem[], warnings: [] as Problem[] };
-  if (!isZooKeeper(loaded)) return report;
+  if (!isZooKeeper(loaded)) return { problems: [], warnings: [] };
   const granted = grantedTerms(loaded.configuration.zookeeper, zooCfg);
-  checkTicks(loaded, granted, report);
-  checkStopGrace(loaded, granted, report);
-  checkAfterStop(loaded, report);
-  checkVirtualIp(loaded, report);
-  return report;
+  return joinFindings([
+    checkTicks(loaded, granted),
+    checkStopGrace(loaded, granted),
+    checkAfterStop(loaded),
+    checkVirtualIp(loaded),
+  ]);
 }
 
 /** The session that the servers grant, and the resulting lease. */
-export interface LeaseSummary {
-  readonly sessionTimeoutMs: number;
-  readonly marginMs: number;
-  readonly heldMs: number;
-  readonly longestStopGraceMs: number;
-}
+export type LeaseSummary = NonNullable<ReturnType<typeof summarizeLease>>;
 
 /** The lease that a leader of this configuration holds; undefined without ZooKeeper. */
-export function summarizeLease(loaded: Loaded, zooCfg?: ZooCfg): LeaseSummary | undefined {
+export function summarizeLease(loaded: Loaded, zooCfg?: ZooCfg) {
   if (!isZooKeeper(loaded)) return undefined;
   const terms = grantedTerms(loaded.configuration.zookeeper, zooCfg);
   const { marginMs, heldMs } = leaseBudget(terms);
@@ -88,80 +80,70 @@ function isZooKeeper({ configuration }: Loaded): boolean {
   return configuration.highAvailability.mode.kind === "zookeeper";
 }
 
-interface Collected {
-  readonly problems: Problem[];
-  readonly warnings: Problem[];
-}
-
-function checkTicks(
-  { configuration, places }: Loaded,
-  granted: LeaseTerms,
-  { problems, warnings }: Collected,
-): void {
-  const { sessionTimeoutMs, tickTimeMs } = configuration.zookeeper;
-  const tickPlace = places.get(TICK_TIME);
+function checkTicks(loaded: Loaded, granted: LeaseTerms): Partial<Findings> {
+  const { sessionTimeoutMs, tickTimeMs } = loaded.configuration.zookeeper;
+  const hasOwnTicks = loaded.places.has(TICK_TIME);
   const facts = `servers with ticks of ${tickTimeMs} ms grant sessions of ${2 * tickTimeMs} ms ` +
     `to ${20 * tickTimeMs} ms, and ${SESSION_TIMEOUT} is ${sessionTimeoutMs} ms`;
-  if (sessionTimeoutMs < 2 * tickTimeMs && tickPlace !== undefined) {
+  if (sessionTimeoutMs < 2 * tickTimeMs && hasOwnTicks) {
     const advice = `write at most ${Math.floor(sessionTimeoutMs / 2)} ms, as in the servers' ` +
       `zoo.cfg, or a session timeout of at least ${2 * tickTimeMs} ms`;
-    problems.push({ ...tickPlace, key: TICK_TIME, message: `${facts}; ${advice}` });
-  } else if (sessionTimeoutMs < 2 * tickTimeMs) {
-    const advice = `they will raise it to ${2 * tickTimeMs} ms; write that, or give the servers ` +
-      `a smaller tickTime and set ${TICK_TIME} to the same`;
-    const place = places.get(SESSION_TIMEOUT);
-    warnings.push({ ...place, key: SESSION_TIMEOUT, message: `${facts}: ${advice}` });
-  } else if (sessionTimeoutMs > granted.sessionTimeoutMs && tickPlace !== undefined) {
-    const advice = `they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
-      "maxSessionTimeout allows more";
-    warnings.push({ ...tickPlace, key: TICK_TIME, message: `${facts}: ${advice}` });
+    return { problems: [problemAt(loaded, KEYS.tickTime, { message: `${facts}; ${advice}` })] };
   }
+  if (sessionTimeoutMs < 2 * tickTimeMs) {
+    const message = `${facts}: they will raise it to ${2 * tickTimeMs} ms; write that, or give ` +
+      `the servers a smaller tickTime and set ${TICK_TIME} to the same`;
+    return { warnings: [problemAt(loaded, KEYS.sessionTimeout, { message })] };
+  }
+  if (sessionTimeoutMs <= granted.sessionTimeoutMs || !hasOwnTicks) return {};
+  const message = `${facts}: they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
+    "maxSessionTimeout allows more";
+  return { warnings: [problemAt(loaded, KEYS.tickTime, { message })] };
 }
 
-function checkStopGrace(loaded: Loaded, granted: LeaseTerms, findings: Collected): void {
+function checkStopGrace(loaded: Loaded, granted: LeaseTerms): Partial<Findings> {
   const { zookeeper, jobmanager: { command } } = loaded.configuration;
-  if (command === undefined) return;
+  if (command === undefined) return {};
   const { stopGraceMs } = command;
-  const place = placeOfGrace(loaded);
+  const place = { ...placeOfGrace(loaded), key: STOP_GRACE };
   if (stopGraceMs > longestStopGrace(zookeeper)) {
     const message = `${graceFacts(stopGraceMs, zookeeper)}, or a longer ${SESSION_TIMEOUT}`;
-    findings.problems.push({ ...place, key: STOP_GRACE, message });
-    return;
+    return { problems: [{ ...place, message }] };
   }
-  if (stopGraceMs <= longestStopGrace(granted)) return;
+  if (stopGraceMs <= longestStopGrace(granted)) return {};
   const message = "if the servers shorten the session timeout to 20 ticks: " +
     `${graceFacts(stopGraceMs, granted)}, or set the servers' maxSessionTimeout`;
-  findings.warnings.push({ ...place, key: STOP_GRACE, message });
+  return { warnings: [{ ...place, message }] };
 }
 
 /** The hook runs after the grace period, and must end before the lease. */
-function checkAfterStop({ configuration, places }: Loaded, { problems }: Collected): void {
+function checkAfterStop({ configuration, places }: Loaded): Partial<Findings> {
   const { zookeeper, jobmanager: { command } } = configuration;
-  if (command?.afterStop === undefined) return;
+  if (command?.afterStop === undefined) return {};
   const { stopGraceMs, afterStop: { timeoutMs } } = command;
   const leftMs = Math.floor(longestStopGrace(zookeeper) - stopGraceMs);
   // A grace period that is too long by itself has its own message.
-  if (leftMs < 0 || timeoutMs <= leftMs) return;
+  if (leftMs < 0 || timeoutMs <= leftMs) return {};
   const { name: key } = KEYS.jobmanagerAfterStopTimeout;
   const message =
     `${timeoutMs} ms do not fit into a lease after a stop grace period of ${stopGraceMs} ms; ` +
     `write at most ${leftMs} ms, a shorter ${STOP_GRACE}, or a longer ${SESSION_TIMEOUT}`;
-  problems.push({ ...places.get(key) ?? places.get(KEYS.jobmanagerAfterStop.name), key, message });
+  const place = places.get(key) ?? places.get(KEYS.jobmanagerAfterStop.name);
+  return { problems: [{ ...place, key, message }] };
 }
 
 /** Like the grace period, the time in which the kernel removes the address must fit into the lease. */
-function checkVirtualIp({ configuration, places }: Loaded, { problems }: Collected): void {
+function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
   const { zookeeper, service } = configuration;
   const fits = (sessionTimeoutMs: number) =>
     longestStopGrace({ ...zookeeper, sessionTimeoutMs }) >= UNUSABLE_LEASE_MS;
-  if (service.virtualIps === undefined || fits(zookeeper.sessionTimeoutMs)) return;
+  if (service.virtualIps === undefined || fits(zookeeper.sessionTimeoutMs)) return {};
   let seconds = Math.ceil(zookeeper.sessionTimeoutMs / 1000);
   while (!fits(seconds * 1000)) seconds++;
-  const { name: key } = KEYS.virtualIp;
   const message =
     `the lease is too short: the kernel needs its last ${UNUSABLE_LEASE_MS} ms to remove the address; ` +
     `set ${SESSION_TIMEOUT} to at least ${seconds} s`;
-  problems.push({ ...places.get(key), key, message });
+  return { problems: [problemAt({ places }, KEYS.virtualIp, { message })] };
 }
 
 // The default grace period depends on the session timeout, so that or the tick time is the cause then.

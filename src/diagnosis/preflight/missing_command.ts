@@ -1,6 +1,6 @@
 import type { Problem } from "../../config/config_error.ts";
-import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { KEYS } from "../../config/keys.ts";
+import type { Loaded } from "./installation.ts";
 
 const { name: key } = KEYS.jobmanagerCommand;
 
@@ -9,9 +9,7 @@ export const ADD_COMMAND =
   `To run a program on the leader, set for example ${key}: /opt/app/bin/master`;
 
 /** Warns if no command is configured. That is valid, but rarely intended. */
-export function missingCommand(
-  { configuration: { jobmanager }, places }: Pick<LoadedConfiguration, "configuration" | "places">,
-): Problem[] {
+export function missingCommand({ configuration: { jobmanager }, places }: Loaded): Problem[] {
   if (jobmanager.command !== undefined) return [];
   const message = `is not set, so the leader runs no program. ${ADD_COMMAND}`;
   const file = [...places.values()].find((place) => place.file !== undefined)?.file;

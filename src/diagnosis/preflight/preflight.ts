@@ -6,7 +6,6 @@ import {
   loadZooCfg,
 } from "../../config/syntax/conf_file.ts";
 import { ConfigError, type Problem } from "../../config/config_error.ts";
-import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { checkApacheZooCfg } from "../../config/zoo_cfg/apache_server.ts";
 import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
 import { checkEtcHosts } from "../../config/zoo_cfg/etc_hosts.ts";
@@ -22,12 +21,12 @@ import { checkEnsemble } from "./ensemble.ts";
 import { checkFiles } from "./files.ts";
 import { checkHosts } from "./hosts.ts";
 import { checkHttps } from "./https.ts";
-import { type Findings, type Installation, joinFindings } from "./installation.ts";
+import { type Findings, type Installation, joinFindings, type Loaded } from "./installation.ts";
 import { checkService } from "./service.ts";
 import { checkStorage } from "./storage.ts";
 import { checkZooKeeperAccess } from "./zookeeper_access.ts";
 
-interface PreflightOptions {
+export interface PreflightOptions {
   /** The installation directory, the base of relative paths. */
   readonly homeDir: string;
   /** ZOOKEEPER_HOME; with it, Apache ZooKeeper uses conf/zoo.cfg, not the embedded server. */
@@ -37,30 +36,25 @@ interface PreflightOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The findings, and the zoo.cfg that was read. */
-export interface Preflight extends Findings {
-  readonly zooCfg?: ZooCfg;
-}
-
 /**
  * Checks a configuration, the other files of its directory, and this host, without network connections. One
  * error does not hide others: everything that can be read is checked.
  */
 export async function runPreflight(
-  loaded: Pick<LoadedConfiguration, "configuration" | "places">,
+  loaded: Loaded,
   options: PreflightOptions,
-): Promise<Preflight> {
+): Promise<Findings & Pick<Installation, "zooCfg">> {
   const { signal } = options;
   const { files, ...installation } = await readInstallation(loaded, options);
   const isLocal = localHostTest();
   const findings = joinFindings([
     files,
     checkLease(loaded, installation.zooCfg),
-    { problems: [], warnings: checkFailoverTiming(installation) },
+    { warnings: checkFailoverTiming(installation) },
     checkZooKeeperAccess(loaded),
-    { problems: await checkFiles(installation, { isLocal, signal }), warnings: [] },
+    { problems: await checkFiles(installation, { isLocal, signal }) },
     await checkStorage(installation, { signal }),
-    { problems: [], warnings: checkHosts(installation, isLocal) },
+    { warnings: checkHosts(installation, isLocal) },
     checkHttps(installation, isLocal),
     await checkService(installation, isLocal),
     await checkZooCfg(installation, options),
@@ -70,7 +64,7 @@ export async function runPreflight(
 
 /** Reads the other files of the configuration directory; `files` contains their problems. */
 async function readInstallation(
-  loaded: Installation["loaded"],
+  loaded: Loaded,
   { homeDir, isIncomplete = false }: PreflightOptions,
 ): Promise<Installation & { files: Findings }> {
   const { confDir, highAvailability: { mode }, rest } = loaded.configuration;
@@ -116,16 +110,14 @@ async function checkZooCfg(
     serverCount: zooCfg.servers.length,
     zookeeperHome,
   });
+  const warnings = [
+    ...reviewZooCfg(zooCfg),
+    ...checkServerTicks(loaded, zooCfg),
+    ...checkConnectionLimit(zooCfg, countConnections({ masters, workers })),
+    ...checkEtcHosts(readEtcHosts(), { ...localIdentity(), zooCfg }),
+  ];
   return joinFindings([
-    {
-      problems: [],
-      warnings: [
-        ...reviewZooCfg(zooCfg),
-        ...checkServerTicks(loaded, zooCfg),
-        ...checkConnectionLimit(zooCfg, countConnections({ masters, workers })),
-        ...checkEtcHosts(readEtcHosts(), { ...localIdentity(), zooCfg }),
-      ],
-    },
+    { warnings },
     checkServer(zooCfg, server),
     checkEnsemble(zooCfg, { ...loaded.configuration.service, etcHosts: readEtcHosts() }),
   ]);

@@ -1,12 +1,12 @@
 import { connect, isZkError, joinPath, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
-import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isForeign, readCandidates } from "../../election/candidates.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { clientOptions } from "../../election/services/zookeeper_access.ts";
-import type { Findings } from "./installation.ts";
+import { type Findings, type Loaded, problemAt } from "./installation.ts";
+import type { Problem } from "../../config/config_error.ts";
 
 const LIMIT_MS = 10_000;
 /** Requesting extreme timeouts shows the longest and the shortest session that the servers grant. */
@@ -19,12 +19,12 @@ const SHORT_SESSION_MS = 1000;
  * @throws if no server answers in time
  */
 export async function checkQuorum(
-  { configuration, places }: Pick<LoadedConfiguration, "configuration" | "places">,
+  loaded: Loaded,
   options: { signal: AbortSignal },
 ): Promise<Findings> {
-  const { highAvailability: { mode }, zookeeper } = configuration;
+  const { highAvailability: { mode }, zookeeper } = loaded.configuration;
   if (mode.kind !== "zookeeper") return { problems: [], warnings: [] };
-  const { quorum, servers, tickTimeMs } = zookeeper;
+  const { quorum, servers } = zookeeper;
   const addresses = servers.map(formatHostPort).join(",");
   const chroot = quorum.slice(addresses.length);
   const { serverTickMs, isChrootMissing, foreign } = await withLimit(async (signal) => {
@@ -43,13 +43,8 @@ export async function checkQuorum(
     };
   }, { act: `Connecting to ZooKeeper at ${addresses}`, timeoutMs: LIMIT_MS, ...options });
   return {
-    problems: isChrootMissing ? [missingChroot(chroot, { addresses, places })] : [],
-    warnings: [
-      ...(serverTickMs === undefined || serverTickMs === tickTimeMs
-        ? []
-        : [otherTickTime(serverTickMs, { tickTimeMs, places })]),
-      ...(foreign === undefined ? [] : [sharedClusterId(foreign, { configuration, places })]),
-    ],
+    problems: isChrootMissing ? [missingChroot(chroot, loaded)] : [],
+    warnings: [...otherTickTime(serverTickMs, loaded), ...sharedClusterId(foreign, loaded)],
   };
 }
 
@@ -91,45 +86,35 @@ async function findForeign(
   }
 }
 
-function sharedClusterId(
-  path: string,
-  { configuration, places }: Pick<LoadedConfiguration, "configuration" | "places">,
-) {
-  const { name: key } = KEYS.clusterId;
-  const value = configuration.highAvailability.clusterId;
+function sharedClusterId(path: string | undefined, loaded: Loaded): Problem[] {
+  if (path === undefined) return [];
+  const value = loaded.configuration.highAvailability.clusterId;
   const message =
     `another program, for example Flink, uses the ID ${value}, too (its candidate for ` +
     `leadership is ${path}): only one of the two can lead; set a unique ID for each cluster`;
-  return { ...places.get(key), key, value, message };
+  return [problemAt(loaded, KEYS.clusterId, { value, message })];
 }
 
-function missingChroot(
-  chroot: string,
-  { addresses, places }: { addresses: string } & Pick<LoadedConfiguration, "places">,
-) {
-  const { name: key } = KEYS.quorum;
+function missingChroot(chroot: string, loaded: Loaded): Problem {
+  const server = formatHostPort(loaded.configuration.zookeeper.servers[0]!);
   // zkCli.sh creates one level at a time.
   const levels = chroot.slice(1).split("/").map((_, index, names) =>
     `create /${names.slice(0, index + 1).join("/")}`
   );
   const message =
     `the path ${chroot} does not exist in ZooKeeper, so no leader can be elected; create it ` +
-    `(zkCli.sh -server ${addresses.split(",")[0]}, then ${
-      levels.join(", ")
-    }), or remove it from this value`;
-  return { ...places.get(key), key, value: chroot, message };
+    `(zkCli.sh -server ${server}, then ${levels.join(", ")}), or remove it from this value`;
+  return problemAt(loaded, KEYS.quorum, { value: chroot, message });
 }
 
-function otherTickTime(
-  serverTickMs: number,
-  { tickTimeMs, places }: { tickTimeMs: number } & Pick<LoadedConfiguration, "places">,
-) {
-  const { name: key } = KEYS.tickTime;
+function otherTickTime(serverTickMs: number | undefined, loaded: Loaded): Problem[] {
+  const { tickTimeMs } = loaded.configuration.zookeeper;
+  if (serverTickMs === undefined || serverTickMs === tickTimeMs) return [];
   const effect = serverTickMs > tickTimeMs
     ? "a former leader could rely on its lease for too long"
     : "leases are shorter than necessary";
   const message =
     `the ZooKeeper servers use a tickTime of ${serverTickMs} ms, but leases are calculated ` +
-    `with ${tickTimeMs} ms: ${effect}; write ${key}: ${serverTickMs} ms`;
-  return { ...places.get(key), key, value: `${tickTimeMs} ms`, message };
+    `with ${tickTimeMs} ms: ${effect}; write ${KEYS.tickTime.name}: ${serverTickMs} ms`;
+  return [problemAt(loaded, KEYS.tickTime, { value: `${tickTimeMs} ms`, message })];
 }

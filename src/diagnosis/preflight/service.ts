@@ -5,15 +5,15 @@ import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../config/values/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
 import type { LocalHostTest } from "./hosts.ts";
-import type { Findings, Installation } from "./installation.ts";
+import { type Findings, type Installation, problemAt } from "./installation.ts";
 
 /** Checks the settings with which clients reach the leader's program. */
 export async function checkService(
   installation: Installation,
   isLocal: LocalHostTest,
 ): Promise<Findings> {
-  const at = ({ name: key }: Key<unknown>, messages: Iterable<string>): Problem[] =>
-    [...messages].map((message) => ({ ...installation.loaded.places.get(key), key, message }));
+  const at = (key: Key<unknown>, messages: Iterable<string>): Problem[] =>
+    [...messages].map((message) => problemAt(installation.loaded, key, { message }));
   const ips = await checkVirtualIps(installation, isLocal);
   return {
     problems: [

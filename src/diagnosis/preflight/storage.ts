@@ -3,12 +3,10 @@ import { readSecretFile, SecretFileError } from "../../auth/secret_file.ts";
 import { isStorageError } from "../../state/storage/errors.ts";
 import { openStorage } from "../../state/storage/open.ts";
 import type { StorageLocation, StorageOptions } from "../../state/storage/options.ts";
-import { createLogger } from "../../base/log/logger.ts";
+import { SILENT_LOGGER } from "../../base/log/logger.ts";
 import { findDisks } from "../../os/disk_space.ts";
 import { hasMastersOnSeveralHosts } from "./hosts.ts";
-import type { Findings, Installation } from "./installation.ts";
-
-const KEY = KEYS.storageDir.name;
+import { type Findings, type Installation, problemAt } from "./installation.ts";
 
 /** Types of file systems that other hosts cannot access. */
 const LOCAL_TYPES =
@@ -18,21 +16,19 @@ const LOCAL_TYPES =
 export async function checkStorage(
   installation: Installation,
   options: { signal?: AbortSignal } = {},
-): Promise<Findings> {
-  const { highAvailability: { mode, storageDir }, storage } = installation.loaded.configuration;
-  if (mode.kind !== "zookeeper" || storageDir === undefined) return { problems: [], warnings: [] };
-  if (storageDir.scheme === "zookeeper") return { problems: [], warnings: [] };
-  const place = { ...installation.loaded.places.get(KEY), key: KEY, value: storageDir.url };
+): Promise<Partial<Findings>> {
+  const { loaded } = installation;
+  const { highAvailability: { mode, storageDir }, storage } = loaded.configuration;
+  if (mode.kind !== "zookeeper" || !storageDir || storageDir.scheme === "zookeeper") return {};
+  const found = (message: string | undefined) =>
+    message === undefined
+      ? []
+      : [problemAt(loaded, KEYS.storageDir, { value: storageDir.url, message })];
   if (storageDir.scheme === "file") {
-    const warning = await localDirectory(installation, storageDir.path, options);
-    return {
-      problems: [],
-      warnings: warning === undefined ? [] : [{ ...place, message: warning }],
-    };
+    return { warnings: found(await localDirectory(installation, storageDir.path, options)) };
   }
-  const problem = await openingProblem(storageDir, withAssumedKeys(storage, installation));
   return {
-    problems: problem === undefined ? [] : [{ ...place, message: problem }],
+    problems: found(await openingProblem(storageDir, withAssumedKeys(storage, installation))),
     warnings: await keytabWarnings(storage, installation),
   };
 }
@@ -54,12 +50,8 @@ async function keytabWarnings(
     return [];
   } catch (error) {
     if (!(error instanceof SecretFileError)) throw error;
-    const key = KEYS.kerberosKeytab.name;
-    return [{
-      ...loaded.places.get(key),
-      key,
-      message: `cannot be used for HDFS: ${error.reason}`,
-    }];
+    const message = `cannot be used for HDFS: ${error.reason}`;
+    return [problemAt(loaded, KEYS.kerberosKeytab, { message })];
   }
 }
 
@@ -83,8 +75,7 @@ async function openingProblem(
   storage: StorageOptions,
 ): Promise<string | undefined> {
   try {
-    const logger = createLogger("storage", { write: () => {} });
-    await using _ = await openStorage(storageDir, { ...storage, logger });
+    await using _ = await openStorage(storageDir, { ...storage, logger: SILENT_LOGGER });
     return undefined;
   } catch (error) {
     if (!isStorageError(error, "misconfigured")) throw error;

@@ -5,20 +5,20 @@ import { describeError } from "../../base/log/logger.ts";
 import { readCredentials } from "../../net/tls/files.ts";
 import { readSaslCredentials } from "../../zookeeper/access/credentials.ts";
 import type { SaslSettings } from "../../zookeeper/access/settings.ts";
-import type { Findings, Installation } from "./installation.ts";
+import { type Findings, type Loaded, problemAt } from "./installation.ts";
 
 /** Checks the files with the certificates and credentials for ZooKeeper. */
 export function checkZooKeeperAccess(
-  { configuration, places }: Installation["loaded"],
+  loaded: Loaded,
   { needsLogin = true }: { needsLogin?: boolean } = {},
 ): Findings {
-  const { tls, sasl } = configuration.zookeeper;
-  const check = ({ name: key }: Key<unknown>, read: () => unknown): Problem[] => {
+  const { tls, sasl } = loaded.configuration.zookeeper;
+  const check = (key: Key<unknown>, read: () => unknown): Problem[] => {
     try {
       read();
       return [];
     } catch (error) {
-      return [{ ...places.get(key), key, message: describeError(error) }];
+      return [problemAt(loaded, key, { message: describeError(error) })];
     }
   };
   const problems = check(KEYS.zookeeperTls, () => tls && readCredentials(tls));

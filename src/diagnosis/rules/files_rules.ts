@@ -1,7 +1,7 @@
 import type { StandbyFiles } from "../../api/status.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
 import { answering } from "../snapshot.ts";
-import { type Rule, rule, type RuleSpec } from "./finding.ts";
+import { type Rule, rule } from "./finding.ts";
 
 type Master = { name: string; status: MasterStatus };
 
@@ -17,33 +17,31 @@ export function filesProblem({ name, status: { state, stateAccess } }: Master): 
   return problem && `${name}: ${problem}`;
 }
 
-function standbyRule(kind: StandbyFiles["kind"], advice: string): RuleSpec<Master> {
-  return {
+function standbyRule(kind: StandbyFiles["kind"], advice: string): Rule {
+  return rule({
     name: `files-${kind}`,
     severity: "warning",
     when: (snapshot) =>
       answering(snapshot).find(({ status }) => status.stateAccess?.files?.kind === kind),
     sentence: (master) => filesProblem(master)!,
     advice: () => advice,
-  };
+  });
 }
 
 /** Rules for the files that follow the leader. Failed saves are part of `state-degraded`. */
 export const FILES_RULES: readonly Rule[] = [
-  rule(standbyRule(
+  standbyRule(
     "originals",
     "To use these files, stop the masters and run `masterd state save` on that host. Otherwise move them away",
-  )),
-  rule(
-    standbyRule(
-      "unrestorable",
-      "Fix this on that host: it could not restore the files, and so cannot take over",
-    ),
   ),
-  rule(standbyRule(
+  standbyRule(
+    "unrestorable",
+    "Fix this on that host: it could not restore the files, and so cannot take over",
+  ),
+  standbyRule(
     "unlisted",
     "List the same paths on all masters. To discard the saved files of this path, run `masterd switchover --force`",
-  )),
+  ),
   rule({
     name: "files-near-limit",
     severity: "warning",

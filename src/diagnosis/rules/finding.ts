@@ -36,9 +36,7 @@ export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
 }
 
 export interface Rule<Snapshot = ClusterSnapshot>
-  extends Pick<RuleSpec<unknown>, "kind" | "isTolerated" | "isTransient"> {
-  readonly name: string;
-  readonly severity: Severity;
+  extends Pick<RuleSpec<unknown>, "name" | "kind" | "severity" | "isTolerated" | "isTransient"> {
   readonly explains: readonly string[];
   check(snapshot: Snapshot): Finding | undefined;
 }
@@ -46,14 +44,10 @@ export interface Rule<Snapshot = ClusterSnapshot>
 export function rule<Case, Snapshot = ClusterSnapshot>(
   spec: RuleSpec<Case, Snapshot>,
 ): Rule<Snapshot> {
-  const { name, kind, severity, explains = [], isTolerated, isTransient } = spec;
+  const { name, kind, severity, explains = [] } = spec;
   return {
-    name,
-    severity,
-    kind,
+    ...spec,
     explains,
-    isTolerated,
-    isTransient,
     check(snapshot) {
       const found = spec.when(snapshot);
       if (found === undefined) return undefined;

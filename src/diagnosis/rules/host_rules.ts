@@ -10,7 +10,7 @@ import {
 import { stateProblem } from "./command.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { maintenanceLines } from "./maintenance_rules.ts";
-import { blindStandbys, describeBlind, sharingNote } from "./standby_state.ts";
+import { blindStandbys, sharingNote } from "./standby_state.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
 
 /** Findings about the state storage, and about this host. */
@@ -24,12 +24,14 @@ export const HOST_RULES: readonly Rule[] = [
       const here = host?.takenPorts ?? [];
       const elsewhere = masters.flatMap(({ name, isListed, answer }) =>
         isListed && answer.kind === "foreign" && !here.some(({ master }) => master === name)
-          ? [{ master: name, fact: answer.fact }]
+          ? [`that of master ${name} (${answer.fact})`]
           : []
       );
-      return some<TakenPort>([...here, ...elsewhere]);
+      const user = "by a program on this host that is not a master or hangs";
+      const own = here.map(({ master, port }) => `port ${port} of master ${master}, ${user}`);
+      return some([...own, ...elsewhere]);
     },
-    sentence: (taken) => `Other programs use web UI ports: ${listed(taken.map(takenPort))}`,
+    sentence: (taken) => `Other programs use web UI ports: ${listed(taken)}`,
     advice: () =>
       "Stop that program (`ss -ltnp` shows it), or give the master another port in " +
       "conf/masters; then start the master",
@@ -99,7 +101,7 @@ export const HOST_RULES: readonly Rule[] = [
     name: "state-unreadable",
     severity: "warning",
     when: (snapshot) => blindStandbys(snapshot, { isNeeded: true }),
-    sentence: describeBlind,
+    sentence: ({ names, problem }) => `${names} cannot read the state of the leader: ${problem}`,
     advice: () =>
       "Fix this before the leader fails: its successor could not use the state, and would not lead at all if " +
       "masterd.state.required names an entry",
@@ -151,19 +153,6 @@ export const LAST_RULES: readonly Rule[] = [
     advice: (snapshot) => runsNoCommand(snapshot) ? ADD_COMMAND : sharingNote(snapshot),
   }),
 ];
-
-/** `port` on this host, or `fact` about the program that answers on another host. */
-interface TakenPort {
-  master: string;
-  port?: number;
-  fact?: string;
-}
-
-function takenPort({ master, port, fact }: TakenPort): string {
-  return fact === undefined
-    ? `port ${port} of master ${master}, by a program on this host that is not a master or hangs`
-    : `that of master ${master} (${fact})`;
-}
 
 /** While another master leads, a master that cannot start is as severe as any missing one. */
 function hasLeader(_: unknown, snapshot: ClusterSnapshot): boolean {

@@ -4,7 +4,7 @@ import {
   answering,
   type ClusterSnapshot,
   isConnected,
-  nameOf,
+  masterName,
   publishedLeader,
   publishedMaster,
   seenElection,
@@ -131,6 +131,5 @@ function sourceOf({ mode }: Pick<ClusterSnapshot, "mode">): string {
 
 function publishedName({ address, details }: LeaderInformation): string {
   if (details === undefined) return address;
-  const { host, webuiPort: port, epoch } = details;
-  return withEpoch({ name: nameOf({ host, port }), epoch: String(epoch) });
+  return withEpoch({ name: masterName(details), epoch: String(details.epoch) });
 }

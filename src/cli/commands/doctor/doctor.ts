@@ -1,9 +1,8 @@
-import { formatHostPort, parseHostPort } from "../../../config/values/host_port.ts";
 import { diagnoseCandidate } from "../../../diagnosis/rules/candidate.ts";
 import { diagnose } from "../../../diagnosis/rules/diagnosis.ts";
 import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
 import { collectEverything } from "../../../diagnosis/collect/doctor_collector.ts";
-import { createLogger } from "../../../base/log/logger.ts";
+import { SILENT_LOGGER } from "../../../base/log/logger.ts";
 import { openClusterStorage } from "../../../state/service/open_state.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
@@ -11,21 +10,18 @@ import { diagnosisJson, formatDiagnosis, isWell } from "./report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { styleFor } from "../../../base/text/style.ts";
+import { targetOf } from "../switchover/switchover.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
 export async function doctor(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
-  const defaultPort = loaded.configuration.rest.port;
-  const name = context.options.parsedOperand((text) =>
-    formatHostPort(parseHostPort(text, { defaultPort }))
-  );
+  const name = targetOf(context.options, loaded.configuration.rest.port);
   return await interruptible(context, async (signal) => {
-    const directories = findDirectories(context);
-    const logger = createLogger("doctor", { write: () => {} });
     const snapshot = await collectEverything(loaded, {
-      directories,
+      ...findDirectories(context),
       zookeeperHome: context.environment.ZOOKEEPER_HOME,
-      openStorage: (session) => openClusterStorage(loaded.configuration, { session, logger }),
+      openStorage: (session) =>
+        openClusterStorage(loaded.configuration, { session, logger: SILENT_LOGGER }),
       signal,
     });
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
