@@ -4,17 +4,7 @@ import { VERSION } from "../base/version.ts";
 const FACTS = "@masterd-build-facts@";
 
 /** Information about the build of a binary. */
-export interface BuildFacts {
-  commit: string;
-  /** The time of the commit in ISO 8601, UTC. The time of the build would make each binary different. */
-  time: string;
-  /** Whether there were uncommitted changes. */
-  isModified: boolean;
-  /** The version of Deno that compiled the binary, or bundled the program of a package. */
-  deno: string;
-  /** The source of the embedded runtime. */
-  base: string;
-}
+type BuildFacts = NonNullable<ReturnType<typeof parseFacts>>;
 
 /** Formats the version and the build information for `masterd --version`. */
 export function formatBuild(
@@ -39,7 +29,7 @@ export function formatBuild(
 }
 
 /** Parses `commit=…;time=…;modified=no;deno=…;base=…`; undefined without a commit. */
-export function parseFacts(text: string): BuildFacts | undefined {
+export function parseFacts(text: string) {
   const facts = new Map(
     text.split(";").map((fact): [string, string] => {
       const [name, ...value] = fact.split("=");
@@ -50,9 +40,13 @@ export function parseFacts(text: string): BuildFacts | undefined {
   if (!facts.has("commit")) return undefined;
   return {
     commit: of("commit"),
+    /** The time of the commit in ISO 8601, UTC. The time of the build would make each binary different. */
     time: of("time"),
+    /** Whether there were uncommitted changes. */
     isModified: of("modified") === "yes",
+    /** The version of Deno that compiled the binary, or bundled the program of a package. */
     deno: of("deno"),
+    /** The source of the embedded runtime. */
     base: of("base"),
   };
 }

@@ -78,7 +78,7 @@ export function standardOutput(): ByteOutput {
 }
 
 /** Creates the error of a failed write to standard output or standard error, for example on a full disk. */
-export function cannotWrite(cause: unknown): LocalFileError {
+function cannotWrite(cause: unknown): LocalFileError {
   return new LocalFileError(`Cannot write the output: ${(cause as Error).message}`, { cause });
 }
 
@@ -87,28 +87,28 @@ export function writeLine(output: ByteOutput, line: string): Promise<boolean> {
   return output.write(new TextEncoder().encode(`${line}\n`));
 }
 
-/** Standard output, if it is a terminal. */
-export function outputScreen(write: (text: string) => void): Screen | undefined {
-  if (!Deno.stdout.isTerminal()) return undefined;
+/** Standard output or standard error, if it is a terminal. */
+export function terminalOf(stream: typeof Deno.stderr): Terminal & Screen | undefined {
+  if (!stream.isTerminal()) return undefined;
   return {
+    isTTY: true,
     get columns() {
       return Deno.consoleSize().columns;
     },
     get rows() {
       return Deno.consoleSize().rows;
     },
-    write,
+    write: (text) => writeText(stream, text),
   };
 }
 
-/** Standard error, if it is a terminal. */
-export function errorTerminal(write: (text: string) => void): Terminal | undefined {
-  if (!Deno.stderr.isTerminal()) return undefined;
-  return {
-    isTTY: true,
-    get columns() {
-      return Deno.consoleSize().columns;
-    },
-    write,
-  };
+/** Writes to standard output or standard error, and ignores that it is closed. */
+export function writeText(stream: Pick<Deno.FsFile, "writeSync">, text: string): void {
+  let bytes = new TextEncoder().encode(text);
+  try {
+    while (bytes.length > 0) bytes = bytes.subarray(stream.writeSync(bytes));
+  } catch (error) {
+    // The reader closed the pipe, as in `masterd workers | head -1`.
+    if (!(error instanceof Deno.errors.BrokenPipe)) throw cannotWrite(error);
+  }
 }

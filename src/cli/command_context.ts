@@ -5,13 +5,12 @@ import type { FlinkInstallation } from "../flink/installation.ts";
 import {
   type ByteInput,
   type ByteOutput,
-  cannotWrite,
-  errorTerminal,
-  outputScreen,
   type Screen,
   standardInput,
   standardOutput,
   type Terminal,
+  terminalOf,
+  writeText,
 } from "./byte_streams.ts";
 import type { Options } from "./options.ts";
 import type { Features, Permission } from "./permissions.ts";
@@ -56,21 +55,11 @@ export function processContext(options: { exit: (code: number) => void }): Proce
     package: ownPackage(),
     input: standardInput(),
     output: standardOutput(),
-    terminal: errorTerminal((text) => write(Deno.stderr, text)),
-    screen: outputScreen((text) => write(Deno.stdout, text)),
-    print: (line) => write(Deno.stdout, `${line}\n`),
-    printError: (line) => write(Deno.stderr, `${line}\n`),
+    terminal: terminalOf(Deno.stderr),
+    screen: terminalOf(Deno.stdout),
+    print: (line) => writeText(Deno.stdout, `${line}\n`),
+    printError: (line) => writeText(Deno.stderr, `${line}\n`),
     exit: options.exit,
     revoke: (name) => void Deno.permissions.revokeSync({ name }),
   };
-}
-
-function write(stream: { writeSync(bytes: Uint8Array): number }, text: string): void {
-  let bytes = new TextEncoder().encode(text);
-  try {
-    while (bytes.length > 0) bytes = bytes.subarray(stream.writeSync(bytes));
-  } catch (error) {
-    // The reader closed the pipe, as in `masterd workers | head -1`.
-    if (!(error instanceof Deno.errors.BrokenPipe)) throw cannotWrite(error);
-  }
 }

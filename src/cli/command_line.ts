@@ -28,25 +28,18 @@ export async function runCommandLine(
 }
 
 const HELP_WORDS: readonly string[] = ["--help", "-h", "help"];
+const VERSION_WORDS: readonly string[] = ["--version", "-V", "version"];
 
 async function run(args: readonly string[], context: ProcessContext): Promise<number> {
   const [name, ...rest] = args;
-  switch (name) {
-    case "--help":
-    case "-h":
-    case "help": {
-      const topic = rest.filter((word) => !HELP_WORDS.includes(word));
-      if (topic.length > 0) return await run([...topic, "--help"], context);
-      context.print(generalHelp(LISTED_COMMANDS, styleFor(context)));
-      return EXIT_OK;
-    }
-    case "--version":
-    case "-V":
-    case "version":
-      return await printVersion(rest, context);
-    case undefined:
-      throw new UsageError("a command is missing; `masterd --help` lists them");
+  if (name === undefined) throw new UsageError("a command is missing; `masterd --help` lists them");
+  if (HELP_WORDS.includes(name)) {
+    const topic = rest.filter((word) => !HELP_WORDS.includes(word));
+    if (topic.length > 0) return await run([...topic, "--help"], context);
+    context.print(generalHelp(LISTED_COMMANDS, styleFor(context)));
+    return EXIT_OK;
   }
+  if (VERSION_WORDS.includes(name)) return await printVersion(rest, context);
   if (name.startsWith("-")) {
     const meant = suggestion(name, ["--help", "--version"]);
     const hint = meant === undefined ? "`masterd --help` lists them" : `did you mean ${meant}?`;

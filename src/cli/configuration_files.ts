@@ -59,17 +59,12 @@ function searchDirectories(context: CommandContext): Directories {
 }
 
 function homeFromEnvironment(
-  { environment, workingDirectory }: CommandContext,
+  { environment: { MASTERD_HOME, HOME }, workingDirectory }: CommandContext,
 ): string | undefined {
-  const { MASTERD_HOME, HOME } = environment;
+  if (!MASTERD_HOME) return undefined;
   const problems = new ProblemList();
-  const home = problems.attempt(
-    { origin: "environment MASTERD_HOME" },
-    () =>
-      MASTERD_HOME
-        ? resolvePath(MASTERD_HOME, { homeDir: workingDirectory, userHome: HOME })
-        : undefined,
-  );
+  const read = () => resolvePath(MASTERD_HOME, { homeDir: workingDirectory, userHome: HOME });
+  const home = problems.attempt({ origin: "environment MASTERD_HOME" }, read);
   problems.throwIfAny();
   return home;
 }

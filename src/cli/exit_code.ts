@@ -10,6 +10,7 @@ import {
 import { StateError } from "../state/errors.ts";
 import { StorageError } from "../state/storage/errors.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "./errors.ts";
+import type { CommandContext } from "./command_context.ts";
 
 export const EXIT_OK = 0;
 /** A daemon cannot start, or a command failed or found problems. */
@@ -35,6 +36,17 @@ export const EXIT_TRY_AGAIN = 75;
 export const EXIT_DENIED = 77;
 /** EX_CONFIG of sysexits.h. */
 export const EXIT_CONFIGURATION = 78;
+
+/** Prints the JSON or the message of a change, a failure on standard error. Returns the exit code. */
+export function printOutcome(
+  { code, message, json }: { code: number; message: string; json: string },
+  context: CommandContext,
+): number {
+  if (context.options.flag("json")) context.print(json);
+  else if (code === EXIT_OK) context.print(message);
+  else context.printError(`masterd: ${message}`);
+  return code;
+}
 
 export function exitCodeOf(error: unknown): number {
   if (error instanceof UsageError) return EXIT_USAGE;

@@ -1,6 +1,5 @@
 import type { Configuration } from "../config/configuration.ts";
 import { VERSION } from "../base/version.ts";
-import type { Output } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { sshSettings } from "../hosts/ssh.ts";
 import type { CommandContext } from "./command_context.ts";
@@ -8,7 +7,7 @@ import { findDirectories } from "./configuration_files.ts";
 import { interruptible } from "./interruption.ts";
 import { ProgressLine } from "./screen.ts";
 
-/** Runs an operation on hosts until it returns its exit code or is interrupted. */
+/** Runs an operation on hosts until it returns its exit code or is interrupted. Terminals get a progress line. */
 export async function runOperation(
   context: CommandContext,
   configuration: Configuration,
@@ -21,7 +20,11 @@ export async function runOperation(
     ...(clusterId === undefined ? [] : [`high-availability.cluster-id=${clusterId}`]),
   ];
   return await interruptible(context, async (signal) => {
-    using output = outputFor(context);
+    using line = new ProgressLine(environment.TERM === "dumb" ? undefined : context.terminal);
+    const aboveLine = (print: (text: string) => void) => (text: string) => {
+      line.show("");
+      print(text);
+    };
     return await act({
       installation: {
         ...findDirectories(context),
@@ -30,25 +33,12 @@ export async function runOperation(
         environment,
       },
       ssh: sshSettings(configuration.env.sshOptions, environment, configuration),
-      output,
+      output: {
+        print: aboveLine(context.print),
+        printError: aboveLine(context.printError),
+        progress: (text) => line.show(text),
+      },
       signal,
     });
   }, () => undefined);
-}
-
-/** The output of a command, with a progress line below it on terminals. */
-export function outputFor(context: CommandContext): Output & Disposable {
-  const line = new ProgressLine(context.environment.TERM === "dumb" ? undefined : context.terminal);
-  return {
-    print(text) {
-      line.show("");
-      context.print(text);
-    },
-    printError(text) {
-      line.show("");
-      context.printError(text);
-    },
-    progress: (text) => line.show(text),
-    [Symbol.dispose]: () => line.show(""),
-  };
 }

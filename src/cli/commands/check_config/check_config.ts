@@ -34,8 +34,8 @@ export async function checkConfig(context: CommandContext): Promise<number> {
   const findings = joinFindings([
     { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
     preflight,
-    { problems: [], warnings: [...await checkAccess(loaded), ...ofServer] },
-    online.findings ?? { problems: [], warnings: [] },
+    { warnings: [...await checkAccess(loaded), ...ofServer] },
+    online,
   ]);
   const problems = findings.problems.toSorted(byPlace);
   const warnings = findings.warnings.toSorted(byPlace);
@@ -67,10 +67,10 @@ export async function checkConfig(context: CommandContext): Promise<number> {
 async function checkOnline(
   loaded: LoadedConfiguration,
   signal: AbortSignal,
-): Promise<{ findings?: Findings; failure?: string }> {
+): Promise<Partial<Findings> & { failure?: string }> {
   const { checkQuorum } = await import("../../../diagnosis/preflight/quorum.ts");
   try {
-    return { findings: await checkQuorum(loaded, { signal }) };
+    return await checkQuorum(loaded, { signal });
   } catch (error) {
     return { failure: describeError(error) };
   }

@@ -12,23 +12,23 @@ export function listingTable(
   style: Style = PLAIN,
 ): string {
   const titles = ["CLUSTER-ID", "STATE", "LEADER", "MASTERS", "ENTRIES", ""];
-  return table(titles, nodes.map((node) => row(node, zookeeper)), styledTitles(style));
+  const rows = nodes.map((node) => describe(node, zookeeper)).map((cluster) => [
+    shortened(cluster.clusterId),
+    cluster.state.replace("-", " "),
+    shortened(cluster.leader ?? "-"),
+    cluster.masters,
+    cluster.entries,
+    cluster.isConfigured ? "(configured here)" : "",
+  ]);
+  return table(titles, rows, styledTitles(style));
 }
 
 export function listingJson(
   { nodes, isComplete }: ClusterListing,
-  { root, namespace }: ZooKeeperConfiguration,
+  zookeeper: ZooKeeperConfiguration,
 ): string {
-  const clusters = nodes.map((node) => ({
-    clusterId: clusterId(node.path, root),
-    path: node.path,
-    state: node.kind,
-    leader: leaderOf(node) ?? null,
-    masters: "masters" in node ? node.masters : null,
-    entries: "entries" in node ? node.entries : null,
-    isConfigured: node.path === namespace,
-  }));
-  return inAscii(JSON.stringify({ root, clusters, isComplete }));
+  const clusters = nodes.map((node) => describe(node, zookeeper));
+  return inAscii(JSON.stringify({ root: zookeeper.root, clusters, isComplete }));
 }
 
 /** The path below the root. The root itself can also be a cluster. */
@@ -37,20 +37,16 @@ export function clusterId(path: string, root: string): string {
   return root === "/" ? path : path.slice(root.length);
 }
 
-function row(node: ListedNode, { root, namespace }: ZooKeeperConfiguration): string[] {
-  const { masters, entries } = "masters" in node ? node : {};
-  return [
-    shortened(clusterId(node.path, root)),
-    node.kind.replace("-", " "),
-    shortened(leaderOf(node) ?? "-"),
-    String(masters ?? "-"),
-    String(entries ?? "-"),
-    node.path === namespace ? "(configured here)" : "",
-  ];
-}
-
-function leaderOf(node: ListedNode): string | undefined {
-  return "leader" in node ? node.leader?.address : undefined;
+function describe(node: ListedNode, { root, namespace }: ZooKeeperConfiguration) {
+  return {
+    clusterId: clusterId(node.path, root),
+    path: node.path,
+    state: node.kind,
+    leader: "leader" in node ? node.leader?.address ?? null : null,
+    masters: "masters" in node ? node.masters : null,
+    entries: "entries" in node ? node.entries : null,
+    isConfigured: node.path === namespace,
+  };
 }
 
 function shortened(text: string): string {

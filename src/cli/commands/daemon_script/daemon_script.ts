@@ -68,7 +68,7 @@ async function run(call: ScriptCall, context: CommandContext): Promise<number> {
     const prepare = (unit: Unit) => prepareUnit(unit, { loaded, settings });
     if (await startUnit({ name, hasOptions, prepare }, settings)) return EXIT_OK;
   }
-  const request = { name, ...await requestFor(call, { configuration, settings, context }) };
+  const request = { name, ...await requestFor(call, configuration, { settings, context }) };
   if (verb === "start") return await startInBackground(request, settings);
   // Deno cannot replace its process, so the output is shell code, which the script evaluates.
   const printCode = (words: readonly string[]) => context.print(words.map(quoted).join(" "));
@@ -144,11 +144,8 @@ function requireVersion(settings: DaemonSettings): void {
 
 async function requestFor(
   { kind, name, args, command }: ScriptCall,
-  { configuration: { confDir, zookeeper }, settings, context }: {
-    configuration: Configuration;
-    settings: DaemonSettings;
-    context: CommandContext;
-  },
+  { confDir, zookeeper }: Configuration,
+  { settings, context }: { settings: DaemonSettings; context: CommandContext },
 ): Promise<StartRequest> {
   if (command !== undefined) return { command };
   if (kind === "zookeeper") {

@@ -3,20 +3,21 @@ import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { openHighAvailabilityServices } from "../../../election/services/open.ts";
 import { StartError } from "../../../base/start_error.ts";
-import { createLogger } from "../../../base/log/logger.ts";
+import { SILENT_LOGGER } from "../../../base/log/logger.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import type { CommandContext } from "../../command_context.ts";
 import {
+  doneRound,
   type DrilledLeader,
   type DrillResult,
   recoveryTimeoutMs,
+  type RoundResult,
   runDrill,
   waitForLeader,
 } from "./rounds.ts";
 import { killRound } from "./kill_round.ts";
 import { DrillReport } from "./report.ts";
 import { restartByScript } from "./restart.ts";
-import { switchoverRound } from "./switchover_round.ts";
 import { Interruption } from "../../interruption.ts";
 import type { Options } from "../../options.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
@@ -24,6 +25,8 @@ import { programDirOf } from "../../../os/own_program.ts";
 import { UsageError } from "../../errors.ts";
 import { openZooKeeper, suspendFailback } from "../../../election/services/command_session.ts";
 import { targetOf } from "../switchover/switchover.ts";
+import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
+import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
 
 const MAX_ROUNDS = 10_000;
 const MAX_TIMEOUT_SECONDS = 600;
@@ -66,23 +69,30 @@ async function run(
 ): Promise<DrillResult> {
   const { rounds, to, shouldKill } = request;
   const timeoutMs = request.timeoutMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
-  const { namespace } = configuration.zookeeper;
-  const logger = createLogger("drill", { write: () => {} });
-  await using services = await openHighAvailabilityServices(configuration, { logger, signal });
+  const { zookeeper } = configuration;
+  const { namespace } = zookeeper;
+  const quiet = { logger: SILENT_LOGGER, signal };
+  await using services = await openHighAvailabilityServices(configuration, quiet);
   await using cluster = await ClusterCollector.open(configuration, { signal });
   await using _ = await suspendFailback(configuration, signal);
   const restart = restarter(configuration, context);
   const kill = async (leader: DrilledLeader) => {
-    const { zookeeper } = configuration;
     await using zk = await openZooKeeper(zookeeper, { signal });
     await recordAction(zk, "kill in a drill", { zookeeper, detail: leader.name, signal });
     return await killRound(leader, { services, namespace, timeoutMs, restart, signal });
+  };
+  const switchOver = async (leader: DrilledLeader): Promise<RoundResult> => {
+    // If the target already leads, the first standby takes over.
+    const asked = { to: to === leader.name ? undefined : to, timeoutMs, onPlan: () => {}, signal };
+    const result = await planAndSwitchOver(configuration, asked);
+    if (result.kind === "switched") return doneRound("switchover", leader, result);
+    return { kind: "bad", reason: switchoverText(result, timeoutMs) };
   };
   return await runDrill({
     cluster,
     rounds,
     kill: shouldKill ? kill : undefined,
-    switchOver: (leader) => switchoverRound(configuration, leader, { to, timeoutMs, signal }),
+    switchOver,
     recoveryMs: recoveryTimeoutMs(configuration),
     onRound: (round, end) => report.round(round, end),
     signal,

@@ -3,8 +3,7 @@ import type { HighAvailabilityServices } from "../../../election/services/servic
 import { electionLayout } from "../../../election/layout.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { monotonicNow } from "../../../os/clock.ts";
-import type { DrilledLeader, RoundResult } from "./rounds.ts";
-import { leaderName } from "./switchover_round.ts";
+import { doneRound, type DrilledLeader, type RoundResult } from "./rounds.ts";
 
 export interface KillRoundOptions {
   services: HighAvailabilityServices;
@@ -30,7 +29,8 @@ export async function killRound(
 ): Promise<RoundResult> {
   const obstacle = await obstacleOf(leader, options);
   if (obstacle !== undefined) return { kind: "bad", reason: obstacle };
-  const { services, timeoutMs, kill = killProcess, restart } = options;
+  const { services, timeoutMs, kill = (pid: number) => Deno.kill(pid, "SIGKILL"), restart } =
+    options;
   const name = `the leader ${leader.name} (pid ${leader.pid})`;
   let isKilled = false;
   const killNow = (pid: number) => {
@@ -41,9 +41,7 @@ export async function killRound(
   try {
     const end = await withLimit(follow, { act: `The failover of ${name}`, timeoutMs });
     if (end === undefined) return { kind: "bad", reason: `${name} had already lost leadership` };
-    const { leader: next, gapMs } = end;
-    const epoch = next.details?.epoch;
-    return { kind: "done", act: "kill", from: leader.name, to: leaderName(next), epoch, gapMs };
+    return doneRound("kill", leader, end);
   } catch (error) {
     return { kind: "bad", reason: (error as Error).message };
   } finally {
@@ -87,10 +85,6 @@ async function successor(
     }
   }
   throw signal.reason;
-}
-
-function killProcess(pid: number): void {
-  Deno.kill(pid, "SIGKILL");
 }
 
 // A shell reads /proc, because masterd has no permission for it. The leader can run in another container, where its

@@ -9,18 +9,17 @@ import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
 import type { DrillResult, RoundResult } from "./rounds.ts";
 import { counted } from "../../../base/text/phrases.ts";
 
+type Printer = Pick<CommandContext, "print" | "printError">;
+
 /** Prints one line per round of a drill, and the result. */
 export class DrillReport {
   readonly #rounds: number;
   readonly #isJson: boolean;
-  readonly #context: Pick<CommandContext, "print" | "printError">;
+  readonly #context: Printer;
   readonly #gaps = new Gaps();
   #done = 0;
 
-  constructor(
-    rounds: number,
-    options: { isJson: boolean; context: Pick<CommandContext, "print" | "printError"> },
-  ) {
+  constructor(rounds: number, options: { isJson: boolean; context: Printer }) {
     this.#rounds = rounds;
     this.#isJson = options.isJson;
     this.#context = options.context;

@@ -1,6 +1,8 @@
 import { join } from "node:path";
 import { withLimit } from "../../../base/async/abortable.ts";
 import type { DrilledLeader } from "./rounds.ts";
+import { filesIn } from "../../../hosts/daemons/pid_file.ts";
+import { ignoreMissing } from "../../../os/files.ts";
 
 export interface RestartOptions {
   /** The directory that contains `bin`. */
@@ -38,14 +40,10 @@ export async function restartByScript(
 
 /** Whether the scripts started this process: then a PID file of a master contains it. */
 async function isInPidFile(pid: number, pidDir: string): Promise<boolean> {
-  try {
-    for await (const { name, isFile } of Deno.readDir(pidDir)) {
-      if (!isFile || !name.endsWith("-standalonesession.pid")) continue;
-      const lines = (await Deno.readTextFile(join(pidDir, name))).split("\n");
-      if (lines.some((line) => line.startsWith(`${pid}\t`))) return true;
-    }
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  for (const file of await filesIn(pidDir)) {
+    if (!file.endsWith("-standalonesession.pid")) continue;
+    const text = await Deno.readTextFile(file).catch(ignoreMissing);
+    if (text?.split("\n").some((line) => line.startsWith(`${pid}\t`))) return true;
   }
   return false;
 }

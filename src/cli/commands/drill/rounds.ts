@@ -4,12 +4,12 @@ import {
   type SnapshotSource,
   waitUntilHealthy,
 } from "../../../diagnosis/cluster_status.ts";
-import { actingLeader, answering } from "../../../diagnosis/snapshot.ts";
+import { actingLeader, answering, masterName } from "../../../diagnosis/snapshot.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../../election/services/open.ts";
 import { localHostTest } from "../../../config/local_host.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
-import { createLogger } from "../../../base/log/logger.ts";
+import { SILENT_LOGGER } from "../../../base/log/logger.ts";
 import { firstKnown } from "../leader/leader_changes.ts";
 
 /** The result of a round. */
@@ -26,6 +26,16 @@ export type RoundResult =
     gapMs: number | undefined;
   }
   | { kind: "bad"; reason: string };
+
+/** The result of a round after which there is a new leader. A leader that is not masterd has only its published address. */
+export function doneRound(
+  act: "switchover" | "kill",
+  from: DrilledLeader,
+  { leader: { address, details }, gapMs }: { leader: LeaderInformation; gapMs?: number },
+): RoundResult {
+  const to = details === undefined ? address : masterName(details);
+  return { kind: "done", act, from: from.name, to, epoch: details?.epoch, gapMs };
+}
 
 /** A leader with its name in conf/masters. */
 export interface DrilledLeader {
@@ -115,8 +125,8 @@ export function recoveryTimeoutMs(
 export async function waitForLeader(
   configuration: Configuration,
 ): Promise<LeaderInformation | undefined> {
-  const logger = createLogger("drill", { write: () => {} });
   const signal = AbortSignal.timeout(recoveryTimeoutMs(configuration));
-  await using services = await openHighAvailabilityServices(configuration, { logger, signal });
+  const options = { logger: SILENT_LOGGER, signal };
+  await using services = await openHighAvailabilityServices(configuration, options);
   return await firstKnown(services.followLeader({ signal }), signal);
 }

@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { aborted, withLimit } from "../../../base/async/abortable.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../../../config/values/host_port.ts";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { TokenError } from "../../../api/access/token_header.ts";
@@ -6,14 +6,20 @@ import { StateError } from "../../../state/errors.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { writeLine } from "../../byte_streams.ts";
-import { follow } from "./follow.ts";
+import { follow, type FollowOptions } from "./follow.ts";
 import { eventJson, eventLine, parseJournal, type ReadEvent } from "./journal_text.ts";
-import { leaderSource, namedSource } from "./source.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { failureText } from "../../../diagnosis/text.ts";
+import { createLogger } from "../../../base/log/logger.ts";
+import { StartError } from "../../../base/start_error.ts";
+import { openHighAvailabilityServices } from "../../../election/services/open.ts";
+import { firstKnown, leaderChanges } from "../leader/leader_changes.ts";
+import { noLeaderText } from "../leader/leader_text.ts";
 
+/** The timeout for connecting to ZooKeeper and reading a znode. */
+const FIND_TIMEOUT_MS = 3000;
 const REQUEST_TIMEOUT_MS = 5000;
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024;
 
@@ -27,17 +33,38 @@ export async function events(context: CommandContext): Promise<number> {
   const show = (event: ReadEvent) => writeLine(context.output, format(event));
   const web = await WebClient.withToken(configuration);
   return await interruptible(context, async (signal, interruption) => {
-    await using source = named ? namedSource(named) : await leaderSource(configuration, signal);
+    const logger = createLogger("events", { level: "error" });
+    await using services = named
+      ? undefined
+      : await openHighAvailabilityServices(configuration, { logger, signal });
+    /** Yields the named master, or the leader and each change; undefined while there is no leader. */
+    async function* masters(signal: AbortSignal) {
+      if (services === undefined) {
+        yield named;
+        return await aborted(signal);
+      }
+      for await (const leader of leaderChanges(services, { configuration, signal })) {
+        yield leader?.details && { host: leader.details.host, port: leader.details.webuiPort };
+      }
+    }
     if (options.flag("follow")) {
       const report = (text: string) => context.printError(`masterd: ${printable(text)}`);
-      await follow({ masters: (signal) => source.masters(signal), web, show, report }, signal);
+      await follow({ masters, web, show, report }, signal);
     } else {
-      for (const event of await readJournal(web, await source.first(), signal)) {
-        if (!await show(event)) break;
-      }
+      const master = named ?? await findLeader(masters, signal).catch((cause) => {
+        signal.throwIfAborted();
+        throw new StartError(noLeaderText(services!), { cause });
+      });
+      for (const event of await readJournal(web, master, signal)) if (!await show(event)) break;
     }
     return interruption.exitCode ?? EXIT_OK;
   });
+}
+
+function findLeader(leaders: FollowOptions["masters"], signal: AbortSignal): Promise<HostPort> {
+  const find = async (signal: AbortSignal) =>
+    await firstKnown(leaders(signal), signal) ?? Promise.reject(signal.reason);
+  return withLimit(find, { act: "Finding the leader", timeoutMs: FIND_TIMEOUT_MS, signal });
 }
 
 async function readJournal(

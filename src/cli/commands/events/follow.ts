@@ -7,6 +7,7 @@ import { parseJson } from "../../../base/json_document.ts";
 import { formatHostPort, type HostPort } from "../../../config/values/host_port.ts";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { parseEvent, type ReadEvent } from "./journal_text.ts";
+import { isDeepStrictEqual } from "node:util";
 
 export interface FollowOptions {
   /** Yields the master to follow, and each change; undefined while it is unknown. */
@@ -31,7 +32,7 @@ export async function follow(options: FollowOptions, signal: AbortSignal): Promi
   await runTogether([
     async (signal) => {
       for await (const place of options.masters(signal)) {
-        if (!isSame(place, master.value) && place !== undefined) master.set(place);
+        if (place !== undefined && !isDeepStrictEqual(place, master.value)) master.set(place);
       }
     },
     (signal) => new Follower(master, options).run(signal),
@@ -114,8 +115,4 @@ class Follower {
 
 function journalIdOf({ id }: ReadEvent): string {
   return id.slice(0, id.lastIndexOf("."));
-}
-
-function isSame(one: HostPort | undefined, other: HostPort | undefined): boolean {
-  return one?.host === other?.host && one?.port === other?.port;
 }

@@ -1,31 +1,23 @@
 import { fields } from "../../../base/json_document.ts";
 import { printable } from "../../../base/text/printable.ts";
+import * as v from "valibot";
+import { tryParse } from "../../../base/schema.ts";
+
+const Texts = v.object({ id: v.string(), at: v.string(), kind: v.string(), message: v.string() });
 
 /** An event of a journal. Its texts are untrusted and can contain control characters. */
-export interface ReadEvent {
-  id: string;
-  at: string;
-  kind: string;
-  message: string;
-  details: Readonly<Record<string, string | number | boolean | null>>;
+export interface ReadEvent extends v.InferOutput<typeof Texts> {
+  details: Readonly<Record<string, unknown>>;
 }
 
 /** Parses an event of any version of masterd; undefined if it is invalid. */
 export function parseEvent(document: unknown, id: unknown): ReadEvent | undefined {
   const { id: _, at, kind, message, ...rest } = fields(document);
-  const texts = [id, at, kind, message];
-  if (!texts.every((text) => typeof text === "string")) return undefined;
-  const details = Object.entries(rest).filter((entry): entry is [string, string | number] =>
-    entry[1] === null || typeof entry[1] !== "object"
+  const texts = tryParse(Texts, { id, at, kind, message });
+  const details = Object.entries(rest).filter(([, value]) =>
+    value === null || typeof value !== "object"
   );
-  const [known, time, what, text] = texts as string[];
-  return {
-    id: known!,
-    at: time!,
-    kind: what!,
-    message: text!,
-    details: Object.fromEntries(details),
-  };
+  return texts && { ...texts, details: Object.fromEntries(details) };
 }
 
 /** Parses the response of `/api/v1/journal`; undefined if it is invalid. */

@@ -62,10 +62,10 @@ type Fields = Readonly<Record<string, string | number | null>>;
 
 /** Prints JSON, or tab-separated lines for scripts, with `-` for missing values. */
 function print(rows: readonly Fields[], context: CommandContext): number {
-  if (context.options.flag("json")) context.print(JSON.stringify(rows));
-  else {for (const row of rows) {
-      context.print(Object.values(row).map((value) => value ?? "-").join("\t"));
-    }}
+  const lines = context.options.flag("json")
+    ? [JSON.stringify(rows)]
+    : rows.map((row) => Object.values(row).map((value) => value ?? "-").join("\t"));
+  for (const line of lines) context.print(line);
   return EXIT_OK;
 }
 

@@ -41,6 +41,7 @@ import { EXIT_OK } from "../../exit_code.ts";
 import { runOperation } from "../../host_operation.ts";
 import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
+import type { Host } from "../../../hosts/host.ts";
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
@@ -199,22 +200,22 @@ async function checkHosts(
 ): Promise<InspectedHost[]> {
   const { output, signal } = operation;
   const ssh = { ...operation.ssh, timeoutMs: Math.min(operation.ssh.timeoutMs, CHECK_TIMEOUT_MS) };
-  const hosts = needs.map(({ host }) => host);
-  const results: (InspectedHost | undefined)[] = [];
+  const results = new Map<Host, InspectedHost>();
   const calls = new HostCalls(operation);
+  const hosts = needs.map(({ host }) => host);
   await calls.forEach(hosts, async (host) => {
-    const index = hosts.indexOf(host);
-    const facts = await readHostFacts(needs[index]!, { ssh, signal });
+    const own = needs[hosts.indexOf(host)]!;
+    const facts = await readHostFacts(own, { ssh, signal });
     if ("reason" in facts) return facts;
-    results[index] = { ...needs[index]!, ...facts };
+    results.set(host, { ...own, ...facts });
   });
-  const inspected = results.filter((result) => result !== undefined);
+  const inspected = hosts.flatMap((host) => results.get(host) ?? []);
   let errors = 0;
-  for (const [index, host] of hosts.entries()) {
+  for (const host of hosts) {
     const failure = calls.failureOf(host);
     const findings = failure
       ? [accessFinding(host, failure)]
-      : checkHost(results[index]!, inspected);
+      : checkHost(results.get(host)!, inspected);
     const count = findings.filter(({ severity }) => severity === "critical").length;
     if (count === 0) output.print(`${host.name}: ok`);
     for (const finding of findings) {

@@ -9,7 +9,6 @@ import {
   type NodeAddress,
   possibleAddresses,
 } from "../../../master/possible_addresses.ts";
-import { findDirectories } from "../../configuration_files.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { runDaemon } from "../../daemon.ts";
 
@@ -19,51 +18,42 @@ export function jobmanager(context: CommandContext): Promise<number> {
     host: context.options.host("host"),
     webuiPort: context.options.integer("webui-port", 65535),
   };
-  const { confDir } = findDirectories(context);
   return runDaemon("jobmanager", context, async (daemon) => {
-    const { configuration } = daemon;
-    const masters = await readMasters(request, configuration, confDir);
-    const addresses = findAddresses(request, { configuration, masters, confDir });
+    const addresses = await findAddresses(request, daemon.configuration);
     const sessionFile = context.environment.MASTERD_SESSION_FILE || undefined;
-    return (signal) =>
-      runMaster({
-        ...daemon,
-        addresses,
-        sessionFile,
-      }, signal);
+    return (signal) => runMaster({ ...daemon, addresses, sessionFile }, signal);
   });
 }
 
 /**
- * Reads conf/masters; undefined without high availability. If the command line contains host and port, the file is not
+ * Reads conf/masters; empty without high availability. If the command line contains host and port, the file is not
  * required, so an invalid file is ignored.
  */
 async function readMasters(
   request: AddressRequest,
-  configuration: Configuration,
-  confDir: string,
-): Promise<readonly MastersEntry[] | undefined> {
-  if (configuration.highAvailability.mode.kind === "none") return undefined;
-  const hasPort = request.webuiPort !== undefined || configuration.rest.isPortGiven;
+  { confDir, highAvailability, rest }: Configuration,
+): Promise<readonly MastersEntry[]> {
+  if (highAvailability.mode.kind === "none") return [];
+  const hasPort = request.webuiPort !== undefined || rest.isPortGiven;
   const isComplete = request.host !== undefined && hasPort;
-  const reading = loadMasters(confDir, { defaultPort: configuration.rest.port });
-  return await (isComplete ? reading.catch(() => undefined) : reading);
+  const reading = loadMasters(confDir, { defaultPort: rest.port });
+  return await (isComplete ? reading.catch(() => []) : reading);
 }
 
-function findAddresses(
+async function findAddresses(
   request: AddressRequest,
-  { configuration, masters = [], confDir }: {
-    configuration: Configuration;
-    masters: readonly MastersEntry[] | undefined;
-    confDir: string;
-  },
-): NodeAddress[] {
-  const isLocal = localHostTest();
-  const addresses = possibleAddresses(request, { configuration, masters, isLocal });
+  configuration: Configuration,
+): Promise<NodeAddress[]> {
+  const masters = await readMasters(request, configuration);
+  const addresses = possibleAddresses(request, {
+    configuration,
+    masters,
+    isLocal: localHostTest(),
+  });
   if (addresses.length > 0) return addresses;
   const wanted = request.webuiPort === undefined ? "" : ` with port ${request.webuiPort}`;
   throw new ConfigError([{
-    file: displayName(confDir, "masters"),
+    file: displayName(configuration.confDir, "masters"),
     message: `no line${wanted} names this host (${Deno.hostname()}): ` +
       "add one, or give --host and --webui-port",
   }]);

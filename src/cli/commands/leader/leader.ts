@@ -1,5 +1,4 @@
 import { TimeLimit } from "../../../base/async/time_limit.ts";
-import type { Configuration } from "../../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../../election/services/open.ts";
 import { StartError } from "../../../base/start_error.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
@@ -27,11 +26,23 @@ export async function leader(context: CommandContext): Promise<number> {
   const execCommand = execCommandOf(context);
   context.limitTo?.({ program: execCommand !== undefined });
   const { configuration } = await loadFor(context);
-  if (execCommand !== undefined || options.flag("watch")) {
-    return await watchLeader(configuration, { context, waitMs, execCommand });
-  }
   const logger = createLogger("leader", { level: "error" });
-  using timeout = new TimeLimit({ ms: Math.max(waitMs ?? 0, MIN_WAIT_MS) });
+  if (execCommand !== undefined || options.flag("watch")) {
+    using interruption = new Interruption();
+    const { signal } = interruption;
+    await using services = await openHighAvailabilityServices(configuration, { logger, signal });
+    await watch({
+      services,
+      leaderChanges: (signal) => leaderChanges(services, { configuration, signal }),
+      waitMs,
+      show: async (leader) =>
+        !options.flag("watch") || await writeLine(context.output, formatLeader(leader, options)),
+      execCommand,
+      onNoLeader: (reason) => context.printError(`masterd: ${reason}`),
+    }, signal);
+    return interruption.exitCode ?? EXIT_OK;
+  }
+  using timeout = new TimeLimit({ ms: waitMs ?? MIN_WAIT_MS });
   const { signal } = timeout;
   await using services = await openHighAvailabilityServices(configuration, { logger, signal });
   const information = await firstKnown(leaderChanges(services, { configuration, signal }), signal);
@@ -54,7 +65,8 @@ function waitOf(options: Options): number | undefined {
   const text = options.text("wait");
   if (text === undefined) return undefined;
   const seconds = Number(text);
-  if (/^\d+(\.\d+)?$/.test(text) && seconds <= MAX_SECONDS) return seconds * 1000;
+  const isValid = /^\d+(\.\d+)?$/.test(text) && seconds <= MAX_SECONDS;
+  if (isValid) return Math.max(seconds * 1000, MIN_WAIT_MS);
   throw new UsageError(`--wait ${text} is not a number of seconds from 0 to ${MAX_SECONDS}`);
 }
 
@@ -67,29 +79,4 @@ function execCommandOf(context: CommandContext): ExecCommand | undefined {
   }
   const onFailure = (message: string) => context.printError(`masterd: ${message}`);
   return new ExecCommand({ argv, timeoutMs: timeoutMs ?? DEFAULT_EXEC_TIMEOUT_MS, onFailure });
-}
-
-async function watchLeader(
-  configuration: Configuration,
-  { context, waitMs, execCommand }: {
-    context: CommandContext;
-    waitMs: number | undefined;
-    execCommand: ExecCommand | undefined;
-  },
-): Promise<number> {
-  using interruption = new Interruption();
-  const { signal } = interruption;
-  const logger = createLogger("leader", { level: "error" });
-  await using services = await openHighAvailabilityServices(configuration, { logger, signal });
-  await watch({
-    services,
-    leaderChanges: (signal) => leaderChanges(services, { configuration, signal }),
-    waitMs: waitMs === undefined ? undefined : Math.max(waitMs, MIN_WAIT_MS),
-    show: async (leader) =>
-      !context.options.flag("watch") ||
-      await writeLine(context.output, formatLeader(leader, context.options)),
-    execCommand,
-    onNoLeader: (reason) => context.printError(`masterd: ${reason}`),
-  }, signal);
-  return interruption.exitCode ?? EXIT_OK;
 }

@@ -1,4 +1,4 @@
-import { delay } from "../../../base/async/delay.ts";
+import { sleep } from "../../../base/async/delay.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
 import type { HighAvailabilityServices } from "../../../election/services/services.ts";
@@ -47,7 +47,7 @@ async function* probed(
     const isLeading = await leads(leader, web);
     if (isLeading !== wasLeading && !signal.aborted) yield isLeading ? leader : undefined;
     wasLeading = isLeading;
-    await delay(PROBE_INTERVAL_MS, { signal }).catch(() => {});
+    await sleep(PROBE_INTERVAL_MS, signal);
   }
 }
 

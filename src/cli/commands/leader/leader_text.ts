@@ -1,25 +1,17 @@
-import type {
-  ConnectionState,
-  HighAvailabilityServices,
-} from "../../../election/services/services.ts";
+import type { HighAvailabilityServices } from "../../../election/services/services.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 
 /** Formats the leader as one line of JSON. All fields are null if there is no leader. */
 export function leaderJson(leader: LeaderInformation | undefined): string {
-  if (leader === undefined) {
-    return JSON.stringify({ address: null, leaderSessionId: null, epoch: null });
-  }
-  const { address, leaderSessionId, details } = leader;
-  return JSON.stringify({
-    address,
-    leaderSessionId,
-    epoch: details ? String(details.epoch) : null,
-    host: details?.host,
-    webuiPort: details?.webuiPort,
-    rpcPort: details?.rpcPort,
-    version: details?.version,
-    serviceAddress: details?.serviceAddress,
-  });
+  const { host, webuiPort, rpcPort, version, serviceAddress } = leader?.details ?? {};
+  const details = { host, webuiPort, rpcPort, version, serviceAddress };
+  return JSON.stringify({ ...leadershipJson(leader), ...details });
+}
+
+/** The fields that identify a leadership in JSON. */
+export function leadershipJson(leader: LeaderInformation | undefined) {
+  const { address = null, leaderSessionId = null, details } = leader ?? {};
+  return { address, leaderSessionId, epoch: details ? String(details.epoch) : null };
 }
 
 /** The environment variables for --exec. They are empty if there is no leader. */
@@ -37,13 +29,7 @@ export function leaderEnvironment(leader: LeaderInformation | undefined): Record
 }
 
 /** Why no leader is known. */
-export function noLeaderText({ connection }: HighAvailabilityServices): string {
-  const state: ConnectionState = connection.value;
-  switch (state.kind) {
-    case "none":
-    case "connected":
-      return "No leader is known";
-    default:
-      return `No leader is known: ZooKeeper cannot be reached (${state.lastError ?? state.kind})`;
-  }
+export function noLeaderText({ connection: { value: state } }: HighAvailabilityServices): string {
+  if (state.kind === "none" || state.kind === "connected") return "No leader is known";
+  return `No leader is known: ZooKeeper cannot be reached (${state.lastError ?? state.kind})`;
 }

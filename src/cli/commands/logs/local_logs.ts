@@ -2,6 +2,7 @@ import { join } from "node:path";
 import { readLines } from "../../../base/text/lines.ts";
 import { FLINK_LOG_FILES } from "../../../flink/distribution.ts";
 import { type LogLine, timeOf } from "./log_line.ts";
+import { ignoreMissing } from "../../../os/files.ts";
 
 /** Which lines are read. */
 export interface Selection {
@@ -36,16 +37,11 @@ async function logFiles(
   pattern: RegExp,
 ): Promise<{ name: string; daemon: string }[]> {
   const hostname = Deno.hostname();
-  const files: { name: string; daemon: string }[] = [];
-  try {
-    for await (const { name } of Deno.readDir(logDir)) {
-      const [, title] = pattern.exec(name) ?? [];
-      if (title?.includes(`-${hostname}`)) files.push({ name, daemon: daemonOf(title, hostname) });
-    }
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-  return files;
+  const entries = await Array.fromAsync(Deno.readDir(logDir)).catch(ignoreMissing) ?? [];
+  return entries.flatMap(({ name }) => {
+    const [, title] = pattern.exec(name) ?? [];
+    return title?.includes(`-${hostname}`) ? [{ name, daemon: daemonOf(title, hostname) }] : [];
+  });
 }
 
 /** `standalonesession-0` for `root-standalonesession-0-HOSTNAME`. */

@@ -1,4 +1,5 @@
 import { printable } from "../../../base/text/printable.ts";
+import { fields, parseJson } from "../../../base/json_document.ts";
 
 /** A line in the log file of a daemon or its command. */
 export interface LogLine {
@@ -30,13 +31,9 @@ export function logLineJson({ at, ...line }: LogLine): string {
 
 /** Parses a line that masterd printed as JSON on another host; undefined for anything else, such as a banner. */
 export function parseLogLine(json: string, host: string): LogLine | undefined {
-  try {
-    const { at, daemon, text } = JSON.parse(json);
-    if (typeof daemon !== "string" || typeof text !== "string") return undefined;
-    return { at: typeof at === "string" ? timeOf(at) : undefined, host, daemon, text };
-  } catch {
-    return undefined;
-  }
+  const { at, daemon, text } = fields(parseJson(json));
+  if (typeof daemon !== "string" || typeof text !== "string") return undefined;
+  return { at: typeof at === "string" ? timeOf(at) : undefined, host, daemon, text };
 }
 
 /** Sorts lines by time. Lines with the same time keep their order. */

@@ -3,7 +3,7 @@ import { runTogether } from "../../../base/async/run_together.ts";
 import { loadSshHosts, type SshHost } from "../../../config/logins.ts";
 import { parseHost } from "../../../config/values/host_port.ts";
 import { normalHost } from "../../../config/values/locality.ts";
-import { distinctHosts, locateHosts } from "../../../hosts/host.ts";
+import { distinctHosts, type Host, locateHosts } from "../../../hosts/host.ts";
 import { sshSettings } from "../../../hosts/ssh.ts";
 import { describeError } from "../../../base/log/logger.ts";
 import { writeLine } from "../../byte_streams.ts";
@@ -20,22 +20,34 @@ const DEFAULT_LINES = 100;
 /** With `--follow`, lines that arrive within this time are sorted. */
 const SORTED_MS = 1000;
 
-/** Reads the logs of one host, and throws the reason if they cannot be read. */
-type Reader = (
-  options: { show: (line: LogLine) => void; signal: AbortSignal },
-) => Promise<void>;
-
 /** Prints the logs of all hosts in one stream. */
 export async function logs(context: CommandContext): Promise<number> {
-  const readers = await readersFor(context);
-  const format = context.options.flag("json") ? logLineJson : formatLogLine;
+  const { options } = context;
+  const directories = findDirectories(context);
+  const { env: { logDir, sshOptions } } = (await loadFor(context)).configuration;
+  const selection: Selection = {
+    lines: options.integer("lines", 1_000_000) ?? DEFAULT_LINES,
+    isFollowing: options.flag("follow"),
+    isFlink: context.flink !== undefined,
+  };
+  const ssh = sshSettings(sshOptions, context.environment);
+  // The local host is read once, whatever its names.
+  const hosts = distinctHosts(await locateHosts(await hostsFor(options, directories.confDir)));
+  const format = options.flag("json") ? logLineJson : formatLogLine;
   let exitCode = EXIT_OK;
   let waiting: LogLine[] = [];
   const readAll = async (signal: AbortSignal) => {
-    await Promise.all(readers.map(async ({ host, read }) => {
-      await read({ show: (line) => void waiting.push(line), signal }).catch((error) => {
+    const reading = { show: (line: LogLine) => void waiting.push(line), signal };
+    const read = (host: Host) =>
+      host.isLocal
+        ? readLocalLogs({ host: host.name, logDir, selection }, reading)
+        : readRemoteLogs({ host, ssh, directories }, selection, reading);
+    await Promise.all(hosts.map(async (host) => {
+      await read(host).catch((error) => {
         signal.throwIfAborted();
-        context.printError(`masterd: Cannot read the logs of ${host}: ${describeError(error)}`);
+        context.printError(
+          `masterd: Cannot read the logs of ${host.name}: ${describeError(error)}`,
+        );
         exitCode = EXIT_FAILED;
       });
     }));
@@ -50,33 +62,14 @@ export async function logs(context: CommandContext): Promise<number> {
     do await delay(SORTED_MS, { signal }); while (await flush());
   };
   return await interruptible(context, async (signal, interruption) => {
-    const services = context.options.flag("follow") ? [readAll, flushRegularly] : [readAll];
+    const services = selection.isFollowing ? [readAll, flushRegularly] : [readAll];
     await runTogether(services, signal);
     await flush();
     return interruption.exitCode ?? exitCode;
   });
 }
 
-/** The named hosts, or all hosts in conf/masters and conf/workers. The local host is read once, whatever its names. */
-async function readersFor(context: CommandContext): Promise<{ host: string; read: Reader }[]> {
-  const { options } = context;
-  const directories = findDirectories(context);
-  const { env: { logDir, sshOptions } } = (await loadFor(context)).configuration;
-  const selection: Selection = {
-    lines: options.integer("lines", 1_000_000) ?? DEFAULT_LINES,
-    isFollowing: options.flag("follow"),
-    isFlink: context.flink !== undefined,
-  };
-  const ssh = sshSettings(sshOptions, context.environment);
-  const hosts = await locateHosts(await hostsFor(options, directories.confDir));
-  return distinctHosts(hosts).map((host) => ({
-    host: host.name,
-    read: host.isLocal
-      ? (access) => readLocalLogs({ host: host.name, logDir, selection }, access)
-      : (access) => readRemoteLogs({ host, ssh, directories }, selection, access),
-  }));
-}
-
+/** The named hosts, or all hosts in conf/masters and conf/workers. */
 async function hostsFor(options: Options, confDir: string): Promise<SshHost[]> {
   const listed = await loadSshHosts(confDir);
   if (options.operands.length === 0) return [...listed.values()];

@@ -27,7 +27,7 @@ import { asStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { errorMessage, UsageError } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK, printOutcome } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 
 const EXIT_CODES = {
@@ -69,11 +69,8 @@ export async function maintenance(context: CommandContext): Promise<number> {
       signal,
     };
     const result = await asStateError("change the maintenance", () => change(zk, verb, request));
-    const code = EXIT_CODES[result.outcome];
-    if (options.flag("json")) context.print(JSON.stringify(result));
-    else if (code === EXIT_OK) context.print(printable(result.message));
-    else context.printError(`masterd: ${printable(result.message)}`);
-    return code;
+    const [code, message] = [EXIT_CODES[result.outcome], printable(result.message)];
+    return printOutcome({ code, message, json: JSON.stringify(result) }, context);
   }, (error) => `${errorMessage(error)}; ${CHECK}`);
 }
 

@@ -16,7 +16,7 @@ import { asStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { errorMessage } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, printOutcome } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { describePause } from "../../../diagnosis/text.ts";
@@ -48,7 +48,9 @@ export async function pause(context: CommandContext): Promise<number> {
       "pause failovers",
       () => pauseFailovers(zk, wanted, { layout, acl, isForced, timeoutMs, signal }),
     );
-    return reportPause(outcome, { isJson: options.flag("json"), timeoutMs, context });
+    const code = outcome.kind === "paused" ? EXIT_OK : EXIT_TRY_AGAIN;
+    const message = pauseMessage(outcome, timeoutMs);
+    return printOutcome({ code, message, json: outcomeJson(outcome, message) }, context);
   });
 }
 
@@ -65,8 +67,8 @@ export async function resume(context: CommandContext): Promise<number> {
       ? "failovers are not paused"
       : `failovers are enabled again; they were paused ${describePause(ended)}`;
     const outcome = ended === undefined ? "not-paused" : "resumed";
-    context.print(context.options.flag("json") ? JSON.stringify({ outcome, message }) : message);
-    return EXIT_OK;
+    const json = JSON.stringify({ outcome, message });
+    return printOutcome({ code: EXIT_OK, message, json }, context);
   });
 }
 
@@ -105,18 +107,6 @@ async function inSession(
     await using zk = await openZooKeeper(zookeeper, { signal });
     return await act(zk, { layout: electionLayout(zookeeper.namespace), signal });
   }, (error) => `${errorMessage(error)}; check the result with \`masterd status\``);
-}
-
-function reportPause(
-  outcome: PauseOutcome,
-  { isJson, timeoutMs, context }: { isJson: boolean; timeoutMs: number; context: CommandContext },
-): number {
-  const isPaused = outcome.kind === "paused";
-  const message = pauseMessage(outcome, timeoutMs);
-  if (isJson) context.print(outcomeJson(outcome, message));
-  else if (isPaused) context.print(message);
-  else context.printError(`masterd: ${message}`);
-  return isPaused ? EXIT_OK : EXIT_TRY_AGAIN;
 }
 
 function pauseMessage(outcome: PauseOutcome, timeoutMs: number): string {

@@ -14,7 +14,7 @@ import { evaluateQuorum, type QuorumVerdict } from "../../../diagnosis/ensemble/
 import { monotonicNow } from "../../../os/clock.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, sourceFor } from "../../configuration_files.ts";
-import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, printOutcome } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { styleFor } from "../../../base/text/style.ts";
@@ -37,9 +37,15 @@ export async function quorumStatus(context: CommandContext): Promise<number> {
     (await readConfiguration(sourceFor(context))).configuration.zookeeper.tls;
   return await interruptible(context, async (signal) => {
     const status = await awaitQuorum(zooCfg, { waitMs, tls, signal });
-    report(status, { isJson: context.options.flag("json"), context });
-    if (status.verdict.hasQuorum) return EXIT_OK;
-    return waitMs === undefined || !status.verdict.canChange ? EXIT_FAILED : EXIT_TRY_AGAIN;
+    const { servers, verdict } = status;
+    if (!context.options.flag("json")) {
+      const titles = ["ID", "HOST", "STATE", ""];
+      context.print(table(titles, servers.map(row), styledTitles(styleFor(context))));
+      for (const warning of verdict.warnings) context.printError(`warning: ${warning}`);
+    }
+    const failure = waitMs === undefined || !verdict.canChange ? EXIT_FAILED : EXIT_TRY_AGAIN;
+    const code = verdict.hasQuorum ? EXIT_OK : failure;
+    return printOutcome({ code, message: verdict.sentence, json: toJson(status) }, context);
   });
 }
 
@@ -72,22 +78,6 @@ function requireServers({ file, servers }: ZooCfg): void {
   if (servers.length > 0) return;
   const message = "contains no servers; write server.N=host for each, with unique IDs";
   throw new ConfigError([{ file, message }]);
-}
-
-function report(
-  { servers, verdict }: QuorumStatus,
-  { isJson, context }: { isJson: boolean; context: CommandContext },
-): void {
-  if (isJson) {
-    context.print(toJson({ servers, verdict }));
-    return;
-  }
-  context.print(
-    table(["ID", "HOST", "STATE", ""], servers.map(row), styledTitles(styleFor(context))),
-  );
-  for (const warning of verdict.warnings) context.printError(`warning: ${warning}`);
-  if (verdict.hasQuorum) context.print(verdict.sentence);
-  else context.printError(`masterd: ${verdict.sentence}`);
 }
 
 function row({ id, host, address, state }: SurveyedServer): string[] {

@@ -30,53 +30,41 @@ export async function release(context: CommandContext): Promise<number> {
     logger: createLogger("release"),
     signal: new AbortController().signal,
   });
-  const message = messageOf(outcome);
+  const [code, message] = resultOf(outcome);
   const json = () => JSON.stringify({ outcome: outcome.kind, message });
   context.print(options.flag("json") ? json() : `${outcome.kind}: ${message}`);
-  return exitCodeOf(outcome);
+  return code;
 }
 
-function messageOf(outcome: ReleaseOutcome): string {
+function resultOf(outcome: ReleaseOutcome): [exitCode: number, message: string] {
   switch (outcome.kind) {
     case "released":
-      return "the session is closed";
+      return [EXIT_OK, "the session is closed"];
     case "already-over":
-      return "the session had already ended, or was never started";
-    case "no-file":
-      return "there is no session file: the daemon was shut down, or its session was already closed";
-    case "still-held":
-      return "the daemon is running and holds the lock on the session file; nothing was changed";
+      return [EXIT_OK, "the session had already ended, or was never started"];
+    case "no-file": {
+      const reason = "the daemon was shut down, or its session was already closed";
+      return [EXIT_OK, `there is no session file: ${reason}`];
+    }
+    case "still-held": {
+      const fact = "the daemon is running and holds the lock on the session file";
+      return [EXIT_STILL_HELD, `${fact}; nothing was changed`];
+    }
     case "processes-left":
     case "hook-failed":
-    case "untracked":
-      return `the session was not closed, because the command may still be running: ${outcome.reason}`;
-    case "address-left":
-      return `the virtual IP address cannot be removed; it will expire, and then the session: ${
-        describeError(outcome.error)
-      }`;
-    case "unreachable":
-      return `the session cannot be closed and will expire: ${describeError(outcome.error)}`;
+    case "untracked": {
+      const fact = "the session was not closed, because the command may still be running";
+      return [EXIT_PROCESSES_LEFT, `${fact}: ${outcome.reason}`];
+    }
+    case "address-left": {
+      const fact = "the virtual IP address cannot be removed; it will expire, and then the session";
+      return [EXIT_PROCESSES_LEFT, `${fact}: ${describeError(outcome.error)}`];
+    }
+    case "unreachable": {
+      const fact = "the session cannot be closed and will expire";
+      return [EXIT_UNREACHABLE, `${fact}: ${describeError(outcome.error)}`];
+    }
     case "unusable":
-      return `the session file cannot be used: ${outcome.reason}`;
-  }
-}
-
-function exitCodeOf(outcome: ReleaseOutcome): number {
-  switch (outcome.kind) {
-    case "released":
-    case "already-over":
-    case "no-file":
-      return EXIT_OK;
-    case "still-held":
-      return EXIT_STILL_HELD;
-    case "processes-left":
-    case "hook-failed":
-    case "untracked":
-    case "address-left":
-      return EXIT_PROCESSES_LEFT;
-    case "unreachable":
-      return EXIT_UNREACHABLE;
-    case "unusable":
-      return EXIT_UNUSABLE_FILE;
+      return [EXIT_UNUSABLE_FILE, `the session file cannot be used: ${outcome.reason}`];
   }
 }

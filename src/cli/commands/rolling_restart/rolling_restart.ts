@@ -29,11 +29,9 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
   const plan = await restartPlanFor(context, configuration);
   return await runOperation(context, configuration, async (operation) => {
     await using cluster = await monitorCluster(configuration, operation);
-    const restarter = new SystemdUnits().restarter(scriptRestarter(operation), {
-      ...operation,
-      ...plan,
-    });
-    const restart = new RollingRestart({ ...operation, ...plan, cluster, restarter });
+    const options = { ...operation, ...plan };
+    const restarter = new SystemdUnits().restarter(scriptRestarter(operation), options);
+    const restart = new RollingRestart({ ...options, cluster, restarter });
     await restart.check();
     try {
       await restart.run();

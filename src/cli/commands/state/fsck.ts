@@ -1,40 +1,30 @@
 import { type CheckProblem, type CheckReport, checkState } from "../../../state/check.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
-import type { Options } from "../../options.ts";
-import { openProgress } from "./progress.ts";
+import { showingProgress } from "./progress.ts";
 import { blobRows, printTables, stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";
 import { counted } from "../../../base/text/phrases.ts";
 
-export interface CheckRequest {
-  readContents: boolean;
-}
-
 /** Verifies all entries in the storage and prints the problems. */
-export const fsck = stateCommand({ read: requestOf, act: checkEntries });
-
-function requestOf(options: Options): CheckRequest {
-  return { readContents: !options.flag("quick") };
-}
+export const fsck = stateCommand({
+  read: (options) => ({ readContents: !options.flag("quick") }),
+  act: checkEntries,
+});
 
 export async function checkEntries(
-  request: CheckRequest,
+  { readContents }: { readContents: boolean },
   run: StateCommandContext,
 ): Promise<number> {
-  const { context, isJson } = run;
-  const report = await check(request, run);
+  const { access, context, isJson, signal } = run;
+  const reader = await access.reader({ signal });
+  const report = await showingProgress(
+    { title: "fsck", run },
+    (onProgress) => checkState(reader, { readContents, onProgress, signal }),
+  );
   if (isJson) context.print(toJson(report));
   else print(report, context);
   return report.problems.length === 0 ? EXIT_OK : EXIT_FAILED;
-}
-
-async function check(request: CheckRequest, run: StateCommandContext): Promise<CheckReport> {
-  const { access, signal } = run;
-  const reader = await access.reader({ signal });
-  using progress = await openProgress("fsck", run);
-  const onProgress = (done: number, total: number) => progress.update(done, total);
-  return await checkState(reader, { ...request, onProgress, signal });
 }
 
 function print(report: CheckReport, context: CommandContext): void {

@@ -25,28 +25,19 @@ function requestOf(options: Options): CollectRequest {
 
 export async function collectGarbage(
   request: CollectRequest,
-  run: StateCommandContext,
+  { access, context, isJson, signal }: StateCommandContext,
 ): Promise<number> {
-  const { context, isJson } = run;
   const { isDryRun } = request;
-  const collection = await collect(request, run);
+  const collection = await new LeaderCalls({ access, signal })
+    .call((client, { signal }) => client.collect({ ...request, signal }))
+    .catch((error) => {
+      if (!isStateError(error, "unknown-outcome")) throw error;
+      const message = `${error.message}; it is unknown how much was deleted: run the command again`;
+      throw new StateError("unknown-outcome", message, { cause: error });
+    });
   if (isJson) context.print(JSON.stringify({ isDryRun, ...collection }));
   else print(collection, { isDryRun, context });
   return EXIT_OK;
-}
-
-async function collect(
-  request: CollectRequest,
-  { access, signal }: StateCommandContext,
-): Promise<Collection> {
-  const calls = new LeaderCalls({ access, signal });
-  try {
-    return await calls.call((client, { signal }) => client.collect({ ...request, signal }));
-  } catch (error) {
-    if (!isStateError(error, "unknown-outcome")) throw error;
-    const message = `${error.message}; it is unknown how much was deleted: run the command again`;
-    throw new StateError("unknown-outcome", message, { cause: error });
-  }
 }
 
 function print(

@@ -1,6 +1,5 @@
 import { isGenerationEntry, isPartEntry } from "../../../state/files/archive.ts";
 import type { Entry } from "../../../state/entry.ts";
-import type { EntryList } from "../../../state/state_reader.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import {
   entryJson,
@@ -20,14 +19,14 @@ export async function listEntries(
   { access, context, isJson, signal }: StateCommandContext,
 ): Promise<number> {
   const reader = await access.reader({ signal });
-  const list = await reader.list({ signal });
-  if (isJson) context.print(toJson(list));
-  else if (list.entries.length > 0) context.print(toTable(list.entries, styleFor(context)));
+  const { entries, broken } = await reader.list({ signal });
+  if (isJson) context.print(JSON.stringify({ entries: entries.map(entryJson), broken }));
+  else if (entries.length > 0) context.print(toTable(entries, styleFor(context)));
   else context.printError("there are no entries");
-  for (const { name, problem } of list.broken) {
+  for (const { name, problem } of broken) {
     context.printError(`masterd: ${printable(name)} is broken: ${printable(problem)}`);
   }
-  return list.broken.length === 0 ? EXIT_OK : EXIT_FAILED;
+  return broken.length === 0 ? EXIT_OK : EXIT_FAILED;
 }
 
 function toTable(entries: readonly Entry[], style: Style): string {
@@ -35,8 +34,4 @@ function toTable(entries: readonly Entry[], style: Style): string {
   const shown = entries.filter(({ name }) => !isPartEntry(name) && !isGenerationEntry(name));
   const rows = shown.map((entry) => [entry.name, ...versionCells(entry)]);
   return table(["NAME", ...VERSION_TITLES], rows, styledTitles(style));
-}
-
-function toJson({ entries, broken }: EntryList): string {
-  return JSON.stringify({ entries: entries.map(entryJson), broken });
 }

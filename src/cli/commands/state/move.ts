@@ -8,7 +8,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 import { exclusiveAccess } from "./exclusive_access.ts";
-import { openProgress } from "./progress.ts";
+import { showingProgress } from "./progress.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";
 import { openStorageOf } from "./zookeeper_access.ts";
@@ -35,12 +35,11 @@ async function moveTo(source: ConfigurationSource, run: StateCommandContext): Pr
   const { reader, fence } = await exclusiveAccess(run, { command: "move", detail: url });
   const { zk } = reader;
   await using target = await openStorageOf(configuration, zk);
-  const progress = await openProgress("move", run);
-  const result = await moveState(reader, fencedStorage(target, { zk, fence }), {
-    fence,
-    onProgress: (done, total) => progress.update(done, total),
-    signal,
-  }).finally(() => progress[Symbol.dispose]());
+  const storage = fencedStorage(target, { zk, fence });
+  const result = await showingProgress(
+    { title: "move", run },
+    (onProgress) => moveState(reader, storage, { fence, onProgress, signal }),
+  );
   if (result.kind === "moved" && result.warning) context.printError(`masterd: ${result.warning}`);
   context.print(isJson ? JSON.stringify({ ...result, url }) : describe(result, url));
   return EXIT_OK;

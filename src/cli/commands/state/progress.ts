@@ -19,6 +19,15 @@ export async function openProgress(
   return new ProgressBar(title, terminal);
 }
 
+/** Shows a progress bar while an operation runs. */
+export async function showingProgress<T>(
+  { title, run }: { title: string; run: StateCommandContext },
+  act: (onProgress: Progress["update"]) => Promise<T>,
+): Promise<T> {
+  using progress = await openProgress(title, run);
+  return await act((done, total) => progress.update(done, total));
+}
+
 /** Passes a content on and shows the progress, unless the total length is unknown. */
 export async function* withProgress(
   content: Bytes,

@@ -11,8 +11,8 @@ import {
   versionOption,
 } from "./state_command.ts";
 import { LeaderCalls } from "./leader_calls.ts";
-import { openProgress, type Progress, withProgress } from "./progress.ts";
-import { findWriteOutcome, notWritten } from "./write_outcome.ts";
+import { openProgress, withProgress } from "./progress.ts";
+import { requireWritten } from "./write_outcome.ts";
 import { openSource, type Source } from "./content_source.ts";
 import { UsageError } from "../../errors.ts";
 import { counted } from "../../../base/text/phrases.ts";
@@ -51,77 +51,41 @@ export async function putEntry(request: PutRequest, run: StateCommandContext): P
   return EXIT_OK;
 }
 
-interface Stored {
-  entry: Entry;
-  isNew: boolean;
-}
-
 async function store(
-  request: PutRequest,
+  { name, expect }: PutRequest,
   source: Source,
   run: StateCommandContext,
-): Promise<Stored> {
-  const { access, signal } = run;
-  const { name } = request;
+): Promise<{ entry: Entry; isNew: boolean }> {
+  const { access, context, signal } = run;
+  const { length } = source;
   const [before] = await access.versions(name, { signal });
   const calls = new LeaderCalls({ access, signal });
-  const upload: { measure?: Measure } = {};
+  // The length and the checksum, after everything was sent.
+  let sent: Measure | undefined;
+  const onEnd = (measure: Measure) => void (sent = measure);
   try {
     using progress = await openProgress(`put ${name}`, run);
-    const { entry, isNew } = await send(request, { source, progress, upload, calls });
-    if (isSame(entry, upload.measure)) return { entry, isNew };
+    const { entry, isNew } = await calls.call((client, { signal }) => {
+      const shown = withProgress(source.chunks({ signal }), { progress, total: length });
+      const content = measured(shown, { maxBytes: Infinity, onEnd, signal });
+      return client.put(name, content, { length, expect, signal });
+    }, { canRepeat: () => source.canRepeat() });
+    if (isSame(entry, sent)) return { entry, isNew };
     const message =
       `${name} was corrupted during the transfer: version ${entry.version} differs from what was sent`;
     throw new StateError("broken", message);
   } catch (error) {
     if (!isStateError(error, "unknown-outcome")) throw error;
-    return await readBack(name, { before, upload, calls, error, run });
+    const { leaderSessionId } = calls;
+    const isOurs = (version: EntryVersion) =>
+      (before === undefined || version.version > before.version) && isSame(version, sent);
+    const readResult = async (options: { signal: AbortSignal }) =>
+      (await access.versions(name, options)).find(isOurs);
+    const write = { name, verb: "stored", check: `history ${name}`, cause: error };
+    const version = await requireWritten({ leaderSessionId, readResult }, write, run);
+    context.printError(`${error.message}; read back: ${name} was stored`);
+    return { entry: { name, ...version }, isNew: before === undefined };
   }
-}
-
-function send(
-  { name, expect }: PutRequest,
-  { source, progress, upload, calls }: {
-    source: Source;
-    progress: Progress;
-    /** Gets the length and the checksum after everything was sent. */
-    upload: { measure?: Measure };
-    calls: LeaderCalls;
-  },
-): Promise<Stored> {
-  const { length } = source;
-  const content = (signal: AbortSignal) => {
-    const shown = withProgress(source.chunks({ signal }), { progress, total: length });
-    const onEnd = (measure: Measure) => void (upload.measure = measure);
-    return measured(shown, { maxBytes: Infinity, onEnd, signal });
-  };
-  return calls.call(
-    (client, { signal }) => client.put(name, content(signal), { length, expect, signal }),
-    { canRepeat: () => source.canRepeat() },
-  );
-}
-
-/** Determines the result of a write whose response was lost. */
-async function readBack(
-  name: string,
-  { before, upload, calls, error, run: { access, context, signal } }: {
-    before: EntryVersion | undefined;
-    upload: { measure?: Measure };
-    calls: LeaderCalls;
-    error: StateError;
-    run: StateCommandContext;
-  },
-): Promise<Stored> {
-  const isOurs = (version: EntryVersion) =>
-    (before === undefined || version.version > before.version) && isSame(version, upload.measure);
-  const { leaderSessionId } = calls;
-  const readResult = async (options: { signal: AbortSignal }) =>
-    (await access.versions(name, options)).find(isOurs);
-  const outcome = await findWriteOutcome({ access, leaderSessionId, readResult, signal });
-  const write = { name, verb: "stored", check: `history ${name}`, cause: error };
-  if (outcome.kind !== "done") throw notWritten(outcome.kind, write);
-  context.printError(`${error.message}; read back: ${name} was stored`);
-  return { entry: { name, ...outcome.result }, isNew: before === undefined };
 }
 
 function isSame(version: Measure, measure: Measure | undefined): boolean {

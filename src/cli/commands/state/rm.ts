@@ -5,7 +5,7 @@ import { EXIT_OK, exitCodeOf } from "../../exit_code.ts";
 import type { Options } from "../../options.ts";
 import { LeaderCalls } from "./leader_calls.ts";
 import { stateCommand, type StateCommandContext, versionOption } from "./state_command.ts";
-import { findWriteOutcome, notWritten } from "./write_outcome.ts";
+import { requireWritten } from "./write_outcome.ts";
 import { UsageError } from "../../errors.ts";
 
 export interface RemoveRequest {
@@ -67,8 +67,9 @@ function toJson(removed: readonly string[], failures: readonly Failure[]): strin
 async function remove(
   name: string,
   expect: Expectation | undefined,
-  { access, context, signal }: StateCommandContext,
+  run: StateCommandContext,
 ): Promise<void> {
+  const { access, context, signal } = run;
   const calls = new LeaderCalls({ access, signal });
   try {
     await calls.call((client, { signal }) => client.delete(name, { expect, signal }));
@@ -77,9 +78,8 @@ async function remove(
     const { leaderSessionId } = calls;
     const readResult = async (options: { signal: AbortSignal }) =>
       (await access.versions(name, options)).length === 0 ? "gone" : undefined;
-    const outcome = await findWriteOutcome({ access, leaderSessionId, readResult, signal });
     const write = { name, verb: "deleted", check: "ls", cause: error };
-    if (outcome.kind !== "done") throw notWritten(outcome.kind, write);
+    await requireWritten({ leaderSessionId, readResult }, write, run);
     context.printError(`${error.message}; read back: ${name} is removed`);
   }
 }

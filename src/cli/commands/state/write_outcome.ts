@@ -2,6 +2,7 @@ import { withLimit } from "../../../base/async/abortable.ts";
 import { delay } from "../../../base/async/delay.ts";
 import { StateError } from "../../../state/errors.ts";
 import type { StateAccess } from "./zookeeper_access.ts";
+import type { StateCommandContext } from "./state_command.ts";
 
 /** The timeout for finding the outcome of a write. */
 const TIMEOUT_MS = 10_000;
@@ -70,16 +71,22 @@ async function currentLeader(
   return undefined;
 }
 
-/** The error for a write that had no visible effect. `check` is the subcommand that shows it later. */
-export function notWritten(
-  kind: "not-done" | "unknown",
+/**
+ * Returns the result of a write whose response was lost, or throws if it had no visible effect. `check` is the
+ * subcommand that shows it later.
+ */
+export async function requireWritten<T>(
+  write: Pick<WriteOutcomeOptions<T>, "leaderSessionId" | "readResult">,
   { name, verb, check, cause }: { name: string; verb: string; check: string; cause: StateError },
-): StateError {
-  if (kind === "not-done") {
+  { access, signal }: StateCommandContext,
+): Promise<T> {
+  const outcome = await findWriteOutcome({ ...write, access, signal });
+  if (outcome.kind === "done") return outcome.result;
+  if (outcome.kind === "not-done") {
     const message = `${cause.message}; there is a new leader: ${name} was not ${verb}`;
-    return new StateError("not-leading", message, { cause });
+    throw new StateError("not-leading", message, { cause });
   }
   const message = `${cause.message}; it is unknown whether ${name} was ${verb}: ` +
     `check it later with \`masterd state ${check}\``;
-  return new StateError("unknown-outcome", message, { cause });
+  throw new StateError("unknown-outcome", message, { cause });
 }

@@ -22,21 +22,7 @@ import type { Storage } from "../../../state/storage/storage.ts";
 import { openZooKeeper } from "../../../election/services/command_session.ts";
 
 /** Access to the state of a cluster and to its leader. */
-export interface StateAccess extends AsyncDisposable {
-  readonly configuration: Configuration;
-  /** Aborts with a StateError if the connection to ZooKeeper is lost for too long. */
-  readonly lost: AbortSignal;
-  /** Reads entries without the leader, including all acknowledged writes. Opens the storage. */
-  reader(options: { signal: AbortSignal }): Promise<StateReader>;
-  /**
-   * The versions of an entry, newest first, including all acknowledged writes; none if it does not exist.
-   * Does not open the storage.
-   * @throws {StateError} `broken` | `unavailable`
-   */
-  versions(name: string, options: { signal: AbortSignal }): Promise<readonly EntryVersion[]>;
-  /** Yields the current leader and each new one; undefined if there is none. */
-  leaders(options: { signal: AbortSignal }): AsyncIterable<LeaderInformation | undefined>;
-}
+export type StateAccess = Pick<ZooKeeperAccess, keyof ZooKeeperAccess>;
 
 /** The time without a connection after which a command fails, once it was connected. */
 const OUTAGE_TIMEOUT_MS = 30_000;
@@ -57,10 +43,12 @@ export async function openStateAccess(
   return new ZooKeeperAccess(configuration, zk, outageTimeoutMs);
 }
 
-class ZooKeeperAccess implements StateAccess {
+class ZooKeeperAccess implements AsyncDisposable {
   readonly configuration: Configuration;
   readonly #zk: ZooKeeper;
   readonly #lost = new AbortController();
+  /** Aborts with a StateError if the connection to ZooKeeper is lost for too long. */
+  readonly lost: AbortSignal = this.#lost.signal;
   #outage: ReturnType<typeof setTimeout> | undefined;
   #storage: Storage | undefined;
 
@@ -70,10 +58,7 @@ class ZooKeeperAccess implements StateAccess {
     zk.onStateChange((state) => this.#watch(state, outageTimeoutMs));
   }
 
-  get lost(): AbortSignal {
-    return this.#lost.signal;
-  }
-
+  /** Reads entries without the leader, including all acknowledged writes. Opens the storage. */
   async reader(options: { signal: AbortSignal }): Promise<StateReader> {
     const { zookeeper: { namespace } } = this.configuration;
     const storage = this.#storage ??= await openStorageOf(this.configuration, this.#zk);
@@ -81,6 +66,11 @@ class ZooKeeperAccess implements StateAccess {
     return new StateReader({ zk: this.#zk, namespace, storage });
   }
 
+  /**
+   * The versions of an entry, newest first, including all acknowledged writes; none if it does not exist.
+   * Does not open the storage.
+   * @throws {StateError} `broken` | `unavailable`
+   */
   async versions(
     name: string,
     options: { signal: AbortSignal },
@@ -96,9 +86,10 @@ class ZooKeeperAccess implements StateAccess {
     });
   }
 
+  /** Yields the current leader and each new one; undefined if there is none. */
   async *leaders(
     { signal }: { signal: AbortSignal },
-  ): AsyncGenerator<LeaderInformation | undefined, void, void> {
+  ): AsyncIterable<LeaderInformation | undefined> {
     const layout = electionLayout(this.configuration.zookeeper.namespace);
     const logger = createLogger("leader", { level: "error" });
     try {

@@ -21,7 +21,13 @@ import type { WorkerCount } from "../../../diagnosis/collect/worker_count.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { ADD_COMMAND } from "../../../diagnosis/preflight/missing_command.ts";
 import type { FilesStatus } from "../../../api/status.ts";
-import { formatSize, type Paint, styledTitles, table } from "../../../base/text/table.ts";
+import {
+  type Cell,
+  formatSize,
+  type Paint,
+  styledTitles,
+  table,
+} from "../../../base/text/table.ts";
 import { PLAIN, type Style } from "../../../base/text/style.ts";
 import { shortText } from "../../../base/text/printable.ts";
 import { counted } from "../../../base/text/phrases.ts";
@@ -171,23 +177,17 @@ function serverTable(servers: readonly ServerSnapshot[], style: Style): string {
   return table(["ZOOKEEPER", "STATE"], rows, styledTitles(style));
 }
 
-function masterRow(master: MasterSnapshot, snapshot: ClusterSnapshot): string[] {
+function masterRow(master: MasterSnapshot, snapshot: ClusterSnapshot): Cell[] {
   const { name, answer } = master;
-  if (answer.kind !== "master") {
-    return [name, roleOf(answer), "-", "-", "-", "-", "-", "-", "-", remark(master, snapshot)];
-  }
-  const { leader, node, role, connection, command } = answer.status;
-  const { epoch = null, leaseLeftMs = null } = role === "leader" ? leader ?? {} : {};
-  const lease = leaseLeftMs === null ? "-" : `${(leaseLeftMs / 1000).toFixed(1)} s`;
+  const { leader, node, role, connection, command } = answer.kind === "master" ? answer.status : {};
+  const { epoch, leaseLeftMs = null } = role === "leader" ? leader ?? {} : {};
+  const lease = leaseLeftMs === null ? null : `${(leaseLeftMs / 1000).toFixed(1)} s`;
+  const bytes = command?.memoryBytes;
+  const memory = bytes === undefined ? null : `${Math.round(bytes / 2 ** 20)} MiB`;
   return [
-    ...[name, roleOf(answer), epoch ?? "-", lease, connection.kind, command?.kind ?? "-"],
-    ...[String(node.pid), node.version, memoryText(command?.memoryBytes), remark(master, snapshot)],
+    ...[name, roleOf(answer), epoch, lease, connection?.kind, command?.kind],
+    ...[node?.pid, node?.version, memory, remark(master, snapshot)],
   ];
-}
-
-/** `120 MiB`. */
-function memoryText(bytes: number | undefined): string {
-  return bytes === undefined ? "-" : `${Math.round(bytes / 2 ** 20)} MiB`;
 }
 
 function remark(
@@ -258,9 +258,8 @@ export function summary(snapshot: ClusterSnapshot): string {
   }
   const { name, status } = leader;
   const registered = `${workers?.registered ?? 0} registered, ${expectedWorkers ?? 0} expected`;
-  const epoch = status.leader?.epoch;
-  const leads = `${name} leads${epoch ? ` (epoch ${epoch})` : ""}`;
-  return `${cluster}: ${leads}; workers: ${registered}`;
+  const leads = status.leader?.epoch ? `leads (epoch ${status.leader.epoch})` : "leads";
+  return `${cluster}: ${name} ${leads}; workers: ${registered}`;
 }
 
 function filesLine({ count, bytes, saveAgeMs }: FilesStatus): string {

@@ -26,27 +26,18 @@ export async function status(context: CommandContext): Promise<number> {
       await watchCluster(cluster, { isJson: options.flag("json"), context, signal });
       return interruption.exitCode ?? EXIT_OK;
     }
-    const status = await collect(cluster, { waitMs, context, signal });
+    using line = new ProgressLine(context.terminal);
+    const onStatus = (status: ClusterStatus) => showWaiting(status, line);
+    const status = waitMs === undefined
+      ? await collectStatus(cluster, { signal })
+      : await waitUntilHealthy(cluster, { waitMs, onStatus, signal });
+    line.show("");
     const code = exitCode(status, { waitMs, isForRoles: options.flag("roles") });
     print(status, context);
     const isQuiet = options.flag("json") || options.flag("roles") && code === EXIT_OK;
     if (!isQuiet) printProblems(status, { waitMs, context });
     return code;
   });
-}
-
-async function collect(
-  cluster: ClusterCollector,
-  { waitMs, context, signal }: {
-    waitMs: number | undefined;
-    context: CommandContext;
-    signal: AbortSignal;
-  },
-): Promise<ClusterStatus> {
-  if (waitMs === undefined) return await collectStatus(cluster, { signal });
-  using line = new ProgressLine(context.terminal);
-  const onStatus = (status: ClusterStatus) => showWaiting(status, line);
-  return await waitUntilHealthy(cluster, { waitMs, onStatus, signal });
 }
 
 function print(status: ClusterStatus, context: CommandContext): void {

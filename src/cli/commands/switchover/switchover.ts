@@ -4,15 +4,15 @@ import {
   planAndSwitchOver,
   type PlannedSwitchover,
 } from "../../../election/switchover/operation/planned_switchover.ts";
-import type { LeaderInformation } from "../../../election/leadership.ts";
 import { MAX_SWITCHOVER_MS } from "../../../election/switchover/documents.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK, printOutcome } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import type { Options } from "../../options.ts";
 import { rounded, switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+import { leadershipJson } from "../leader/leader_text.ts";
 
 /** Transfers leadership to another master and prints the result in one line. */
 export async function switchover(context: CommandContext): Promise<number> {
@@ -32,7 +32,11 @@ export async function switchover(context: CommandContext): Promise<number> {
       onWait: context.printError,
       signal,
     });
-    return report(result, timeoutMs, { isJson: options.flag("json"), context });
+    const message = switchoverText(result, timeoutMs);
+    const isDone = result.kind === "switched" || result.kind === "leads-already";
+    const failure = result.kind === "refused" ? EXIT_FAILED : EXIT_NOT_COMPLETED;
+    const code = isDone ? EXIT_OK : failure;
+    return printOutcome({ code, message, json: toJson(result, message) }, context);
   }, () => "interrupted: cancelling the switchover");
 }
 
@@ -44,20 +48,6 @@ export function targetOf(options: Options, defaultPort: number): string | undefi
   throw new UsageError(`the new leader is given twice: ${operand} and --to ${option}`);
 }
 
-function report(
-  result: PlannedSwitchover,
-  timeoutMs: number,
-  { isJson, context }: { isJson: boolean; context: CommandContext },
-): number {
-  const message = switchoverText(result, timeoutMs);
-  const isDone = result.kind === "switched" || result.kind === "leads-already";
-  if (isJson) context.print(toJson(result, message));
-  else if (isDone) context.print(message);
-  else context.printError(`masterd: ${message}`);
-  if (isDone) return EXIT_OK;
-  return result.kind === "refused" ? EXIT_FAILED : EXIT_NOT_COMPLETED;
-}
-
 function toJson(result: PlannedSwitchover, message: string): string {
   const { kind: outcome } = result;
   const from = "plan" in result ? result.plan.leader : undefined;
@@ -65,14 +55,10 @@ function toJson(result: PlannedSwitchover, message: string): string {
   return JSON.stringify({
     outcome,
     message,
-    from: from && described(from),
-    leader: leader && described(leader),
+    from: from && leadershipJson(from),
+    leader: leader && leadershipJson(leader),
     gapMs: "gapMs" in result ? rounded(result.gapMs) : undefined,
     wasKilled: "wasKilled" in result ? result.wasKilled : undefined,
     totalMs: "totalMs" in result ? rounded(result.totalMs) : undefined,
   });
-}
-
-function described({ address, leaderSessionId, details }: LeaderInformation) {
-  return { address, leaderSessionId, epoch: details ? String(details.epoch) : null };
 }

@@ -3,7 +3,7 @@ import { completeZooCfg, type DataDirectories } from "../../../config/zoo_cfg/ap
 import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../../config/zoo_cfg/embedded_server.ts";
 import { parseServerChoice } from "../../../config/values/zookeeper_server.ts";
-import { parseJavaProperties } from "../../../config/zoo_cfg/java_properties.ts";
+import { isEnabled, parseJavaProperties } from "../../../config/zoo_cfg/java_properties.ts";
 import { JAAS_FILE_KEY } from "../../../config/zoo_cfg/known_settings.ts";
 import { clientListener, findZooServer, type ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
 import { isWildcard } from "../../../config/values/locality.ts";
@@ -132,8 +132,7 @@ async function install(
   const configFile = join(dataDir, "masterd-zoo.cfg");
   await replaceFile(configFile, completed);
   // In the file, this setting has no effect on the servers, because ZooKeeper parses them first.
-  const isMultiAddress = zooCfg.settings.get(MULTI_ADDRESS)?.toLowerCase() === "true";
-  const javaOptions = isMultiAddress ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
+  const javaOptions = isEnabled(zooCfg, MULTI_ADDRESS) ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
   const jaasFile = zooCfg.settings.get(JAAS_FILE_KEY);
   if (jaasFile !== undefined) javaOptions.push(`-D${JAAS_FILE_KEY}=${jaasFile}`);
   return { configFile, javaOptions, readiness: readiness(zooCfg, peerId) };
