@@ -1,8 +1,8 @@
-import type { NodeStatus } from "../api/status.ts";
+import type { LeaderStatus, NodeStatus, StateStatus } from "../api/status.ts";
 import { SCRIPT_PATHS } from "./assets.ts";
-import { escapeHtml } from "./escape.ts";
 import template from "./page/page.html" with { type: "text" };
-import { renderRows } from "./plain_status.ts";
+import { formatHostPort } from "../config/values/host_port.ts";
+import { counted } from "../base/text/phrases.ts";
 
 /**
  * Renders the web page. It contains the status of this master, for browsers without JavaScript;
@@ -26,8 +26,7 @@ const WITHOUT_STATUS = {
 
 function statusValues(status: NodeStatus): typeof WITHOUT_STATUS {
   const { node, role, clusterId } = status;
-  const host = node.host.includes(":") ? `[${node.host}]` : node.host;
-  const address = escapeHtml(`${host}:${node.webuiPort}`);
+  const address = escapeHtml(formatHostPort({ host: node.host, port: node.webuiPort }));
   return {
     access: "open",
     title: `${address} - ${escapeHtml(role)}`,
@@ -35,4 +34,60 @@ function statusValues(status: NodeStatus): typeof WITHOUT_STATUS {
     address,
     rows: renderRows(status),
   };
+}
+
+/** How many broken entries the page names. */
+const SHOWN_NAMES = 10;
+
+/** The status of a node as the rows of a table. */
+function renderRows(status: NodeStatus): string {
+  const { node } = status;
+  const service = status.leader?.serviceAddress;
+  const rows = [
+    ["Role", escapeHtml(status.role)],
+    ["Leader", describeLeader(status.leader)],
+    ...(service ? [["Service", escapeHtml(service)] as const] : []),
+    ["RPC port", escapeHtml(String(node.rpcPort ?? "none yet"))],
+    ["ZooKeeper", escapeHtml(status.connection.kind)],
+    ["Workers", String(status.workers.length)],
+    ...(status.command ? [["Command", escapeHtml(status.command.kind)] as const] : []),
+    ...(status.state ? [["State", describeState(status.state)] as const] : []),
+    ["Process", escapeHtml(`${node.pid}, masterd ${node.version}, since ${node.startedAt}`)],
+  ];
+  return rows
+    .map(([name, value]) => `<tr><th scope="row">${name}</th><td>${value}</td></tr>`)
+    .join("\n");
+}
+
+function describeLeader(leader: LeaderStatus | null): string {
+  if (!leader) return "none known";
+  const address = escapeHtml(leader.address);
+  if (leader.own) return `this node, epoch ${escapeHtml(leader.epoch ?? "unknown")}`;
+  // Any ZooKeeper client may have written the address, so only a web address becomes a link.
+  return /^https?:\/\//.test(leader.address) ? `<a href="${address}">${address}</a>` : address;
+}
+
+function describeState({ kind, entries, broken, brokenCount, lastError }: StateStatus): string {
+  const names = broken.slice(0, SHOWN_NAMES).map(({ name }) => name).join(", ");
+  const more = brokenCount > SHOWN_NAMES ? ", …" : "";
+  const parts = [
+    kind,
+    ...(entries === null ? [] : [counted(entries, "entry", "entries")]),
+    ...(brokenCount === 0 ? [] : [`${brokenCount} broken: ${names}${more}`]),
+    ...(lastError === undefined ? [] : [lastError]),
+  ];
+  return escapeHtml(parts.join("; "));
+}
+
+const ENTITIES: Readonly<Record<string, string>> = {
+  "&": "&amp;",
+  "<": "&lt;",
+  ">": "&gt;",
+  '"': "&quot;",
+  "'": "&#39;",
+};
+
+/** Escapes text for use between tags and in quoted attributes. */
+function escapeHtml(text: string): string {
+  return text.replace(/[&<>"']/g, (character) => ENTITIES[character]!);
 }
