@@ -1,38 +1,36 @@
 import { Gauge, type Registry } from "prom-client";
 
-export interface GaugeName {
-  name: string;
-  help: string;
+/** A gauge, and how its value follows from some facts. It is absent while there is no value. */
+export type Reading<Facts> =
+  & { name: string; help: string }
+  & (
+    | { value: (facts: Facts) => number | null | undefined }
+    /** Has a series for each state: 1 for the current one, and 0 for the others. */
+    | { states: readonly string[]; current: (facts: Facts) => string | undefined }
+  );
+
+/** Registers gauges in this order, and returns the function that updates them. */
+export function registerGauges<Facts>(
+  registry: Registry,
+  readings: readonly Reading<Facts>[],
+): (facts: Facts) => void {
+  const gauges = readings.map((reading) => {
+    const { name, help } = reading;
+    const labelNames = "states" in reading ? ["state"] : [];
+    return { reading, gauge: new Gauge({ name, help, labelNames, registers: [registry] }) };
+  });
+  return (facts) => {
+    for (const { gauge, reading } of gauges) show(gauge, reading, facts);
+  };
 }
 
-/** A gauge that is absent while there is no value. */
-export class OptionalGauge {
-  readonly #gauge: Gauge;
-
-  constructor(registry: Registry, { name, help }: GaugeName) {
-    this.#gauge = new Gauge({ name, help, registers: [registry] });
-    this.#gauge.remove();
+function show<Facts>(gauge: Gauge, reading: Reading<Facts>, facts: Facts): void {
+  if ("value" in reading) {
+    const value = reading.value(facts);
+    return value === null || value === undefined ? gauge.remove() : gauge.set(value);
   }
-
-  show(value: number | null | undefined): void {
-    if (value === null || value === undefined) this.#gauge.remove();
-    else this.#gauge.set(value);
-  }
-}
-
-/** 1 for the current state and 0 for the others; absent while there is no state. */
-export class StateSet<S extends string> {
-  readonly #gauge: Gauge<"state">;
-  readonly #states: readonly S[];
-
-  constructor(registry: Registry, { name, help, states }: GaugeName & { states: readonly S[] }) {
-    this.#gauge = new Gauge({ name, help, labelNames: ["state"], registers: [registry] });
-    this.#states = states;
-  }
-
-  show(current: S | undefined): void {
-    this.#gauge.reset();
-    if (current === undefined) return;
-    for (const state of this.#states) this.#gauge.set({ state }, state === current ? 1 : 0);
-  }
+  const current = reading.current(facts);
+  gauge.reset();
+  if (current === undefined) return;
+  for (const state of reading.states) gauge.set({ state }, state === current ? 1 : 0);
 }

@@ -8,9 +8,10 @@ import { FailoverTimer } from "../history/failover_timer.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { VERSION } from "../../base/version.ts";
 import { CommandMemory } from "./command_memory.ts";
-import { Events } from "./events.ts";
-import { ProcessGauges } from "./process_gauges.ts";
-import { type MeasuredFacts, StatusGauges } from "./status_gauges.ts";
+import { registerEvents } from "./events.ts";
+import { registerGauges } from "./gauges.ts";
+import { registerProcessMetrics } from "./process_gauges.ts";
+import { type MeasuredFacts, STATUS_GAUGES } from "./status_gauges.ts";
 
 /**
  * The metrics of a master for Prometheus. No label contains names or texts of other programs, so
@@ -19,9 +20,9 @@ import { type MeasuredFacts, StatusGauges } from "./status_gauges.ts";
 export class MasterMetrics implements SessionObserver, MasterObserver {
   readonly commandMemory: CommandMemory = new CommandMemory();
   readonly #registry = new Registry();
-  readonly #events = new Events(this.#registry);
-  readonly #statusGauges = new StatusGauges(this.#registry);
-  readonly #processGauges = new ProcessGauges(this.#registry);
+  readonly #events = registerEvents(this.#registry);
+  readonly #updateStatus = registerGauges(this.#registry, STATUS_GAUGES);
+  readonly #updateProcess = registerProcessMetrics(this.#registry);
   readonly #failoverTimer = new FailoverTimer();
   readonly #findings = new Gauge({
     name: "masterd_finding",
@@ -42,8 +43,8 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
   }
 
   async read(findings: readonly Finding[] = []): Promise<MetricsText> {
-    this.#processGauges.update();
-    this.#statusGauges.update(this.#facts());
+    this.#updateProcess();
+    this.#updateStatus(this.#facts());
     this.#findings.reset();
     for (const { name, severity } of findings) this.#findings.set({ name, severity }, 1);
     const { contentType } = this.#registry;
@@ -51,27 +52,27 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
   }
 
   heartbeatAnswered(latencyMs: number): void {
-    this.#events.heartbeatTook(latencyMs);
+    this.#events.heartbeatSeconds.observe(latencyMs / 1000);
   }
 
   heartbeatFailed(): void {
-    this.#events.count("heartbeat failed");
+    this.#events.heartbeatFailures.inc();
   }
 
   connectionLost(): void {
-    this.#events.count("connection lost");
+    this.#events.connectionLosses.inc();
   }
 
   published(): void {
-    this.#events.count("leadership");
+    this.#events.leaderships.inc();
   }
 
   commandRestarts(): void {
-    this.#events.count("command restarts");
+    this.#events.commandRestarts.inc();
   }
 
   storageFailed(): void {
-    this.#events.count("storage failed");
+    this.#events.storageFailures.inc();
   }
 
   async follow(
@@ -102,7 +103,7 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     if (leaderChange === before || leaderChange?.predecessor === undefined) return;
     const { leaderSessionId, predecessor, gapMs } = leaderChange;
     if (predecessor.leaderSessionId === leaderSessionId) return;
-    this.#events.count("leader changed");
-    if (gapMs !== null) this.#events.failoverTook(gapMs);
+    this.#events.leaderChanges.inc();
+    if (gapMs !== null) this.#events.failoverSeconds.observe(gapMs / 1000);
   }
 }
