@@ -1,8 +1,7 @@
 /// <reference lib="deno.unstable" />
 import { dirname } from "node:path";
-import { withLimit } from "../../base/async/abortable.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { type NotifySocket, openNotifySocket } from "./notify_socket.ts";
+import { NotifySocket } from "./notify_socket.ts";
 
 const SEND_LIMIT_MS = 5000;
 /**
@@ -17,11 +16,10 @@ const DROPPED = /^(MAINPID|MAINPIDFD\w*|FDSTORE|FDSTOREREMOVE|FDNAME|FDPOLL|BARR
 export class NotifyRelay implements AsyncDisposable {
   /** The value of NOTIFY_SOCKET for the command. */
   readonly path: string;
-  readonly #address: string;
+  readonly #socket: NotifySocket;
   readonly #logger: Logger;
   readonly #received: Deno.DatagramConn;
   readonly #relaying: Promise<void>;
-  #socket: NotifySocket | undefined;
 
   static async open(address: string, logger: Logger): Promise<NotifyRelay> {
     const directory = await Deno.makeTempDir({ prefix: "masterd_notify_" });
@@ -38,7 +36,7 @@ export class NotifyRelay implements AsyncDisposable {
     options: { address: string; received: Deno.DatagramConn; logger: Logger },
   ) {
     this.path = path;
-    this.#address = options.address;
+    this.#socket = new NotifySocket(options.address);
     this.#received = options.received;
     this.#logger = options.logger;
     this.#relaying = this.#relay();
@@ -47,7 +45,7 @@ export class NotifyRelay implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#received.close();
     await this.#relaying;
-    this.#socket?.[Symbol.dispose]();
+    this.#socket[Symbol.dispose]();
     await Deno.remove(dirname(this.path), { recursive: true });
   }
 
@@ -55,20 +53,10 @@ export class NotifyRelay implements AsyncDisposable {
     for await (const [bytes] of this.#received) {
       const lines = new TextDecoder().decode(bytes).split("\n");
       const message = lines.filter((line) => !DROPPED.test(line)).join("\n").trim();
-      if (message !== "") await this.#send(message);
-    }
-  }
-
-  async #send(message: string): Promise<void> {
-    try {
-      await withLimit(async (signal) => {
-        this.#socket ??= await openNotifySocket(this.#address, { signal });
-        await this.#socket.send(message, { signal });
-      }, { act: "Notifying the service manager", timeoutMs: SEND_LIMIT_MS });
-    } catch (error) {
-      this.#socket?.[Symbol.dispose]();
-      this.#socket = undefined;
-      this.#logger.warn("cannot notify the service manager", { error: error as Error });
+      if (message === "") continue;
+      await this.#socket.send(message, { timeoutMs: SEND_LIMIT_MS }).catch((error) => {
+        this.#logger.warn("cannot notify the service manager", { error });
+      });
     }
   }
 }

@@ -1,10 +1,10 @@
-import { abortable, aborted, withLimit } from "../../base/async/abortable.ts";
+import { abortable, aborted } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { startsAtBoot } from "./boot.ts";
-import { type NotifySocket, openNotifySocket } from "./notify_socket.ts";
+import { NotifySocket } from "./notify_socket.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -26,19 +26,19 @@ export class ServiceManager implements AsyncDisposable {
   /** Undefined if an unknown supervisor has started this daemon. Updated with the status line. */
   startsAtBoot: boolean | undefined;
   readonly #environment: Environment;
-  readonly #address: string | undefined;
+  readonly #socket: NotifySocket | undefined;
   readonly #watchdogIntervalMs: number | undefined;
   readonly #logger: Logger;
   /** The variables that must still be sent; a newer value replaces an older one. */
   readonly #unsent = new Map<string, string>();
   #sending: Promise<void> | undefined;
-  #socket: NotifySocket | undefined;
   #status = "";
   #hasFailed = false;
 
   constructor(environment: Environment, logger: Logger) {
     this.#environment = environment;
-    this.#address = environment.NOTIFY_SOCKET || undefined;
+    const { NOTIFY_SOCKET: address } = environment;
+    this.#socket = address ? new NotifySocket(address) : undefined;
     this.#watchdogIntervalMs = watchdogInterval(environment, logger);
     this.#logger = logger;
   }
@@ -66,9 +66,9 @@ export class ServiceManager implements AsyncDisposable {
   /** Keeps the status line up to date until the signal aborts. */
   async reportStatus(describe: () => string, signal: AbortSignal): Promise<void> {
     while (true) {
-      if (this.#address !== undefined) this.status(describe());
+      if (this.#socket !== undefined) this.status(describe());
       this.startsAtBoot = await abortable(startsAtBoot(this.#environment), signal);
-      if (this.#address === undefined) return await aborted(signal);
+      if (this.#socket === undefined) return await aborted(signal);
       await delay(STATUS_INTERVAL_MS, { signal });
     }
   }
@@ -79,7 +79,7 @@ export class ServiceManager implements AsyncDisposable {
    */
   async watchdog(signal: AbortSignal, options: { isHealthy?: () => boolean } = {}): Promise<void> {
     const { isHealthy = () => true } = options;
-    if (this.#address === undefined || this.#watchdogIntervalMs === undefined) {
+    if (this.#socket === undefined || this.#watchdogIntervalMs === undefined) {
       return await aborted(signal);
     }
     let wasHealthy = true;
@@ -98,22 +98,27 @@ export class ServiceManager implements AsyncDisposable {
   /** Waits for the current notification. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#sending;
-    this.#close();
+    this.#socket?.[Symbol.dispose]();
   }
 
   #notify(variables: Readonly<Record<string, string>> = {}): Promise<void> {
-    if (this.#address === undefined) return Promise.resolve();
+    if (this.#socket === undefined) return Promise.resolve();
     for (const [name, value] of Object.entries(variables)) this.#unsent.set(name, value);
-    return this.#sending ??= this.#sendAll(this.#address);
+    return this.#sending ??= this.#sendAll(this.#socket);
   }
 
-  async #sendAll(address: string): Promise<void> {
-    let wasSent = true;
-    while (wasSent && this.#unsent.size > 0) {
+  async #sendAll(socket: NotifySocket): Promise<void> {
+    while (this.#unsent.size > 0) {
       const variables = new Map(this.#unsent);
+      const message = [...variables].map(([name, value]) => `${name}=${value}`).join("\n");
       this.#unsent.clear();
-      wasSent = await this.#send(variables, address);
-      if (!wasSent) this.#keep(variables);
+      try {
+        await socket.send(message, { timeoutMs: SEND_LIMIT_MS });
+      } catch (error) {
+        this.#report(error);
+        this.#keep(variables);
+        break;
+      }
     }
     this.#sending = undefined;
   }
@@ -125,34 +130,13 @@ export class ServiceManager implements AsyncDisposable {
     }
   }
 
-  async #send(variables: ReadonlyMap<string, string>, address: string): Promise<boolean> {
-    const message = [...variables].map(([name, value]) => `${name}=${value}`).join("\n");
-    try {
-      await withLimit(async (signal) => {
-        this.#socket ??= await openNotifySocket(address, { signal });
-        await this.#socket.send(message, { signal });
-      }, { act: "Notifying the service manager", timeoutMs: SEND_LIMIT_MS });
-      return true;
-    } catch (error) {
-      // A send that timed out still uses the socket.
-      this.#close();
-      this.#report(error);
-      return false;
-    }
-  }
-
   #report(error: unknown): void {
     if (this.#hasFailed) return;
     this.#hasFailed = true;
     this.#logger.warn("cannot notify the service manager", {
-      socket: this.#address,
+      socket: this.#socket?.address,
       error: error instanceof Error ? error : String(error),
     });
-  }
-
-  #close(): void {
-    this.#socket?.[Symbol.dispose]();
-    this.#socket = undefined;
   }
 }
 
