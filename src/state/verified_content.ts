@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { isStorageError } from "./storage/errors.ts";
+import { ignoreNotFound } from "./storage/errors.ts";
 import type { Bytes } from "./storage/storage.ts";
 import { untilAborted } from "../base/async/abortable.ts";
 import { StateError } from "./errors.ts";
@@ -104,14 +104,8 @@ export async function drain(
 /** Reads the first chunk and returns the whole content, or undefined if the blob does not exist. */
 export async function startReading(content: Bytes): Promise<Bytes | undefined> {
   const pieces = content[Symbol.asyncIterator]();
-  let first: IteratorResult<Uint8Array>;
-  try {
-    first = await pieces.next();
-  } catch (error) {
-    if (isStorageError(error, "not-found")) return undefined;
-    throw error;
-  }
-  return startingWith(first, pieces);
+  const first = await pieces.next().catch(ignoreNotFound);
+  return first && startingWith(first, pieces);
 }
 
 async function* startingWith(

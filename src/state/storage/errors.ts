@@ -38,3 +38,8 @@ export function isStorageError(
 ): error is StorageError {
   return error instanceof StorageError && kinds.includes(error.kind);
 }
+
+/** For `catch`: rethrows all errors but that of a missing blob. */
+export function ignoreNotFound(error: unknown): undefined {
+  if (!isStorageError(error, "not-found")) throw error;
+}

@@ -81,10 +81,34 @@ export class NewBlob {
       this.#file = await create();
     } catch (error) {
       if (!isFileError(error, "ENOENT")) throw error;
-      await makeDirectory(directory, { files, operation });
+      await this.#makeDirectory(directory);
       this.#file = await create();
     }
     return this.#file;
+  }
+
+  /** Creates a directory and its missing parents, accessible only to their owner, and makes them durable. */
+  async #makeDirectory(path: string): Promise<void> {
+    const { files, operation } = this.#options;
+    const parent = dirname(path);
+    if (!await this.#tryMakeDirectory(path)) {
+      await this.#makeDirectory(parent);
+      await this.#tryMakeDirectory(path);
+    }
+    await operation.call(() => files.syncDirectory(parent));
+  }
+
+  /** Returns false if the parent directory does not exist. */
+  async #tryMakeDirectory(path: string): Promise<boolean> {
+    const { files, operation } = this.#options;
+    try {
+      await operation.call(() => files.makeDirectory(path));
+      return true;
+    } catch (error) {
+      if (isFileError(error, "ENOENT")) return false;
+      if (!isFileError(error, "EEXIST")) throw error;
+      return true;
+    }
   }
 
   // Unlike a rename, a link never replaces an existing file.
@@ -145,37 +169,5 @@ export class NewBlob {
   #stat(path: string): Promise<FileStat | undefined> {
     const { files, operation } = this.#options;
     return ignoreMissing(operation.cleanUp(() => files.stat(path)));
-  }
-}
-
-/**
- * Creates a directory and its missing parents, accessible only to their owner, and makes them
- * durable.
- * @throws {FileError}
- */
-async function makeDirectory(
-  path: string,
-  { files, operation }: { files: FileSystem; operation: FileOperation },
-): Promise<void> {
-  const parent = dirname(path);
-  if (!await tryMakeDirectory(path, { files, operation })) {
-    await makeDirectory(parent, { files, operation });
-    await tryMakeDirectory(path, { files, operation });
-  }
-  await operation.call(() => files.syncDirectory(parent));
-}
-
-/** Returns false if the parent directory does not exist. */
-async function tryMakeDirectory(
-  path: string,
-  { files, operation }: { files: FileSystem; operation: FileOperation },
-): Promise<boolean> {
-  try {
-    await operation.call(() => files.makeDirectory(path));
-    return true;
-  } catch (error) {
-    if (isFileError(error, "ENOENT")) return false;
-    if (!isFileError(error, "EEXIST")) throw error;
-    return true;
   }
 }

@@ -1,4 +1,4 @@
-import type { FileCalls, FileId, FilePart, FileStat, FileSystem } from "./file_system.ts";
+import type { FileCalls, FileStat, FileSystem } from "./file_system.ts";
 import { FileWorker } from "./file_worker.ts";
 
 /** The file system of this host. No call blocks the calling thread. */
@@ -6,37 +6,14 @@ export class SystemFiles implements FileSystem {
   #worker: FileWorker | undefined;
   #isClosed = false;
 
-  create(path: string, bytes: Uint8Array): Promise<FileId> {
-    return this.#call("create", path, bytes);
-  }
-
-  append(file: FileId, bytes: Uint8Array): Promise<void> {
-    return this.#call("append", file, bytes);
-  }
-
-  flush(file: FileId): Promise<void> {
-    return this.#call("flush", file);
-  }
-
-  seal(file: FileId): Promise<void> {
-    return this.#call("seal", file);
-  }
-
-  close(file: FileId): Promise<void> {
-    return this.#call("close", file);
-  }
-
-  open(path: string): Promise<FilePart> {
-    return this.#call("open", path);
-  }
-
-  read(file: FileId): Promise<FilePart> {
-    return this.#call("read", file);
-  }
-
-  syncDirectory(path: string): Promise<void> {
-    return this.#call("syncDirectory", path);
-  }
+  readonly create = this.#inWorker("create");
+  readonly append = this.#inWorker("append");
+  readonly flush = this.#inWorker("flush");
+  readonly seal = this.#inWorker("seal");
+  readonly close = this.#inWorker("close");
+  readonly open = this.#inWorker("open");
+  readonly read = this.#inWorker("read");
+  readonly syncDirectory = this.#inWorker("syncDirectory");
 
   link(path: string, newPath: string): Promise<void> {
     return Deno.link(path, newPath);
@@ -70,12 +47,11 @@ export class SystemFiles implements FileSystem {
     this.#worker?.[Symbol.dispose]();
   }
 
-  #call<K extends keyof FileCalls>(
-    call: K,
-    ...args: Parameters<FileCalls[K]>
-  ): ReturnType<FileCalls[K]> {
-    if (this.#isClosed) throw new Error("The storage was closed");
-    this.#worker ??= new FileWorker(() => this.#worker = undefined);
-    return this.#worker.call(call, ...args);
+  #inWorker<K extends keyof FileCalls>(call: K) {
+    return (...args: Parameters<FileCalls[K]>): ReturnType<FileCalls[K]> => {
+      if (this.#isClosed) throw new Error("The storage was closed");
+      this.#worker ??= new FileWorker(() => this.#worker = undefined);
+      return this.#worker.call(call, ...args);
+    };
   }
 }

@@ -1,10 +1,8 @@
-import type { TlsFiles } from "../../../net/tls/files.ts";
 import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
 import type { HttpAnswer, HttpRequest } from "../../../net/http/client/client.ts";
 import { Attempts } from "../retry.ts";
 import { classifyError, redirectOf, UnexpectedAnswer } from "./answers.ts";
-import type { Identity } from "./identity.ts";
-import type { Act } from "./name_nodes.ts";
+import type { Act, NodeOptions } from "./name_nodes.ts";
 import { describeExchange, storageExchange } from "../http.ts";
 
 const MAX_REDIRECTS = 5;
@@ -39,14 +37,10 @@ interface DataNodeCall extends Act {
 
 /** Sends requests to data nodes. */
 export class DataNodes {
-  readonly #identity: Identity;
-  readonly #timeoutMs: number;
-  readonly #tls: TlsFiles | undefined;
+  readonly #options: NodeOptions;
 
-  constructor(options: { identity: Identity; timeoutMs: number; tls?: TlsFiles }) {
-    this.#identity = options.identity;
-    this.#timeoutMs = options.timeoutMs;
-    this.#tls = options.tls;
+  constructor(options: NodeOptions) {
+    this.#options = options;
   }
 
   /**
@@ -76,19 +70,20 @@ export class DataNodes {
 
   async #exchange(call: DataNodeCall): Promise<HttpAnswer> {
     const { method, url, headers, body, signal } = call;
+    const { identity, timeoutMs, tls } = this.#options;
     try {
       return await storageExchange({
         method,
         url,
-        timeoutMs: this.#timeoutMs,
+        timeoutMs,
         signal,
-        tls: this.#tls,
-        headers: { ...headers, ...await this.#identity.headers(url, call) },
+        tls,
+        headers: { ...headers, ...await identity.headers(url, call) },
         ...(body ? { body } : {}),
       });
     } catch (error) {
       if (!isStorageError(error, "unavailable", "timeout")) throw error;
-      const fact = this.#identity.redact(describeExchange(error));
+      const fact = identity.redact(describeExchange(error));
       throw this.#error(
         error.kind,
         call,
@@ -102,7 +97,7 @@ export class DataNodes {
     if (answer.status < 300) return answer;
     const text = await answer.text(MAX_ERROR_BYTES);
     const failure = classifyError(answer.status, answer.headers, text);
-    const fact = `answers ${call.operation} with ${this.#identity.redact(failure.detail)}`;
+    const fact = `answers ${call.operation} with ${this.#options.identity.redact(failure.detail)}`;
     if (failure.kind === "failed") throw this.#error(failure.error, call, fact);
     throw this.#error("unavailable", call, fact, { isStandby: true });
   }
@@ -121,28 +116,17 @@ export class DataNodes {
 const LIMITS = { attempts: 4, withinMs: Infinity, initialMs: 100, maxMs: 2000 };
 
 /** Counts failed transfers, and collects the data nodes to exclude from the next attempt. */
-export class DataAttempts {
-  readonly #attempts: Attempts;
-  readonly #failed: DataNodeError[] = [];
+export class DataAttempts extends Attempts {
+  /** The errors of the data nodes to exclude. */
+  readonly failed: DataNodeError[] = [];
 
   constructor({ signal }: { signal: AbortSignal }) {
-    this.#attempts = new Attempts({ limits: LIMITS, isRetriable, signal });
+    super({ limits: LIMITS, isRetriable, signal });
   }
 
-  /** The errors of the data nodes to exclude. */
-  get failed(): readonly DataNodeError[] {
-    return this.#failed;
-  }
-
-  /** Waits before the next attempt. Throws the error if it is permanent or was the last attempt. */
-  async waitAfter(error: unknown): Promise<void> {
-    if (isRetriable(error)) this.#failed.push(error);
-    await this.#attempts.waitAfter(error);
-  }
-
-  /** Resets the number of failures, because data was transferred. */
-  progressed(): void {
-    this.#attempts.progressed();
+  override async waitAfter(error: unknown): Promise<void> {
+    if (isRetriable(error)) this.failed.push(error);
+    await super.waitAfter(error);
   }
 }
 

@@ -1,6 +1,6 @@
 import type { Logger } from "../../../base/log/logger.ts";
 import { Cleanups, isTemporaryName, newTemporaryName } from "../unfinished_blobs.ts";
-import { isStorageError, StorageError } from "../errors.ts";
+import { ignoreNotFound, isStorageError, StorageError } from "../errors.ts";
 import {
   type BlobInfo,
   type Bytes,
@@ -162,11 +162,8 @@ export class HdfsStorage implements Storage {
   }
 
   async #remove(name: string, options: { signal: AbortSignal }): Promise<void> {
-    try {
-      await this.#webHdfs.delete(`${this.#root}/${name}`, this.#act("delete", name, options));
-    } catch (error) {
-      if (!isStorageError(error, "not-found")) throw error;
-    }
+    const act = this.#act("delete", name, options);
+    await this.#webHdfs.delete(`${this.#root}/${name}`, act).catch(ignoreNotFound);
   }
 
   /** Each attempt needs a new name: late requests of an earlier one may still change its file. */

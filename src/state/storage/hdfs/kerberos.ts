@@ -12,7 +12,7 @@ import {
   type Act,
   type NameNodeCall,
   NameNodes,
-  type NameNodesOptions,
+  type NodeOptions,
   RefusedError,
 } from "./name_nodes.ts";
 import { StorageExchangeError } from "../http.ts";
@@ -48,7 +48,7 @@ export class KerberosIdentity extends Identity {
 
   constructor(
     bases: readonly URL[],
-    options: Omit<NameNodesOptions, "identity"> & { login: KerberosLogin; user?: string },
+    options: Omit<NodeOptions, "identity"> & { login: KerberosLogin; user?: string },
   ) {
     super({ user: options.user });
     this.#spnego = new SpnegoIdentity(options.login, options);

@@ -59,7 +59,8 @@ export class OutcomeUnknown extends Error {
   override readonly name = "OutcomeUnknown";
 }
 
-export interface NameNodesOptions {
+/** What requests to name nodes and data nodes need. */
+export interface NodeOptions {
   identity: Identity;
   timeoutMs: number;
   tls?: TlsFiles;
@@ -79,18 +80,12 @@ type Failure = Extract<Attempt<unknown>, { kind: "failed" }>;
  */
 export class NameNodes {
   readonly #bases: readonly URL[];
-  readonly #identity: Identity;
-  readonly #timeoutMs: number;
-  readonly #tls: TlsFiles | undefined;
-  readonly #logger: Logger;
+  readonly #options: NodeOptions;
   #first = 0;
 
-  constructor(bases: readonly URL[], options: NameNodesOptions) {
+  constructor(bases: readonly URL[], options: NodeOptions) {
     this.#bases = bases;
-    this.#identity = options.identity;
-    this.#timeoutMs = options.timeoutMs;
-    this.#tls = options.tls;
-    this.#logger = options.logger;
+    this.#options = options;
   }
 
   /**
@@ -100,14 +95,14 @@ export class NameNodes {
    */
   async ask<T>(call: NameNodeCall<T>): Promise<T> {
     for (let recoveries = 0;; recoveries++) {
-      const parameters = { ...call.parameters, ...await this.#identity.parameters(call) };
+      const parameters = { ...call.parameters, ...await this.#options.identity.parameters(call) };
       try {
         return await this.#askActive({ ...call, parameters });
       } catch (error) {
         // A request that was not authenticated had no effect, so any request can be repeated.
         const refusal = error instanceof RefusedError ? error.refusal : undefined;
         if (refusal === undefined || recoveries === MAX_RECOVERIES) throw error;
-        if (!this.#identity.recover(refusal, parameters)) throw error;
+        if (!this.#options.identity.recover(refusal, parameters)) throw error;
       }
     }
   }
@@ -118,7 +113,7 @@ export class NameNodes {
     for (let round = 1;; round++) {
       const answer = await this.#askEach(call);
       if (answer.kind === "answered") return answer.value;
-      const isTimeout = monotonicNow() - startedAt >= this.#timeoutMs;
+      const isTimeout = monotonicNow() - startedAt >= this.#options.timeoutMs;
       const isAnyAlive = answer.failures.some(({ isAlive }) => isAlive);
       if (isTimeout || (!isAnyAlive && round >= ROUNDS_WITHOUT_ANSWER)) {
         throw this.#unavailable(call, answer.failures);
@@ -152,17 +147,18 @@ export class NameNodes {
   #noteActive(index: number): void {
     if (index === this.#first) return;
     this.#first = index;
-    this.#logger.info("name node found active", { nameNode: this.#bases[index]!.host });
+    this.#options.logger.info("name node found active", { nameNode: this.#bases[index]!.host });
   }
 
   async #askOne<T>(index: number, call: NameNodeCall<T>): Promise<Attempt<T>> {
     const base = this.#bases[index]!;
+    const { identity, tls, logger } = this.#options;
     try {
       const answer = await storageExchange({
         method: call.method,
         url: operationUrl(base, call),
-        headers: await this.#identity.headers(base, call),
-        tls: this.#tls,
+        headers: await identity.headers(base, call),
+        tls,
         timeoutMs: this.#attemptTimeoutMs,
         signal: call.signal,
       });
@@ -173,9 +169,9 @@ export class NameNodes {
     } catch (error) {
       if (error instanceof UnexpectedAnswer) throw this.#invalidAnswer(base, call, error);
       if (!isStorageError(error, "unavailable", "timeout")) throw error;
-      const detail = this.#identity.redact(describeExchange(error));
+      const detail = identity.redact(describeExchange(error));
       const isTimeout = error.kind === "timeout";
-      this.#logger.debug("name node does not answer", { nameNode: base.host, reason: detail });
+      logger.debug("name node does not answer", { nameNode: base.host, reason: detail });
       const mayHaveActed = !(error instanceof StorageExchangeError) || error.wasSent;
       return { kind: "failed", detail, isAlive: false, mayHaveActed, isTimeout };
     }
@@ -183,7 +179,7 @@ export class NameNodes {
 
   /** Shorter if there are several name nodes, so that one that hangs leaves time for the others. */
   get #attemptTimeoutMs(): number {
-    return this.#bases.length > 1 ? this.#timeoutMs / 4 : this.#timeoutMs;
+    return this.#options.timeoutMs / (this.#bases.length > 1 ? 4 : 1);
   }
 
   async #refused(
@@ -192,18 +188,19 @@ export class NameNodes {
     answer: HttpAnswer,
   ): Promise<Failure> {
     const base = this.#bases[index]!;
+    const { identity, logger } = this.#options;
     const text = await answer.text(MAX_ERROR_BYTES);
     const failure = classifyError(answer.status, answer.headers, text);
     const detail = `${base.origin} answers ${call.operation} with ${
-      this.#identity.redact(failure.detail)
+      identity.redact(failure.detail)
     }`;
     if (failure.kind === "not-serving") {
-      this.#logger.debug("name node is not active", { nameNode: base.host, reason: detail });
+      logger.debug("name node is not active", { nameNode: base.host, reason: detail });
       const mayHaveActed = !failure.isCertain;
       return { kind: "failed", detail, isAlive: true, mayHaveActed, isTimeout: false };
     }
     this.#noteActive(index);
-    const who = failure.error === "denied" ? ` (called ${this.#identity.description})` : "";
+    const who = failure.error === "denied" ? ` (called ${identity.description})` : "";
     const message = `Cannot ${call.act}: ${detail}${who}`;
     throw new RefusedError(failure.error, message, {
       ...failure,
@@ -217,7 +214,7 @@ export class NameNodes {
     { act, operation }: NameNodeCall<unknown>,
     { message }: UnexpectedAnswer,
   ): StorageError {
-    const fact = this.#identity.redact(message);
+    const fact = this.#options.identity.redact(message);
     return new StorageError(
       "failed",
       `Cannot ${act}: ${base.origin} answers ${operation} with ${fact}`,

@@ -1,4 +1,4 @@
-import { isStorageError } from "../errors.ts";
+import { ignoreNotFound, isStorageError } from "../errors.ts";
 import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import type { BlobInfo, Bytes } from "../storage.ts";
 import {
@@ -48,19 +48,14 @@ export class WebHdfs {
 
   /** Returns the length of a file in bytes, or undefined if it does not exist. */
   async lengthOf(path: string, act: Act): Promise<number | undefined> {
-    try {
-      return await this.#nameNodes.ask({
-        ...act,
-        method: "GET",
-        operation: "GETFILESTATUS",
-        path,
-        isRepeatable: true,
-        read: async (answer) => parseLength(await readJson(answer)),
-      });
-    } catch (error) {
-      if (isStorageError(error, "not-found")) return undefined;
-      throw error;
-    }
+    return await this.#nameNodes.ask({
+      ...act,
+      method: "GET",
+      operation: "GETFILESTATUS",
+      path,
+      isRepeatable: true,
+      read: async (answer) => parseLength(await readJson(answer)),
+    }).catch(ignoreNotFound);
   }
 
   /**

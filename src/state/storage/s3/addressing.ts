@@ -11,7 +11,6 @@ const ENDPOINT_REGION =
 
 /** Builds the URLs of a bucket. */
 export interface Addressing {
-  readonly bucket: string;
   /** The region to try first. */
   readonly region: string;
   /** Returns the URL of the bucket, or of the object with this key. */
@@ -37,7 +36,6 @@ export function addressingOf(location: StorageLocation, options: S3Options): Add
     return given === undefined || isReplaced ? amazonEndpoint(region, options) : given;
   };
   return {
-    bucket,
     region: ENDPOINT_REGION.exec(given?.hostname ?? "")?.[1] ?? (options.region || DEFAULT_REGION),
     url(region, { key, query = {} }) {
       const url = new URL(endpointOf(region));

@@ -1,5 +1,6 @@
 import { StorageError } from "../errors.ts";
 import { withRetries } from "../retry.ts";
+import type { BlobInfo } from "../storage.ts";
 import { parseXml, type XmlElement, XmlError } from "../xml.ts";
 import type { S3Client } from "./s3_client.ts";
 
@@ -14,12 +15,6 @@ export interface Listing {
   signal: AbortSignal;
 }
 
-export interface ListedObject {
-  /** The key without the prefix. */
-  name: string;
-  length: number;
-}
-
 /** A multipart upload that was neither completed nor aborted. */
 export interface ListedUpload {
   name: string;
@@ -30,14 +25,13 @@ export interface ListedUpload {
 export async function* listObjects(
   client: S3Client,
   { act, prefix, signal }: Listing,
-): AsyncGenerator<ListedObject, void, void> {
+): AsyncGenerator<BlobInfo, void, void> {
   const kind = { "list-type": "2" };
   for await (const page of pages(client, { kind, next: nextObjects, act, prefix, signal })) {
     for (const content of page.all("Contents")) {
-      yield {
-        name: nameIn(page, content, { act, prefix }),
-        length: lengthIn(content, act),
-      };
+      const key = textOf(page, content, "Key");
+      if (!key?.startsWith(prefix)) throw invalidAnswer(act);
+      yield { name: key.slice(prefix.length), length: lengthIn(content, act) };
     }
   }
 }
@@ -120,16 +114,6 @@ function nextUploads(page: XmlElement): Query {
     "key-marker": textOf(page, page, "NextKeyMarker") ?? "",
     "upload-id-marker": page.textOf("NextUploadIdMarker") ?? "",
   };
-}
-
-function nameIn(
-  page: XmlElement,
-  element: XmlElement,
-  { act, prefix }: { act: string; prefix: string },
-): string {
-  const key = textOf(page, element, "Key");
-  if (!key?.startsWith(prefix)) throw invalidAnswer(act);
-  return key.slice(prefix.length);
 }
 
 /** Decodes the text of an element if the server encoded it. Some servers ignore `encoding-type`. */

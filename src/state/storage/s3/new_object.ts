@@ -1,18 +1,11 @@
-import { isStorageError, StorageError } from "../errors.ts";
+import { ignoreNotFound, isStorageError, StorageError } from "../errors.ts";
 import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import { withRetries } from "../retry.ts";
-import type { S3Client, S3Request } from "./s3_client.ts";
+import type { ObjectOptions, S3Client, S3Request } from "./s3_client.ts";
 import { S3Error } from "./s3_error.ts";
 import { StorageExchangeError } from "../http.ts";
 
 const MARK_HEADER = "x-amz-meta-masterd-write";
-
-export interface NewObjectOptions {
-  /** Name of the blob for error messages. */
-  name: string;
-  key: string;
-  signal: AbortSignal;
-}
 
 /**
  * Creates an object with a single request, unless the key exists. The object has a random mark in
@@ -27,7 +20,7 @@ export class NewObject {
   readonly #mark = crypto.randomUUID();
   #mayExist = false;
 
-  constructor(client: S3Client, { name, key, signal }: NewObjectOptions) {
+  constructor(client: S3Client, { name, key, signal }: ObjectOptions) {
     this.act = `write ${name}`;
     this.key = key;
     this.#client = client;
@@ -94,13 +87,8 @@ export class NewObject {
   /** Returns the object's mark: empty if it has none, undefined if there is no object. */
   async #readMark(signal: AbortSignal): Promise<string | undefined> {
     const request = { act: this.act, method: "HEAD", key: this.key };
-    try {
-      const headers = await this.#client.send(request, { signal });
-      return headers.get(MARK_HEADER) ?? "";
-    } catch (error) {
-      if (isStorageError(error, "not-found")) return undefined;
-      throw error;
-    }
+    const headers = await this.#client.send(request, { signal }).catch(ignoreNotFound);
+    return headers && (headers.get(MARK_HEADER) ?? "");
   }
 
   #alreadyExists(cause?: unknown): StorageError {

@@ -1,14 +1,7 @@
 import { isStorageError, StorageError } from "../errors.ts";
 import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import { Attempts } from "../retry.ts";
-import type { S3Client } from "./s3_client.ts";
-
-export interface ObjectRead {
-  /** Name of the blob for error messages. */
-  name: string;
-  key: string;
-  signal: AbortSignal;
-}
+import type { ObjectOptions, S3Client } from "./s3_client.ts";
 
 /**
  * Reads an object. If the connection breaks, continues at the same position, provided that the
@@ -16,7 +9,7 @@ export interface ObjectRead {
  */
 export async function* readObject(
   client: S3Client,
-  { name, key, signal }: ObjectRead,
+  { name, key, signal }: ObjectOptions,
 ): AsyncGenerator<Uint8Array, void, void> {
   const act = `read ${name}`;
   const { limits, isRetriable } = client.retries({ signal });

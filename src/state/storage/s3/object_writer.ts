@@ -3,15 +3,15 @@ import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import { withRetries } from "../retry.ts";
 import type { Bytes } from "../storage.ts";
 import { parseXml, type XmlElement, XmlError } from "../xml.ts";
-import { NewObject, type NewObjectOptions } from "./new_object.ts";
+import { NewObject } from "./new_object.ts";
 import { type Part, PART_BYTES, Parts, payloadOfText } from "./parts.ts";
-import type { S3Client } from "./s3_client.ts";
+import type { ObjectOptions, S3Client } from "./s3_client.ts";
 import { errorInBody } from "./s3_error.ts";
 
 // https://docs.aws.amazon.com/AmazonS3/latest/userguide/qfacts.html
 const MAX_PARTS = 10_000;
 
-export interface ObjectWrite extends NewObjectOptions {
+export interface ObjectWrite extends ObjectOptions {
   /** Called after an error with a function that deletes the leftovers. */
   onLeftover: (remove: (options: { signal: AbortSignal }) => Promise<unknown>) => void;
 }

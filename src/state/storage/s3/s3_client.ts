@@ -34,6 +34,14 @@ export interface S3Request {
   payload?: Payload;
 }
 
+/** The object that is read or written. */
+export interface ObjectOptions {
+  /** Name of the blob for error messages. */
+  name: string;
+  key: string;
+  signal: AbortSignal;
+}
+
 export interface S3ClientOptions {
   addressing: Addressing;
   credentials: CredentialSource;
@@ -41,8 +49,6 @@ export interface S3ClientOptions {
   tls?: TlsFiles;
   timeoutMs: number;
   logger: Logger;
-  /** Wall clock in milliseconds since 1970, used in signatures. */
-  now?: () => number;
 }
 
 const ATTEMPTS = { attempts: 4, initialMs: 200, maxMs: 2000 };
@@ -69,10 +75,6 @@ export class S3Client {
     this.#region = options.addressing.region;
   }
 
-  get logger(): Logger {
-    return this.#options.logger;
-  }
-
   /** True once an answer has named MinIO as the server. */
   get isMinio(): boolean {
     return this.#isMinio;
@@ -89,7 +91,9 @@ export class S3Client {
 
   /** Call this if the server does not support conditional writes. */
   disableConditions(): void {
-    if (this.#supportsConditions) this.logger.info("storage does not support conditional writes");
+    if (this.#supportsConditions) {
+      this.#options.logger.info("storage does not support conditional writes");
+    }
     this.#supportsConditions = false;
   }
 
@@ -155,7 +159,7 @@ export class S3Client {
     const { addressing, tls, timeoutMs } = this.#options;
     // Each day and each secret key adds one.
     if (this.#keys.size > MAX_SIGNING_KEYS) this.#keys.clear();
-    const nowMs = this.#now();
+    const nowMs = Date.now();
     const url = addressing.url(region, { key, query });
     const signed = await sign(
       { method, url, headers: withChecksum(headers, payload), sha256: payload?.sha256 },
@@ -178,10 +182,6 @@ export class S3Client {
     throw await readError(act, answer, { nowMs, hide: (text) => withoutToken(text, credentials) });
   }
 
-  #now(): number {
-    return (this.#options.now ?? Date.now)();
-  }
-
   /** Returns true if the request should be repeated with another region. */
   #adoptRegion({ status, region }: S3Error, context: SigningContext): boolean {
     const isOther = [301, 307, 400].includes(status) && region !== undefined &&
@@ -190,7 +190,10 @@ export class S3Client {
     // Otherwise a concurrent request has already changed it.
     if (this.#region === context.region) {
       this.#region = region;
-      this.logger.warn("bucket is in another region", { configured: context.region, region });
+      this.#options.logger.warn("bucket is in another region", {
+        configured: context.region,
+        region,
+      });
     }
     return true;
   }
@@ -198,11 +201,13 @@ export class S3Client {
   /** Returns true if the request should be repeated with another time. */
   #adoptTime({ code, date }: S3Error, context: SigningContext): boolean {
     if (code !== "RequestTimeTooSkewed" || date === undefined) return false;
-    const clockOffsetMs = date.getTime() - this.#now();
+    const clockOffsetMs = date.getTime() - Date.now();
     // The server would reject almost the same time again.
     if (Math.abs(clockOffsetMs - context.clockOffsetMs) < MIN_CORRECTION_MS) return false;
     this.#clockOffsetMs = clockOffsetMs;
-    this.logger.warn("clock of this host differs from that of the storage", { clockOffsetMs });
+    this.#options.logger.warn("clock of this host differs from that of the storage", {
+      clockOffsetMs,
+    });
     return true;
   }
 }

@@ -24,12 +24,8 @@ export class S3Error extends StorageError {
   }
 }
 
-interface ErrorFacts {
-  status: number;
-  code: string;
+interface ErrorFacts extends Pick<S3Error, "status" | "code" | "region" | "date"> {
   text: string;
-  region: string | undefined;
-  date: Date | undefined;
 }
 
 // https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html; the last ones are MinIO's and Ceph's.
@@ -111,14 +107,12 @@ export function errorInBody(act: string, element: XmlElement): S3Error {
   return new S3Error(act, { status: 500, code, text, region: undefined, date: undefined });
 }
 
-function hintOf({ status, code, region, location, date, nowMs }: {
-  status: number;
-  code: string;
-  region: string | undefined;
-  location: string | undefined;
-  date: Date | undefined;
-  nowMs: number;
-}): string {
+function hintOf(
+  { status, code, region, location, date, nowMs }: Omit<ErrorFacts, "text"> & {
+    location: string | undefined;
+    nowMs: number;
+  },
+): string {
   if (code === "ExpiredToken") {
     return " (keep temporary credentials up to date in masterd.storage.s3.credentials-file)";
   }

@@ -1,6 +1,6 @@
 import type { Logger } from "../../../base/log/logger.ts";
 import { Cleanups } from "../unfinished_blobs.ts";
-import { isStorageError } from "../errors.ts";
+import { ignoreNotFound } from "../errors.ts";
 import {
   type BlobInfo,
   type Bytes,
@@ -100,11 +100,7 @@ export class S3Storage implements Storage {
 
   async delete(name: string, { signal }: { signal: AbortSignal }): Promise<void> {
     const request = { act: `delete ${name}`, method: "DELETE", key: this.#keyOf(name) };
-    try {
-      await this.#client.send(request, { signal });
-    } catch (error) {
-      if (!isStorageError(error, "not-found")) throw error;
-    }
+    await this.#client.send(request, { signal }).catch(ignoreNotFound);
   }
 
   /** Aborts unfinished multipart uploads, and returns the names of their blobs. */
@@ -119,9 +115,7 @@ export class S3Storage implements Storage {
       if (this.#writing.has(name) || !isNameSegment(segment)) continue;
       const act = `delete the parts of ${name}`;
       const request = { act, method: "DELETE", key: this.#keyOf(name), query: { uploadId } };
-      await this.#client.send(request, { signal }).catch((error) => {
-        if (!isStorageError(error, "not-found")) throw error;
-      });
+      await this.#client.send(request, { signal }).catch(ignoreNotFound);
       removed.push(name);
     }
     return removed;
