@@ -137,7 +137,7 @@ export function findOrphans(
   pointers: ReadonlyMap<string, DecodedPointer>,
   snapshot: PendingBlobsSnapshot,
 ): BlobInfo[] {
-  const used = referencedBlobs(pointers);
+  const used = new Set(pointers.values().flatMap(blobsOf));
   return blobs.filter(({ name }) => {
     const parts = parseBlobName(name);
     if (parts === undefined || used.has(name) || snapshot.mayBePending(name)) return false;
@@ -145,11 +145,6 @@ export function findOrphans(
   });
 }
 
-function referencedBlobs(pointers: ReadonlyMap<string, DecodedPointer>): Set<string> {
-  const used = new Set<string>();
-  for (const found of pointers.values()) {
-    if (found.kind === "unreadable") continue;
-    for (const { blob } of found.pointer.versions) used.add(blob);
-  }
-  return used;
+function blobsOf(found: DecodedPointer): string[] {
+  return found.kind === "unreadable" ? [] : found.pointer.versions.map(({ blob }) => blob);
 }

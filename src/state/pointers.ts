@@ -2,12 +2,12 @@ import {
   isZkError,
   joinPath,
   type NodeData,
-  orGone,
   retryOnConnectionLoss,
   ZkError,
   type ZooKeeper,
 } from "zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
+import { readChildren } from "../election/candidates.ts";
 import { type Expectation, isEntryName } from "./entry.ts";
 import { StateError } from "./errors.ts";
 import type { StateLayout } from "./layout.ts";
@@ -44,7 +44,8 @@ export async function readPointers(
   { entries }: StateLayout,
   options: { signal: AbortSignal },
 ): Promise<Map<string, DecodedPointer>> {
-  const names = await entryNames(zk, entries, options);
+  const list = () => readChildren(zk, entries, options);
+  const names = (await retryOnConnectionLoss(list, options)).toSorted();
   const readable = names.filter(isEntryName);
   const found = await readAll(zk, readable.map((name) => joinPath(entries, name)), options);
   const pointers = new Map<string, DecodedPointer>();
@@ -56,15 +57,6 @@ export async function readPointers(
 }
 
 const INVALID_NAME = unreadable("its name is invalid; masterd did not create it");
-
-async function entryNames(
-  zk: ZooKeeper,
-  path: string,
-  options: { signal: AbortSignal },
-): Promise<string[]> {
-  const node = await orGone(retryOnConnectionLoss(() => zk.getChildren(path, options), options));
-  return node?.children.toSorted() ?? [];
-}
 
 type ReadNode = NodeData | ZkError;
 

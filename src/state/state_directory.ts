@@ -56,7 +56,7 @@ export class StateDirectory {
     if (await this.find(options) !== undefined || await this.#isMarked(options)) return;
     const identity = newIdentity(storage);
     const data = encodeIdentity(identity);
-    await storage.write(markerName(identity), oneBlob(data), options);
+    await storage.write(markerName(identity), ReadableStream.from([data]), options);
     const { trial: path } = layout;
     await this.#createParent(options);
     const node = await readRoot(zk, path, options);
@@ -113,7 +113,7 @@ export class StateDirectory {
     const { storage } = this.#reader;
     const identity = newIdentity(storage);
     const marker = markerName(identity);
-    await storage.write(marker, oneBlob(encodeIdentity(identity)), options);
+    await storage.write(marker, ReadableStream.from([encodeIdentity(identity)]), options);
     try {
       if (await this.#write(identity, options)) return this.#identity = identity;
     } catch (error) {
@@ -169,8 +169,4 @@ function changedByAnotherProcess(): StateError {
     "unavailable",
     "The znodes of the state are being changed by another process",
   );
-}
-
-async function* oneBlob(bytes: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
-  yield bytes;
 }

@@ -173,9 +173,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
 
   /** Checks the state again, including broken entries, which may have been repaired. */
   async examine(): Promise<void> {
-    const { value } = this.#health;
-    const broken = value.kind === "known" ? value.broken.map(({ name }) => name) : [];
-    await this.#check(broken, {
+    await this.#check(this.#brokenNames, {
       limitMs: EXAMINE_LIMIT_MS,
       signal: this.ended,
       testsWriting: true,
@@ -187,8 +185,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   }
 
   hasBrokenEntries(): boolean {
-    const { value } = this.#health;
-    return value.kind === "known" && value.broken.length > 0;
+    return this.#brokenNames.length > 0;
   }
 
   async untilStorageFails(options: { signal: AbortSignal }): Promise<void> {
@@ -226,6 +223,11 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
     }
   }
 
+  get #brokenNames(): string[] {
+    const { value } = this.#health;
+    return value.kind === "known" ? value.broken.map(({ name }) => name) : [];
+  }
+
   #current(): StateAccessors {
     const next = this.#options.reopen?.();
     if (next === undefined) return this.#accessors;
@@ -250,8 +252,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
       if (testsWriting) await this.#testWriting(signal);
       return found;
     }, { act: "Checking the state", timeoutMs: limitMs, signal });
-    const { value } = this.#health;
-    const known = value.kind === "known" ? value.broken.map(({ name }) => name) : [];
+    const known = this.#brokenNames;
     for (const { name, problem } of recovery.broken) {
       if (known.includes(name)) continue;
       this.#options.logger.error("an entry of the state is broken", { name, problem });
@@ -263,7 +264,9 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   /** Writes a file, because reading also works on a full disk. */
   async #testWriting(signal: AbortSignal): Promise<void> {
     const name = `trial-${crypto.randomUUID()}`;
-    await this.#current().storage.write(name, oneByte(), { signal });
+    await this.#current().storage.write(name, ReadableStream.from([new Uint8Array([0x0a])]), {
+      signal,
+    });
     await this.#current().storage.delete(name, { signal });
   }
 
@@ -303,8 +306,4 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
 
 function hasStorageFailed(health: StateHealth): boolean {
   return health.kind !== "recovering" && health.lastError !== undefined;
-}
-
-async function* oneByte(): AsyncGenerator<Uint8Array, void, void> {
-  yield new Uint8Array([0x0a]);
 }

@@ -45,6 +45,13 @@ export const MAINTENANCE_TIMES: MaintenanceTimes = {
   standbyRetryEveryMs: 5000,
 };
 
+interface Maintenance {
+  state: MaintainedState;
+  times: MaintenanceTimes;
+  logger: Logger;
+  signal: AbortSignal;
+}
+
 /**
  * Maintains the state during a leadership: collects garbage, reads all content once, and checks a failed
  * storage again. A failure never ends the leadership.
@@ -54,22 +61,16 @@ export async function maintain(
   { times, logger }: { times: MaintenanceTimes; logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
-  await runTogether([
-    (signal) => markOnce(state, times, logger, signal),
-    (signal) => collectRegularly(state, times, logger, signal),
-    (signal) => readAllOnce(state, times, logger, signal),
-    (signal) => examineAfterFailure(state, times, signal),
-  ], signal);
+  const tasks = [markOnce, collectRegularly, readAllOnce, examineAfterFailure];
+  await runTogether(
+    tasks.map((task) => (signal) => task({ state, times, logger, signal })),
+    signal,
+  );
 }
 
 // A failure is not a problem of the state, because there is none yet: most commands never use it.
-async function markOnce(
-  state: MaintainedState,
-  { startAfterMs, collectEveryMs }: MaintenanceTimes,
-  logger: Logger,
-  signal: AbortSignal,
-): Promise<void> {
-  await delay(startAfterMs, { signal });
+async function markOnce({ state, times, logger, signal }: Maintenance): Promise<void> {
+  await delay(times.startAfterMs, { signal });
   while (true) {
     try {
       await abortable(state.mark(), signal);
@@ -78,17 +79,12 @@ async function markOnce(
       if (signal.aborted) throw signal.reason;
       logger.debug("cannot mark the storage for the standbys", { error: error as Error });
     }
-    await delay(collectEveryMs, { signal });
+    await delay(times.collectEveryMs, { signal });
   }
 }
 
-async function collectRegularly(
-  state: MaintainedState,
-  { startAfterMs, collectEveryMs }: MaintenanceTimes,
-  logger: Logger,
-  signal: AbortSignal,
-): Promise<void> {
-  await delay(startAfterMs, { signal });
+async function collectRegularly({ state, times, logger, signal }: Maintenance): Promise<void> {
+  await delay(times.startAfterMs, { signal });
   while (true) {
     await attempt(state, "collect garbage", signal, async () => {
       const { removed, finishedDeletions } = await state.collect();
@@ -100,40 +96,31 @@ async function collectRegularly(
         deletions: finishedDeletions.length,
       });
     });
-    await delay(collectEveryMs, { signal });
+    await delay(times.collectEveryMs, { signal });
     // An operator may have restored a blob in the storage.
     if (!state.hasBrokenEntries()) continue;
     await attempt(state, "check the broken entries", signal, () => state.examine());
   }
 }
 
-async function readAllOnce(
-  state: MaintainedState,
-  { startAfterMs, collectEveryMs }: MaintenanceTimes,
-  logger: Logger,
-  signal: AbortSignal,
-): Promise<void> {
-  await delay(startAfterMs, { signal });
+async function readAllOnce({ state, times, logger, signal }: Maintenance): Promise<void> {
+  await delay(times.startAfterMs, { signal });
   const onBroken = (broken: BrokenEntry) => state.foundBroken(broken);
   const readAll = async () => {
     const entries = await scrub(state.reader, { onBroken, signal });
     logger.debug("every content of the state was read", { entries });
   };
   while (!await attempt(state, "read all contents", signal, readAll)) {
-    await delay(collectEveryMs, { signal });
+    await delay(times.collectEveryMs, { signal });
   }
   // Returning would end the other services.
   await aborted(signal);
 }
 
-async function examineAfterFailure(
-  state: MaintainedState,
-  { examineEveryMs }: MaintenanceTimes,
-  signal: AbortSignal,
-): Promise<void> {
+async function examineAfterFailure({ state, times, signal }: Maintenance): Promise<void> {
   while (true) {
     await state.untilStorageFails({ signal });
-    await delay(examineEveryMs, { signal });
+    await delay(times.examineEveryMs, { signal });
     if (!state.hasStorageFailed()) continue;
     await attempt(state, "check the state", signal, () => state.examine());
   }

@@ -25,17 +25,15 @@ export async function scrub(reader: ScrubbedReader, options: ScrubOptions): Prom
   const { onBroken, signal, now = () => monotonicNow() } = options;
   const { entries } = await reader.list({ signal });
   const pace = new Pace(now, signal);
-  let read = 0;
   for (const { name } of entries) {
     const options = { pace, signal };
     // An entry that is replaced while it is read looks broken, so a problem is checked twice.
     const isWhole = await problemOf(reader, name, options) === undefined;
     const problem = isWhole ? undefined : await problemOf(reader, name, options);
     if (problem !== undefined) onBroken({ name, problem });
-    read += 1;
     await pace.turn();
   }
-  return read;
+  return entries.length;
 }
 
 async function problemOf(

@@ -14,13 +14,13 @@ import type { Bytes } from "../storage/storage.ts";
 import type { LeaderState } from "./leader_state.ts";
 import { Upload } from "../upload.ts";
 
+type Reader = Pick<StateReader, "list" | "get" | "history" | "follow">;
+
 export interface StateApiOptions {
   /** The state, while this master leads. */
   leaderState: () => LeaderState | undefined;
   /** Opens a reader on a master that does not lead. */
-  openReader: (
-    signal: AbortSignal,
-  ) => Promise<Pick<StateReader, "list" | "get" | "history" | "follow">>;
+  openReader: (signal: AbortSignal) => Promise<Reader>;
   leader: () => LeaderPlace | null;
   /** True for the entries of saved files. Changing one would prevent the next restore. */
   isManaged?: (name: string) => boolean;
@@ -132,10 +132,7 @@ export class StateApi implements StateCalls {
 
   async #read<T>(
     call: StateCall,
-    read: (
-      reader: Pick<StateReader, "list" | "get" | "history">,
-      signal: AbortSignal,
-    ) => Promise<T>,
+    read: (reader: Reader, signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     try {
       return await withLimit(async (signal) => read(await this.#reader(call, signal), signal), {
@@ -166,7 +163,10 @@ export class StateApi implements StateCalls {
       if (unconfirmed.aborted) {
         throw new StateError("unknown-outcome", `${FAILSAFE}: the write may still take effect`);
       }
-      throw toCallError(error, { leader: this.#leaderAfter(state), ended: state.ended });
+      const leader = this.#leaderAfter(state);
+      // An aborted call had no effect. A write with an unknown outcome fails with a different error.
+      const isAborted = ended.aborted && error === ended.reason && !(error instanceof StateError);
+      throw isAborted ? notLeading(leader, error) : toCallError(error, leader);
     }
   }
 
@@ -176,10 +176,7 @@ export class StateApi implements StateCalls {
     return leader?.leaderSessionId === state?.leaderSessionId ? null : leader;
   }
 
-  async #reader(
-    call: StateCall,
-    signal: AbortSignal,
-  ): Promise<Pick<StateReader, "list" | "get" | "history" | "follow">> {
+  async #reader(call: StateCall, signal: AbortSignal): Promise<Reader> {
     return this.#stateOf(call)?.reader ?? await this.#options.openReader(signal);
   }
 
@@ -194,7 +191,7 @@ export class StateApi implements StateCalls {
   }
 
   #failure(error: unknown): unknown {
-    return toCallError(error, { leader: this.#options.leader() });
+    return toCallError(error, this.#options.leader());
   }
 
   async *#reportingDamage(
@@ -211,24 +208,12 @@ export class StateApi implements StateCalls {
   }
 }
 
-export interface FailureContext {
-  /** The address of the leader for the client; null if unknown. */
-  leader: LeaderPlace | null;
-  /** Aborts when the leadership ends that processed the call. */
-  ended?: AbortSignal;
-}
-
-/** Converts an error for clients of the state API, and adds the address of the leader. */
-export function toCallError(error: unknown, { leader, ended }: FailureContext): unknown {
-  if (error instanceof StateError) {
-    if (error.kind !== "not-leading") return error;
+/** Converts an error for clients of the state API, and adds the address of the leader, if it is known. */
+function toCallError(error: unknown, leader: LeaderPlace | null): unknown {
+  if (isStateError(error, "not-leading")) {
     return new NotLeadingError(error.message, { leader, cause: error });
   }
-  // An aborted call had no effect. A write with an unknown outcome fails with a different error.
-  if (ended?.aborted && error === ended.reason) return notLeading(leader, error);
-  if (isTimeoutError(error)) {
-    return new StateError("unavailable", error.message, { cause: error });
-  }
+  if (isTimeoutError(error)) return new StateError("unavailable", error.message, { cause: error });
   return error;
 }
 

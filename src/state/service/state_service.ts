@@ -17,7 +17,7 @@ import type { Logger } from "../../base/log/logger.ts";
 import type { CommandUser } from "../../supervisor/launch/command_user.ts";
 import { CoolDown } from "../../supervisor/cool_down.ts";
 import { StateReader } from "../state_reader.ts";
-import { StateStore, type StateStoreOptions } from "../state_store.ts";
+import { StateStore } from "../state_store.ts";
 import { fencedStorage } from "../zookeeper_storage.ts";
 import type { Storage } from "../storage/storage.ts";
 import { isFilesEntry } from "../files/archive.ts";
@@ -202,12 +202,20 @@ export class StateService implements AsyncDisposable {
   }
 
   #openAccessors(leadership: FencedLeadership): StateAccessors {
-    const { openStore, ...options } = this.#options;
+    const { configuration: { zookeeper, state }, openStore, logger } = this.#options;
     const { fence: { zk, path }, epoch, lost } = leadership;
     // This session has read itself that its latch node is the first.
     const fence = { path, epoch, lost, isCaughtUp: true };
-    const storage = fencedStorage(options.storage, { zk, fence });
-    const store = openStore?.(leadership) ?? this.#openStore({ zk, fence, storage });
+    const storage = fencedStorage(this.#options.storage, { zk, fence });
+    const store = openStore?.(leadership) ?? new StateStore({
+      zk,
+      fence,
+      storage,
+      namespace: zookeeper.namespace,
+      historyLength: state.history,
+      acl: nodeAcl(zookeeper),
+      logger,
+    });
     return { store, storage };
   }
 
@@ -235,9 +243,8 @@ export class StateService implements AsyncDisposable {
     leadership: FencedLeadership,
   ): LeaderFiles | undefined {
     const { epoch, lost } = leadership;
-    const { zookeeper } = this.#options.configuration;
-    const { configuration: { state: { files: configuration, maxTotalBytes } }, logger } =
-      this.#options;
+    const { configuration: { zookeeper, state: settings }, logger } = this.#options;
+    const { files: configuration, maxTotalBytes } = settings;
     const onChange = () => this.#options.onChange?.(this.status!);
     return configuration &&
       new LeaderFiles({
@@ -261,17 +268,6 @@ export class StateService implements AsyncDisposable {
         logger,
         onChange,
       });
-  }
-
-  #openStore(access: Pick<StateStoreOptions, "zk" | "fence" | "storage">): StateStore {
-    const { configuration: { zookeeper, state }, logger } = this.#options;
-    return new StateStore({
-      ...access,
-      namespace: zookeeper.namespace,
-      historyLength: state.history,
-      acl: nodeAcl(zookeeper),
-      logger,
-    });
   }
 
   async #openReader(signal: AbortSignal): Promise<StateReader> {
