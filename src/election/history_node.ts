@@ -11,6 +11,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { Logger } from "../base/log/logger.ts";
+import { nextVersion } from "../zookeeper/wire/constants.ts";
 import { decodeHistory, encodeHistory, type PastLeadership } from "./history.ts";
 
 /** Where the history is stored, and which leadership writes it. */
@@ -131,10 +132,4 @@ function isSettledByReading(error: unknown): boolean {
   if (isZkError(error, "ConnectionLoss")) return true;
   if (!(error instanceof TransactionError) || error.step.kind === "check") return false;
   return isZkError(error, "BadVersion", "NoNode", "NodeExists");
-}
-
-// Versions have 32 bits; -1 is skipped, because it means any version.
-function nextVersion(version: number): number {
-  const next = (version + 1) | 0;
-  return next === -1 ? 0 : next;
 }

@@ -13,6 +13,17 @@ export function ifExists<T>(access: () => T): T | undefined {
   }
 }
 
+/** The names in a directory; none if there is no such directory. */
+export async function listDirectory(path: string): Promise<string[]> {
+  try {
+    return await Array.fromAsync(Deno.readDir(path), ({ name }) => name);
+  } catch (error) {
+    const { NotADirectory, NotFound } = Deno.errors;
+    if (error instanceof NotFound || error instanceof NotADirectory) return [];
+    throw error;
+  }
+}
+
 interface WriteOptions {
   mode?: number;
   ownerId?: number;

@@ -1,8 +1,8 @@
 import { InvalidArgumentError } from "./errors.ts";
 
-// ZooKeeper rejects control characters and code points that are not characters.
+// ZooKeeper rejects control characters and code points that are not characters (PathUtils).
 // deno-lint-ignore no-control-regex
-const REFUSED = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
+export const REFUSED_CHARACTER = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
 
 /**
  * Validates a path by ZooKeeper's rules; the server would close the connection instead of naming
@@ -14,7 +14,7 @@ export function validatePath(path: string, options: { isSequential?: boolean } =
     throw new InvalidArgumentError(`Cannot use path ${JSON.stringify(path)}: ${why}`);
   };
   if (!path.startsWith("/")) fail("it does not start with a slash");
-  const refused = REFUSED.exec(path);
+  const refused = REFUSED_CHARACTER.exec(path);
   if (refused !== null) fail(`it holds the character ${JSON.stringify(refused[0])}`);
   if (path === "/") return;
   // The name of a sequential node may be only its number: then the path ends with a slash.

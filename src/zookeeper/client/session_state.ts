@@ -32,9 +32,7 @@ export interface Connected {
 export type SessionChange =
   | { kind: "connected" } & Connected
   | { kind: "disconnected" }
-  | { kind: "expired"; sessionId: bigint }
-  | { kind: "auth-failed"; cause: unknown }
-  | { kind: "closed" };
+  | FinalState;
 
 /** The states in which a session remains forever. */
 export type FinalState = Extract<SessionState, { kind: "expired" | "auth-failed" | "closed" }>;
@@ -47,21 +45,10 @@ export function isFinal(state: SessionState): state is FinalState {
 /** The state after an event; a final state never changes. */
 export function nextState(state: SessionState, change: SessionChange): SessionState {
   if (isFinal(state)) return state;
-  switch (change.kind) {
-    case "connected":
-      return { ...change, kind: "connected" };
-    case "disconnected":
-      if (state.kind !== "connected") return state;
-      return {
-        kind: "suspended",
-        sessionId: state.sessionId,
-        negotiatedTimeoutMs: state.negotiatedTimeoutMs,
-      };
-    case "expired":
-    case "auth-failed":
-    case "closed":
-      return change;
-  }
+  if (change.kind !== "disconnected") return change;
+  if (state.kind !== "connected") return state;
+  const { sessionId, negotiatedTimeoutMs } = state;
+  return { kind: "suspended", sessionId, negotiatedTimeoutMs };
 }
 
 /** The error of requests in an ended session. */

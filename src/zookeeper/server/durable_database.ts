@@ -1,12 +1,11 @@
-import type { Logger } from "../../base/log/logger.ts";
 import { OpCode } from "../wire/constants.ts";
 import { JuteReader, ProtocolError } from "../wire/jute_reader.ts";
 import { JuteWriter } from "../wire/jute_writer.ts";
 import type { CommitBarrier } from "./commit_barrier.ts";
 import type { MemoryAlarm } from "./memory_alarm.ts";
-import type { ServerSettings } from "./settings.ts";
+import type { ServerOptions } from "./settings.ts";
 import { SnapshotSchedule } from "./snapshot_schedule.ts";
-import { CorruptDataError, type OpenStore, Store, type StoreOptions } from "./storage/mod.ts";
+import { CorruptDataError, type OpenStore, Store } from "./storage/mod.ts";
 import {
   Database,
   type Reply,
@@ -116,12 +115,7 @@ export interface RecoveredData {
  * @throws {CorruptDataError} | {StorageFailedError} | {DataDirectoryError}
  */
 export async function recoverData(
-  { directory, storage = {}, settings, logger }: {
-    directory: string;
-    storage?: StoreOptions;
-    settings: ServerSettings;
-    logger: Logger;
-  },
+  { directory, storage = {}, settings, logger }: ServerOptions,
   signal: AbortSignal,
 ): Promise<RecoveredData> {
   const startedAtMs = performance.now();

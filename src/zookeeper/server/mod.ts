@@ -1,4 +1,4 @@
 /** A standalone ZooKeeper server: one process on one host, without a quorum or observers. */
 export { ListenError } from "./listeners.ts";
-export { type ServerOptions, ZooKeeperServer } from "./server.ts";
-export { DEFAULT_SETTINGS, type ServerSettings } from "./settings.ts";
+export { ZooKeeperServer } from "./server.ts";
+export { DEFAULT_SETTINGS, type ServerOptions, type ServerSettings } from "./settings.ts";

@@ -3,17 +3,13 @@ import { type Codec, nothing, nullableString, record } from "../wire/codec.ts";
 import { ErrorCode, OpCode, SpecialXid } from "../wire/constants.ts";
 import { JuteReader, ProtocolError } from "../wire/jute_reader.ts";
 import { type Operation, operations } from "../wire/operations.ts";
-import {
-  authRequest,
-  pathRequest,
-  pathVersionRequest,
-  saslToken,
-  whoAmIResponse,
-} from "../wire/records.ts";
+import { authRequest, pathRequest, pathVersionRequest, saslToken } from "../wire/records.ts";
 import { userName, verifyIdentity } from "./authentication.ts";
 import { NO_TRANSACTION } from "./commit_barrier.ts";
 import type { PendingReply } from "./durable_database.ts";
+import type { ReplyHeader } from "./replies.ts";
 import type { ClientConnection, ServerContext } from "./server_context.ts";
+import type { Reply } from "./tree/mod.ts";
 
 /** What executes an operation: the database, as a write or a read, or the connection itself. */
 export type OperationKind = "write" | "read" | "connection";
@@ -73,12 +69,15 @@ const UNKNOWN_ZXID = -1n;
 
 /** The body of a request does not match its operation. */
 const UNDECODABLE = Symbol("undecodable");
+const MARSHALLING_ERROR = { error: ErrorCode.MarshallingError };
 
 interface Request {
   readonly xid: number;
   readonly operation: number;
   readonly reader: JuteReader;
   readonly served: ServedOperation;
+  readonly client: ClientConnection;
+  readonly context: ServerContext;
 }
 
 /**
@@ -94,115 +93,88 @@ export function handleRequest(
   const xid = reader.readInt();
   const operation = reader.readInt();
   const served = SERVED_OPERATIONS.get(operation);
-  if (served === undefined) return rejectUnknown(xid, operation, client, context);
-  if (!isAdmitted(operation, client, context)) {
-    const header = { xid, zxid: 0n, error: ErrorCode.SessionClosedRequireSaslAuth };
-    client.send(context.frames.reply(header, nothing, undefined), NO_TRANSACTION);
+  if (served === undefined) {
+    // Like ZooKeeper, replies with an error and closes the connection.
+    sendHeader({ client, context }, { xid, zxid: UNKNOWN_ZXID, error: ErrorCode.Unimplemented });
+    return client.reject(`operation ${operation} is unknown`);
+  }
+  const request = { xid, operation, reader, served, client, context };
+  if (!isAdmitted(request)) {
+    sendHeader(request, { xid, zxid: 0n, error: ErrorCode.SessionClosedRequireSaslAuth });
     return client.reject("authentication is required");
   }
-  const request = { xid, operation, reader, served };
   switch (served.kind) {
     case "write":
-      return write(request, client, context);
+      return sendReply(request, write(request));
     case "read":
-      return read(request, client, context);
+      return sendReply(request, read(request));
     case "connection":
-      return CONNECTION_OPERATIONS[operation]!(request, client, context);
+      return CONNECTION_OPERATIONS[operation]!(request);
   }
 }
 
-function isAdmitted(
-  operation: number,
-  client: ClientConnection,
-  { settings: { requiredSchemes } }: ServerContext,
-): boolean {
+function isAdmitted({ operation, client, context }: Request): boolean {
+  const { requiredSchemes } = context.settings;
   return requiredSchemes === undefined || operation === OpCode.auth || operation === OpCode.sasl ||
     client.requester.identities.some(({ scheme }) => requiredSchemes.includes(scheme));
 }
 
-function write(request: Request, client: ClientConnection, context: ServerContext): void {
-  const { database } = context;
+function write(request: Request): PendingReply {
+  const { operation, client: { requester }, context: { database } } = request;
   const body = decode(request);
-  const pending = body === UNDECODABLE
-    ? database.write(OpCode.error, { error: ErrorCode.MarshallingError }, client.requester)
-    : database.write(request.operation, body, client.requester);
-  sendReply(request, pending, client, context);
+  return body === UNDECODABLE
+    ? database.write(OpCode.error, MARSHALLING_ERROR, requester)
+    : database.write(operation, body, requester);
 }
 
-function read(request: Request, client: ClientConnection, context: ServerContext): void {
-  const { database } = context;
+function read(request: Request): PendingReply {
+  const { operation, client, context: { database } } = request;
   const body = decode(request);
-  const pending = body === UNDECODABLE
-    ? marshallingError(context)
-    : database.read(request.operation, body, client.requester, client);
-  sendReply(request, pending, client, context);
+  return body === UNDECODABLE
+    ? afterAllWrites(request, MARSHALLING_ERROR)
+    : database.read(operation, body, client.requester, client);
 }
 
-type ConnectionOperation = (
-  request: Request,
-  client: ClientConnection,
-  context: ServerContext,
-) => void | Promise<void>;
+type ConnectionOperation = (request: Request) => void | Promise<void>;
 
 const CONNECTION_OPERATIONS: Readonly<Record<number, ConnectionOperation>> = {
   // Answered immediately, with the newest durable transaction: a slow disk must not expire sessions.
-  [OpCode.ping]: (_request, client, context) => {
-    const zxid = context.commitBarrier.durableZxid;
-    const header = { xid: SpecialXid.ping, zxid, error: 0 };
-    client.statistics.lastOperation = "PING";
-    client.send(context.frames.reply(header, nothing, undefined), NO_TRANSACTION);
+  [OpCode.ping]: (request) => {
+    const zxid = request.context.commitBarrier.durableZxid;
+    request.client.statistics.lastOperation = "PING";
+    sendHeader(request, { xid: SpecialXid.ping, zxid, error: 0 });
   },
   // The reply waits until all earlier writes are durable; a single server has no one else to wait for.
-  [OpCode.sync]: (request, client, context) => {
+  [OpCode.sync]: (request) => {
     const body = decode(request);
-    const pending = body === UNDECODABLE ? marshallingError(context) : success(context, body);
-    sendReply(request, pending, client, context);
+    const reply = body === UNDECODABLE ? MARSHALLING_ERROR : { error: 0, body };
+    sendReply(request, afterAllWrites(request, reply));
   },
-  [OpCode.whoAmI]: (request, client, context) => {
-    const clients = client.requester.identities.map((id) => ({
-      scheme: id.scheme,
-      user: userName(id),
-    }));
-    const codec = whoAmIResponse as Codec<unknown>;
-    sendReply(request, success(context, { clients }), client, context, codec);
+  [OpCode.whoAmI]: (request) => {
+    const { identities } = request.client.requester;
+    const clients = identities.map((id) => ({ scheme: id.scheme, user: userName(id) }));
+    sendReply(request, afterAllWrites(request, { error: 0, body: { clients } }));
   },
   [OpCode.auth]: authenticate,
-  [OpCode.sasl]: (request, client, context) => {
-    if (client.login !== undefined) return logIn(request, client, context);
-    // A server without SASL replies that the client need not send more (ZooKeeperServer.processSasl).
-    const header = { xid: request.xid, zxid: 0n, error: 0 };
-    client.send(context.frames.reply(header, saslToken, { token: null }), NO_TRANSACTION);
-  },
-  [OpCode.closeSession]: (request, client, context) => {
-    const pending = context.database.closeSession(client.requester.sessionId);
-    sendReply(request, pending, client, context);
+  // A server without SASL replies that the client need not send more (ZooKeeperServer.processSasl).
+  [OpCode.sasl]: (request) => request.client.login ? logIn(request) : sendToken(request, null),
+  [OpCode.closeSession]: (request) => {
+    const { client, context: { database } } = request;
+    sendReply(request, database.closeSession(client.requester.sessionId));
     client.sessionClosed();
   },
 };
 
-function authenticate(
-  { xid, reader }: Request,
-  client: ClientConnection,
-  context: ServerContext,
-): void {
-  const { frames, statistics, settings: { superDigest } } = context;
+function authenticate(request: Request): void {
+  const { xid, reader, client, context: { settings: { superDigest } } } = request;
   const { host } = client.socket.peer;
   const ids = verifyIdentity(authRequest.read(reader), { host, superDigest });
-  const isAccepted = ids !== undefined && client.addIdentities(ids);
-  const error = isAccepted ? 0 : ErrorCode.AuthFailed;
-  client.send(frames.reply({ xid, zxid: 0n, error }, nothing, undefined), NO_TRANSACTION);
-  if (isAccepted) return;
-  statistics.authenticationFailures++;
-  client.reject("authentication failed");
+  if (ids === undefined || !client.addIdentities(ids)) refuse(request, "authentication failed");
+  else sendHeader(request, { xid, zxid: 0n, error: 0 });
 }
 
-async function logIn(
-  { xid, reader }: Request,
-  client: ClientConnection,
-  { frames, statistics }: ServerContext,
-): Promise<void> {
-  const send = (error: number, token: Uint8Array | null) =>
-    client.send(frames.reply({ xid, zxid: 0n, error }, saslToken, { token }), NO_TRANSACTION);
+async function logIn(request: Request): Promise<void> {
+  const { reader, client } = request;
   try {
     // A copy, because the buffer of the frame is reused.
     const { reply, user } = await client.login!.step(
@@ -211,47 +183,42 @@ async function logIn(
     if (user !== undefined && !client.addIdentities([{ scheme: "sasl", id: user }])) {
       throw new Error("the connection has too many identities");
     }
-    send(0, reply);
+    sendToken(request, reply);
   } catch (error) {
-    send(ErrorCode.AuthFailed, null);
-    statistics.authenticationFailures++;
-    client.reject(`SASL authentication failed: ${describeError(error)}`);
+    refuse(request, `SASL authentication failed: ${describeError(error)}`);
   }
 }
 
-/** Like ZooKeeper, replies with an error and closes the connection. */
-function rejectUnknown(
-  xid: number,
-  operation: number,
-  client: ClientConnection,
-  { frames }: ServerContext,
-): void {
-  const header = { xid, zxid: UNKNOWN_ZXID, error: ErrorCode.Unimplemented };
-  client.send(frames.reply(header, nothing, undefined), NO_TRANSACTION);
-  client.reject(`operation ${operation} is unknown`);
+/** Rejects the credentials of a client, and closes its connection. */
+function refuse({ xid, client, context }: Request, reason: string): void {
+  sendHeader({ client, context }, { xid, zxid: 0n, error: ErrorCode.AuthFailed });
+  context.statistics.authenticationFailures++;
+  client.reject(reason);
 }
 
-function sendReply(
-  { xid, served }: Request,
-  { zxid, reply }: PendingReply,
-  client: ClientConnection,
-  { frames }: ServerContext,
-  codec: Codec<unknown> = served.response,
+/** Sends a reply without a body, which need not wait for the disk. */
+function sendHeader(
+  { client, context }: Pick<Request, "client" | "context">,
+  header: ReplyHeader,
 ): void {
+  client.send(context.frames.reply(header, nothing, undefined), NO_TRANSACTION);
+}
+
+function sendToken({ xid, client, context: { frames } }: Request, token: Uint8Array | null): void {
+  client.send(frames.reply({ xid, zxid: 0n, error: 0 }, saslToken, { token }), NO_TRANSACTION);
+}
+
+function sendReply({ xid, served, client, context }: Request, { zxid, reply }: PendingReply): void {
   const { statistics } = client;
   statistics.lastOperation = served.shortName;
   statistics.lastXid = xid;
   statistics.lastZxid = zxid;
-  const body = reply.error === 0 ? reply.body : undefined;
-  client.send(frames.reply({ xid, zxid, error: reply.error }, codec, body), zxid);
+  const header = { xid, zxid, error: reply.error };
+  client.send(context.frames.reply(header, served.response, reply.body), zxid);
 }
 
-function success({ database: { memory } }: ServerContext, body: unknown): PendingReply {
-  return { zxid: memory.lastZxid, reply: { error: 0, body } };
-}
-
-function marshallingError({ database: { memory } }: ServerContext): PendingReply {
-  return { zxid: memory.lastZxid, reply: { error: ErrorCode.MarshallingError } };
+function afterAllWrites({ context: { database } }: Request, reply: Reply): PendingReply {
+  return { zxid: database.memory.lastZxid, reply };
 }
 
 function decode({ served, reader }: Request): unknown {

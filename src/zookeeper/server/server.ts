@@ -15,24 +15,15 @@ import { FrameWriter } from "./replies.ts";
 import type { ServerContext } from "./server_context.ts";
 import { StallAwareClock } from "./session_expiry.ts";
 import { Sessions } from "./sessions.ts";
-import type { ServerSettings } from "./settings.ts";
+import type { ServerOptions } from "./settings.ts";
 import { takeSnapshots } from "./snapshot_schedule.ts";
 import { ServerStatistics } from "./statistics.ts";
-import type { StoreOptions } from "./storage/mod.ts";
 
 /** While more bytes than this wait for the disk, no more requests are read from clients with pending replies. */
 const MAX_BACKLOG_BYTES = 16 * 1024 * 1024;
 /** How long clients may take to read their pending replies when the server stops. */
 const DRAIN_TIMEOUT_MS = 1000;
 const MS_PER_MINUTE = 60_000;
-
-export interface ServerOptions {
-  readonly settings: ServerSettings;
-  /** The data directory; no other program may write there. */
-  readonly directory: string;
-  readonly storage?: StoreOptions;
-  readonly logger: Logger;
-}
 
 /** A standalone ZooKeeper server: a single point of failure, without a quorum. */
 export class ZooKeeperServer {

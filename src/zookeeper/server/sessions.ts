@@ -9,6 +9,7 @@ import {
   type StallAwareClock,
   type TrackedSession,
 } from "./session_expiry.ts";
+import type { ServerSettings } from "./settings.ts";
 import type { ServerStatistics } from "./statistics.ts";
 
 /** The newest connection of a session. */
@@ -24,11 +25,7 @@ export interface Session extends TrackedSession {
 export interface SessionsOptions {
   readonly database: DurableDatabase;
   readonly clock: StallAwareClock;
-  readonly settings: {
-    readonly tickTimeMs: number;
-    readonly minSessionTimeoutMs: number;
-    readonly maxSessionTimeoutMs: number;
-  };
+  readonly settings: ServerSettings;
   readonly statistics: ServerStatistics;
   readonly logger: Logger;
 }

@@ -1,5 +1,15 @@
 import type { AcceptLogin } from "../../auth/sasl/mechanism.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import type { ListenAddress } from "./listeners.ts";
+import type { StoreOptions } from "./storage/mod.ts";
+
+export interface ServerOptions {
+  readonly settings: ServerSettings;
+  /** The data directory; no other program may write there. */
+  readonly directory: string;
+  readonly storage?: StoreOptions;
+  readonly logger: Logger;
+}
 
 /** The settings of a server. */
 export interface ServerSettings {

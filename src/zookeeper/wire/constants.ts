@@ -127,3 +127,9 @@ const NAME_BY_CODE = new Map<number, ErrorName>(
 export function errorName(code: number): ErrorName | undefined {
   return NAME_BY_CODE.get(code);
 }
+
+/** The version of a node after a write. It has 32 bits, and is never -1, which means any version (ZOOKEEPER-4743). */
+export function nextVersion(version: number): number {
+  const next = (version + 1) | 0;
+  return next === -1 ? 0 : next;
+}

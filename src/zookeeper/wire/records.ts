@@ -77,12 +77,8 @@ export const id: Codec<Id> = record({ scheme: string, id: textOrNull });
 export const acl: Codec<Acl> = record({ permissions: int, id });
 
 /** An ACL as a client requests it; which error a null value causes depends on the scheme. */
-export interface RequestedAcl {
-  permissions: number;
-  id: { scheme: string | null; id: string | null };
-}
-
-const requestedAcl: Codec<RequestedAcl> = record({
+export type RequestedAcl = ValueOf<typeof requestedAcl>;
+const requestedAcl = record({
   permissions: int,
   id: record({ scheme: nullableString, id: nullableString }),
 });
@@ -91,32 +87,18 @@ export const requestHeader = record({ xid: int, operation: int });
 export const replyHeader = record({ xid: int, zxid: long, error: int });
 export const watcherEvent = record({ type: int, state: int, path: string });
 
-export interface ConnectRequest {
-  protocolVersion: number;
-  lastZxidSeen: bigint;
-  timeoutMs: number;
-  sessionId: bigint;
-  password: Uint8Array | null;
-  isReadOnlyAllowed: boolean;
-}
+const CONNECT_FIELDS = {
+  protocolVersion: int,
+  lastZxidSeen: long,
+  timeoutMs: int,
+  sessionId: long,
+  password: buffer,
+};
 
 /** What clients older than 3.4 send. */
-export const connectRequestStart = record({
-  protocolVersion: int,
-  lastZxidSeen: long,
-  timeoutMs: int,
-  sessionId: long,
-  password: buffer,
-});
-
-export const connectRequest: Codec<ConnectRequest> = record({
-  protocolVersion: int,
-  lastZxidSeen: long,
-  timeoutMs: int,
-  sessionId: long,
-  password: buffer,
-  isReadOnlyAllowed: boolean,
-});
+export const connectRequestStart = record(CONNECT_FIELDS);
+export const connectRequest = record({ ...CONNECT_FIELDS, isReadOnlyAllowed: boolean });
+export type ConnectRequest = ValueOf<typeof connectRequest>;
 
 /** What clients older than 3.4 are answered. */
 export const connectResponseStart = record({
@@ -140,19 +122,9 @@ export const connectResponse: Codec<ConnectResponse> = {
   },
 };
 
-export const createRequest = record({
-  path: string,
-  data: buffer,
-  acl: vector(requestedAcl),
-  flags: int,
-});
-export const createTtlRequest = record({
-  path: string,
-  data: buffer,
-  acl: vector(requestedAcl),
-  flags: int,
-  ttlMs: long,
-});
+const CREATE_FIELDS = { path: string, data: buffer, acl: vector(requestedAcl), flags: int };
+export const createRequest = record(CREATE_FIELDS);
+export const createTtlRequest = record({ ...CREATE_FIELDS, ttlMs: long });
 export const pathRequest = record({ path: string });
 export const pathVersionRequest = record({ path: string, version: int });
 export const pathWatchRequest = record({ path: string, watch: boolean });
@@ -167,17 +139,15 @@ export const reconfigRequest = record({
 export const watchesRequest = record({ path: string, type: int });
 export const addWatchRequest = record({ path: string, mode: int });
 export const authRequest = record({ type: int, scheme: string, credentials: buffer });
-export const setWatchesRequest = record({
+const WATCHES_FIELDS = {
   relativeZxid: long,
   data: vector(string),
   exist: vector(string),
   child: vector(string),
-});
+};
+export const setWatchesRequest = record(WATCHES_FIELDS);
 export const setWatches2Request = record({
-  relativeZxid: long,
-  data: vector(string),
-  exist: vector(string),
-  child: vector(string),
+  ...WATCHES_FIELDS,
   persistent: vector(string),
   persistentRecursive: vector(string),
 });

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { ConfigError } from "../../../config/config_error.ts";
 import { fileError } from "../../../base/file_error.ts";
+import { listDirectory } from "../../../os/files.ts";
 
 /** The subdirectory of the dataDir in zoo.cfg for the embedded server. */
 const EMBEDDED = "masterd-zookeeper";
@@ -31,17 +32,10 @@ export async function refuseEmbeddedData(dataDir: string): Promise<void> {
   );
 }
 
-/** The names in a directory; none if it does not exist. */
-async function namesIn(directory: string): Promise<string[]> {
-  try {
-    const names: string[] = [];
-    for await (const { name } of Deno.readDir(directory)) names.push(name);
-    return names;
-  } catch (error) {
-    const { NotADirectory, NotFound } = Deno.errors;
-    if (error instanceof NotFound || error instanceof NotADirectory) return [];
-    throw fileError(`Cannot read ${directory}`, { cause: error, path: directory });
-  }
+function namesIn(directory: string): Promise<string[]> {
+  return listDirectory(directory).catch((cause) => {
+    throw fileError(`Cannot read ${directory}`, { cause, path: directory });
+  });
 }
 
 function refusal(fact: string): ConfigError {

@@ -85,23 +85,14 @@ export async function openZooKeeperServer(
   }
 }
 
-function settingsOf(zooCfg: EmbeddedZooCfg): ServerSettings {
-  const { allowedWords, ...given } = zooCfg;
-  const usual = DEFAULT_SETTINGS;
+function settingsOf({ allowedWords, ...zooCfg }: EmbeddedZooCfg): ServerSettings {
+  const given = Object.entries(zooCfg).filter(([, value]) => value !== undefined);
   return {
-    ...given,
+    ...zooCfg,
+    ...DEFAULT_SETTINGS,
+    ...Object.fromEntries(given),
     version: `${ZOOKEEPER_VERSION}, built on ${BUILT_ON}`,
-    maxFrameBytes: given.maxFrameBytes ?? usual.maxFrameBytes,
-    maxConnectionsPerAddress: given.maxConnectionsPerAddress ?? usual.maxConnectionsPerAddress,
-    maxConnections: given.maxConnections ?? usual.maxConnections,
-    maxOutstanding: given.maxOutstanding ?? usual.maxOutstanding,
-    snapshotTransactions: given.snapshotTransactions ?? usual.snapshotTransactions,
-    maxTreeBytes: usual.maxTreeBytes,
-    containerCheckIntervalMs: given.containerCheckIntervalMs ?? usual.containerCheckIntervalMs,
-    maxContainerDeletionsPerMinute: given.maxContainerDeletionsPerMinute ??
-      usual.maxContainerDeletionsPerMinute,
-    areTtlNodesAllowed: given.areTtlNodesAllowed ?? usual.areTtlNodesAllowed,
-    allowedWords: allowedWords === undefined ? usual.allowedWords : withSrvr(allowedWords),
+    ...allowedWords && { allowedWords: withSrvr(allowedWords) },
   };
 }
 

@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import type { Logger } from "../../../base/log/logger.ts";
+import { listDirectory } from "../../../os/files.ts";
 import { CorruptDataError, DataDirectoryError, wrapStorageErrors } from "./errors.ts";
 import {
   decodeFileHeader,
@@ -7,6 +8,7 @@ import {
   type FileKind,
   type ReadHeader,
 } from "./file_header.ts";
+import { FileReader } from "./file_reader.ts";
 
 /** The subdirectory in which Apache ZooKeeper stores its files. */
 const APACHE_DIRECTORY = "version-2";
@@ -56,7 +58,8 @@ export async function removeTemporaryFiles(directory: string): Promise<void> {
 /** @throws {CorruptDataError} if the header does not match the file name. | {StorageFailedError} */
 export async function readHeader(named: NamedFile): Promise<DataFile> {
   const { path, kind, zxid } = named;
-  const header = decodeFileHeader(await firstBytes(path));
+  using reader = await FileReader.open(path);
+  const header = decodeFileHeader(await reader.peek(FILE_HEADER_BYTES));
   if (typeof header === "string") throw CorruptDataError.at(path, 0, header);
   if (header.kind !== kind || header.zxid !== zxid) {
     throw CorruptDataError.at(path, 0, "the header does not match the file name");
@@ -64,31 +67,8 @@ export async function readHeader(named: NamedFile): Promise<DataFile> {
   return { ...named, header };
 }
 
-async function firstBytes(path: string): Promise<Uint8Array> {
-  return await wrapStorageErrors(`read ${path}`, async () => {
-    using file = await Deno.open(path, { read: true });
-    const bytes = new Uint8Array(FILE_HEADER_BYTES);
-    let length = 0;
-    while (length < bytes.length) {
-      const count = await file.read(bytes.subarray(length));
-      if (count === null) break;
-      length += count;
-    }
-    return bytes.subarray(0, length);
-  });
-}
-
-async function namesIn(directory: string): Promise<string[]> {
-  return await wrapStorageErrors(`read ${directory}`, async () => {
-    try {
-      return await Array.fromAsync(Deno.readDir(directory), ({ name }) => name);
-    } catch (error) {
-      if (error instanceof Deno.errors.NotFound || error instanceof Deno.errors.NotADirectory) {
-        return [];
-      }
-      throw error;
-    }
-  });
+function namesIn(directory: string): Promise<string[]> {
+  return wrapStorageErrors(`read ${directory}`, () => listDirectory(directory));
 }
 
 /** A data file, as its name describes it. */

@@ -1,4 +1,4 @@
-import { ErrorCode, Permission } from "../../wire/constants.ts";
+import { ErrorCode } from "../../wire/constants.ts";
 import type { Acl, Id, RequestedAcl } from "../../wire/records.ts";
 import { isInIpRange, isIpRange } from "../../../net/ip_ranges.ts";
 
@@ -78,16 +78,6 @@ export function aclLength(acl: readonly Acl[]): number {
     return length + ENTRY_LENGTH + scheme.length + id.length;
   }, 0);
 }
-
-/** Everyone may do everything. */
-export const OPEN_ACL: readonly Acl[] = [
-  { permissions: Permission.all, id: { scheme: "world", id: "anyone" } },
-];
-
-/** Everyone may read. */
-export const READ_ACL: readonly Acl[] = [
-  { permissions: Permission.read, id: { scheme: "world", id: "anyone" } },
-];
 
 function isWorld({ scheme, id }: Id): boolean {
   return scheme === "world" && isAnyone(id);

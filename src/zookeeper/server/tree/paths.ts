@@ -1,10 +1,8 @@
-// ZooKeeper rejects control characters and code points that are not characters (PathUtils).
-// deno-lint-ignore no-control-regex
-const REFUSED = /[\u0000-\u001f\u007f-\u009f\ud800-\uf8ff\ufff0-\uffff]/;
+import { REFUSED_CHARACTER } from "../../client/paths.ts";
 
 /** Whether the path is valid by the rules of ZooKeeper's PathUtils. */
 export function isValidPath(path: string): boolean {
-  if (!path.startsWith("/") || REFUSED.test(path)) return false;
+  if (!path.startsWith("/") || REFUSED_CHARACTER.test(path)) return false;
   if (path === "/") return true;
   return path.slice(1).split("/").every((name) => name !== "" && name !== "." && name !== "..");
 }

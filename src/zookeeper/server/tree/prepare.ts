@@ -1,5 +1,5 @@
 import type { ValueOf } from "../../wire/codec.ts";
-import { CreateFlag, ErrorCode, OpCode, Permission } from "../../wire/constants.ts";
+import { CreateFlag, ErrorCode, nextVersion, OpCode, Permission } from "../../wire/constants.ts";
 import type * as records from "../../wire/records.ts";
 import type { Acl, createRequest } from "../../wire/records.ts";
 import { aclLength, allows, storedAcl } from "./acls.ts";
@@ -30,11 +30,8 @@ export interface PrepareContext {
 const EPHEMERAL_RESERVE = 0.1;
 
 /** Whether the tree may grow; ephemeral nodes have a reserve. */
-export function hasMemory(
-  { tree, maxTreeBytes }: PrepareContext,
-  options: { isEphemeral: boolean },
-): boolean {
-  const reserve = options.isEphemeral ? maxTreeBytes * EPHEMERAL_RESERVE : 0;
+function hasMemory({ tree, maxTreeBytes }: PrepareContext, node: Pick<Node, "owner">): boolean {
+  const reserve = isEphemeral(node) ? maxTreeBytes * EPHEMERAL_RESERVE : 0;
   return tree.memoryBytes < maxTreeBytes + reserve;
 }
 
@@ -111,7 +108,7 @@ function prepareSetData(
   if (!isAllowed(node, Permission.write, requester)) return refuse(ErrorCode.NoAuth);
   if (!isVersion(version, node.version)) return refuse(ErrorCode.BadVersion);
   const isGrowth = (data?.length ?? 0) > node.dataLength;
-  if (isGrowth && !hasMemory(context, { isEphemeral: isEphemeral(node) })) return TREE_FULL;
+  if (isGrowth && !hasMemory(context, node)) return TREE_FULL;
   return { kind: "setData", path, data, version: nextVersion(node.version) };
 }
 
@@ -127,9 +124,7 @@ function prepareSetAcl(
   if (node === undefined) return refuse(ErrorCode.NoNode);
   if (!isAllowed(node, Permission.admin, requester)) return refuse(ErrorCode.NoAuth);
   if (!isVersion(version, node.aversion)) return refuse(ErrorCode.BadVersion);
-  if (isLargerAcl(stored, node, tree) && !hasMemory(context, { isEphemeral: isEphemeral(node) })) {
-    return TREE_FULL;
-  }
+  if (isLargerAcl(stored, node, tree) && !hasMemory(context, node)) return TREE_FULL;
   return { kind: "setAcl", path, acl: stored, version: nextVersion(node.aversion) };
 }
 
@@ -154,19 +149,13 @@ function isLargerAcl(acl: readonly Acl[], { acl: present }: Node, { acls }: Tree
   return isNew && (present.uses > 1 || aclLength(acl) > aclLength(present.list));
 }
 
-function isEphemeral({ owner }: Node): boolean {
+function isEphemeral({ owner }: Pick<Node, "owner">): boolean {
   return ownershipOf(owner).kind === "session";
 }
 
 /** A requested version of -1 matches any version. */
 function isVersion(wanted: number, version: number): boolean {
   return wanted === -1 || wanted === version;
-}
-
-/** The next version. It is never -1, which means any version (ZOOKEEPER-4743). */
-function nextVersion(version: number): number {
-  const next = (version + 1) | 0;
-  return next === -1 ? 0 : next;
 }
 
 type CreateRequest = ValueOf<typeof createRequest> & { readonly ttlMs?: bigint };
@@ -205,14 +194,12 @@ export function prepareCreate(
   if (typeof acl === "number") return refuse(acl);
   const parent = tree.find(parentPath(path));
   if (parent === undefined) return refuse(ErrorCode.NoNode);
-  const isAllowed = allows(parent.acl.list, Permission.create, requester.identities);
-  if (!isAllowed) return refuse(ErrorCode.NoAuth);
+  if (!isAllowed(parent, Permission.create, requester)) return refuse(ErrorCode.NoAuth);
   const whole = SEQUENTIAL_FLAGS.has(flags) ? path + sequenceSuffix(parent.childrenCreated) : path;
   const placeError = findPlaceError(whole, parent, tree);
   if (placeError !== undefined) return refuse(placeError);
   const owner = ownerOf(request, context, operation);
-  const isEphemeral = ownershipOf(owner).kind === "session";
-  if (!hasMemory(context, { isEphemeral })) return TREE_FULL;
+  if (!hasMemory(context, { owner })) return TREE_FULL;
   const childrenCreated = (parent.childrenCreated + 1) | 0;
   return { kind: "create", path: whole, data: request.data, acl, owner, childrenCreated };
 }
@@ -239,8 +226,7 @@ function findFlagError(
 function findPlaceError(path: string, parent: Node, tree: Tree): number | undefined {
   if (!isValidPath(path)) return ErrorCode.BadArguments;
   if (tree.find(path) !== undefined) return ErrorCode.NodeExists;
-  const isEphemeral = ownershipOf(parent.owner).kind === "session";
-  return isEphemeral ? ErrorCode.NoChildrenForEphemerals : undefined;
+  return isEphemeral(parent) ? ErrorCode.NoChildrenForEphemerals : undefined;
 }
 
 function ownerOf(

@@ -1,7 +1,7 @@
 import type { ValueOf } from "../../wire/codec.ts";
 import { ErrorCode, OpCode, Permission } from "../../wire/constants.ts";
 import type { MultiPart, MultiReply } from "../../wire/multi.ts";
-import type { Id, pathWatchRequest, Stat } from "../../wire/records.ts";
+import type { pathWatchRequest, Stat } from "../../wire/records.ts";
 import { allows, maskedAcl } from "./acls.ts";
 import { type Node, pathOf, statOf } from "./node.ts";
 import { quotaStatistics } from "./quota.ts";
@@ -15,6 +15,8 @@ export interface ReadContext {
   readonly watches: Watches;
   readonly requester: Requester;
   readonly watcher: Watcher;
+  /** The newest transaction. */
+  readonly zxid: bigint;
 }
 
 type PathWatch = ValueOf<typeof pathWatchRequest>;
@@ -136,7 +138,7 @@ function partReply(kind: "data" | "children", { error, body }: Reply): MultiRepl
 
 function readNode(
   path: string,
-  { tree, requester }: { tree: Tree; requester: { readonly identities: readonly Id[] } },
+  { tree, requester }: ReadContext,
   read: (node: Node) => unknown,
   permission: number = Permission.read,
 ): Reply {

@@ -94,32 +94,19 @@ function isAttached(node: Node): boolean {
 }
 
 function nodeEntry(node: Node, { depth, acl }: { depth: number; acl: number }): NodeEntry {
-  const {
-    name,
-    data,
-    owner,
-    czxid,
-    mzxid,
-    pzxid,
-    ctime,
-    mtime,
-    version,
-    aversion,
-    childrenCreated,
-  } = node;
   return {
     depth,
-    name,
-    data,
     acl,
-    owner,
-    czxid,
-    mzxid,
-    pzxid,
-    ctime,
-    mtime,
-    version,
-    aversion,
-    childrenCreated,
+    name: node.name,
+    data: node.data,
+    owner: node.owner,
+    czxid: node.czxid,
+    mzxid: node.mzxid,
+    pzxid: node.pzxid,
+    ctime: node.ctime,
+    mtime: node.mtime,
+    version: node.version,
+    aversion: node.aversion,
+    childrenCreated: node.childrenCreated,
   };
 }

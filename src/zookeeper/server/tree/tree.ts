@@ -1,4 +1,4 @@
-import { OPEN_ACL, READ_ACL } from "./acls.ts";
+import { OPEN_ACL, READ_ACL } from "../../client/acls.ts";
 import { Node } from "./node.ts";
 import { NO_OWNER, ownershipOf } from "./ephemeral_owner.ts";
 import { type SharedAcl, SharedAcls } from "./shared_acls.ts";

@@ -1,29 +1,13 @@
 import type { ValueOf } from "../../wire/codec.ts";
 import { AddWatchMode, ErrorCode, EventType, OpCode } from "../../wire/constants.ts";
 import type * as records from "../../wire/records.ts";
+import type { ReadContext } from "./reads.ts";
 import type { Reply } from "./requests.ts";
-import type { Tree } from "./tree.ts";
-import {
-  PERSISTENT,
-  RECURSIVE,
-  Watch,
-  type Watcher,
-  type Watches,
-  WATCHES_OF_TYPE,
-  type WatchEvent,
-} from "./watches.ts";
-
-/** What an operation on watches needs; `zxid` is the newest transaction. */
-export interface WatchContext {
-  readonly tree: Tree;
-  readonly watches: Watches;
-  readonly watcher: Watcher;
-  readonly zxid: bigint;
-}
+import { PERSISTENT, RECURSIVE, Watch, WATCHES_OF_TYPE, type WatchEvent } from "./watches.ts";
 
 type SetWatches = ValueOf<typeof records.setWatchesRequest>;
 type SetWatches2 = ValueOf<typeof records.setWatches2Request>;
-type WatchHandler = (body: never, context: WatchContext) => Reply & { events?: WatchEvent[] };
+type WatchHandler = (body: never, context: ReadContext) => Reply & { events?: WatchEvent[] };
 
 const DONE: Reply = { error: 0 };
 const NO_WATCHER: Reply = { error: ErrorCode.NoWatcher };
@@ -51,7 +35,7 @@ export const WATCH_HANDLERS: ReadonlyMap<number, WatchHandler> = new Map<number,
  */
 function setWatches(
   { relativeZxid, data, exist, child }: SetWatches,
-  context: WatchContext,
+  context: ReadContext,
 ): Reply & { events: WatchEvent[] } {
   const { tree, watches, watcher, zxid } = context;
   const events: WatchEvent[] = [];
@@ -76,7 +60,7 @@ function setWatches(
 }
 
 /** Persistent watches are restored without events for missed changes, as in ZooKeeper. */
-function setWatches2(request: SetWatches2, context: WatchContext): Reply {
+function setWatches2(request: SetWatches2, context: ReadContext): Reply {
   const { watches, watcher } = context;
   const reply = setWatches(request, context);
   for (const path of request.persistent) watches.add(path, watcher, PERSISTENT);
@@ -91,7 +75,7 @@ function missed(node: unknown, isChanged: boolean, change: number): number | und
 
 function addWatch(
   { path, mode }: ValueOf<typeof records.addWatchRequest>,
-  { watches, watcher }: WatchContext,
+  { watches, watcher }: ReadContext,
 ): Reply {
   const kinds = WATCHES_OF_MODE.get(mode);
   if (kinds === undefined) return UNKNOWN_TYPE;
@@ -101,7 +85,7 @@ function addWatch(
 
 function checkWatches(
   { path, type }: ValueOf<typeof records.watchesRequest>,
-  { watches, watcher }: WatchContext,
+  { watches, watcher }: ReadContext,
 ): Reply {
   const kinds = WATCHES_OF_TYPE.get(type);
   if (kinds === undefined) return UNKNOWN_TYPE;
@@ -110,7 +94,7 @@ function checkWatches(
 
 function removeWatches(
   { path, type }: ValueOf<typeof records.watchesRequest>,
-  { watches, watcher }: WatchContext,
+  { watches, watcher }: ReadContext,
 ): Reply {
   const kinds = WATCHES_OF_TYPE.get(type);
   if (kinds === undefined) return UNKNOWN_TYPE;

@@ -1,11 +1,6 @@
 import assert from "node:assert/strict";
-import {
-  allows,
-  maskedAcl,
-  OPEN_ACL,
-  READ_ACL,
-  storedAcl,
-} from "../../../../../src/zookeeper/server/tree/acls.ts";
+import { OPEN_ACL, READ_ACL } from "../../../../../src/zookeeper/client/acls.ts";
+import { allows, maskedAcl, storedAcl } from "../../../../../src/zookeeper/server/tree/acls.ts";
 import { ErrorCode } from "../../../../../src/zookeeper/wire/constants.ts";
 import type { Acl, Id, RequestedAcl } from "../../../../../src/zookeeper/wire/records.ts";
 

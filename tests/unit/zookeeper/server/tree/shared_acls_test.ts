@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL, READ_ACL } from "../../../../../src/zookeeper/server/tree/acls.ts";
+import { OPEN_ACL, READ_ACL } from "../../../../../src/zookeeper/client/acls.ts";
 import { SharedAcls } from "../../../../../src/zookeeper/server/tree/shared_acls.ts";
 
 Deno.test("SharedAcls.share() returns the same object for equal ACLs", () => {
