@@ -124,7 +124,7 @@ async function lead(
 
   await publish(leadership, candidate, signal);
   role.change({ kind: "published", leadership });
-  observer?.published(leadership);
+  observer?.published?.(leadership);
 
   const end = command?.end ?? aborted(signal).then((): LeadershipEnd => ({ kind: "ended" }));
   return await Promise.race([end, ips?.end ?? end]);

@@ -7,7 +7,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import { serviceAddressOn } from "../config/sections/service.ts";
 import { leaderConfinement } from "../config/command_confinement.ts";
-import { loadHighAvailability } from "../election/services/open.ts";
+import { loadHighAvailability, type OpenServices } from "../election/services/open.ts";
 import type { HighAvailabilityServices, SessionSource } from "../election/services/services.ts";
 import { followLeader } from "../election/services/leader_follower.ts";
 import { announce } from "../os/lifetime.ts";
@@ -50,7 +50,6 @@ import {
   webAnswer,
 } from "./servers.ts";
 import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
-import type { MaintenanceTimes } from "../state/service/maintenance.ts";
 import { openStateService } from "../state/service/open_state.ts";
 import type { StateService } from "../state/service/state_service.ts";
 import { openSwitchoverService } from "../election/switchover/operation/switchover_service.ts";
@@ -72,8 +71,6 @@ export interface MasterOptions {
   sessionFile?: string;
   /** Timeouts and pauses of the election. */
   election?: Pick<Candidate, "stepTimeoutMs" | "pauses">;
-  /** Intervals of the state maintenance. */
-  maintenance?: MaintenanceTimes;
 }
 
 /**
@@ -175,15 +172,13 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const { command } = components;
   const commandOf = (configuration: Configuration) => effectiveCommand(configuration, confinement)!;
   if (command) checks.push((next, signal) => command.tryHealthCheck(commandOf(next), signal));
-  const followReloads = async (signal: AbortSignal) => {
-    for await (const { configuration, masters } of applied.changes({ signal })) {
-      masterCount.set(masters.length);
-      command?.reconfigure(commandOf(configuration));
-      switchovers?.reconfigure(configuration);
-    }
+  const reconfigure = ({ configuration, masters }: typeof applied.value) => {
+    masterCount.set(masters.length);
+    command?.reconfigure(commandOf(configuration));
+    switchovers?.reconfigure(configuration);
   };
   await runTogether([
-    followReloads,
+    (signal) => applied.follow(reconfigure, signal),
     (signal) => master.serve(components, signal),
     (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
     (signal) => watch.audit.run(signal),
@@ -203,33 +198,24 @@ interface Components {
   heartbeat: LeaderHeartbeat | undefined;
 }
 
-async function openComponents(
-  options: MasterOptions,
-  {
-    openServices,
-    peers,
-    masterCount,
-    confinement,
-    commandPort,
-    master,
-    metrics,
-    watch,
-    stack,
-    signal,
-  }: {
-    openServices: Awaited<ReturnType<typeof loadHighAvailability>>;
-    peers: Peers;
-    masterCount: LatestValue<number>;
-    commandPort: number | undefined;
-    confinement: Confinement;
-    master: Master;
-    metrics: MasterMetrics;
-    watch: ClusterWatch;
-    stack: AsyncDisposableStack;
-    signal: AbortSignal;
-  },
-): Promise<Components> {
+/** What the components are opened with. */
+interface ComponentParts {
+  openServices: OpenServices;
+  peers: Peers;
+  masterCount: LatestValue<number>;
+  commandPort: number | undefined;
+  confinement: Confinement;
+  master: Master;
+  metrics: MasterMetrics;
+  watch: ClusterWatch;
+  stack: AsyncDisposableStack;
+  signal: AbortSignal;
+}
+
+async function openComponents(options: MasterOptions, parts: ComponentParts): Promise<Components> {
   const { configuration, logger } = options;
+  const { openServices, peers, masterCount, commandPort, confinement } = parts;
+  const { master, metrics, watch, stack, signal } = parts;
   const { address: { host, webuiPort }, startedAt } = master;
   // Only ZooKeeper has sessions that outlive the process that opened them.
   const recorder = configuration.highAvailability.mode.kind === "zookeeper"
@@ -266,7 +252,6 @@ async function openComponents(
     commandUser: confinement.user,
     leader: () => master.leader.value,
     logger: logger.named("state"),
-    times: options.maintenance,
     onStorageFailure: () => metrics.storageFailed(),
     onChange: (status) => watch.stateChanged(status),
   }, { webuiPort, stack });

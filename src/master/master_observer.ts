@@ -12,7 +12,7 @@ export interface MasterObserver {
   /** This master won an election, and now prepares to lead. */
   elected?(leadership: Leadership): void;
   /** Its address was published: this master leads. */
-  published(leadership: Leadership): void;
+  published?(leadership: Leadership): void;
   /** The command has stopped; leadership is released next, unless it was lost. */
   leadershipEnded?(leadership: Leadership, end: LeadershipEnd): void;
   /** The role may have changed. */
@@ -72,7 +72,7 @@ export function observeTogether(
   };
   return {
     elected: (leadership) => notify((observer) => observer.elected?.(leadership)),
-    published: (leadership) => notify((observer) => observer.published(leadership)),
+    published: (leadership) => notify((observer) => observer.published?.(leadership)),
     leadershipEnded: (leadership, end) =>
       notify((observer) => observer.leadershipEnded?.(leadership, end)),
     roleChanged: () => notify((observer) => observer.roleChanged?.()),

@@ -3,6 +3,7 @@ import type { ConnectionState } from "../election/services/services.ts";
 import { VERSION } from "../base/version.ts";
 import {
   isHeld,
+  type LeaderAddress,
   leaderAddress,
   type LeaderInformation,
   serviceOf,
@@ -18,14 +19,8 @@ import { monotonicNow } from "../os/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { roleName, type RoleState } from "./role.ts";
 
-/** The data for the status of a master. */
-export interface NodeFacts {
-  host: string;
-  webuiPort: number;
-  /** 0 while no port is bound. */
-  rpcPort: number;
-  scheme?: "https";
-  serviceAddress?: string;
+/** The data for the status of a master. `rpcPort` is 0 while no port is bound. */
+export interface NodeFacts extends LeaderAddress {
   start: StartTime;
   clusterId: string;
   role: RoleState;

@@ -10,7 +10,7 @@ import { openapiRoutes } from "../api/openapi_routes.ts";
 import { jsonResponse, RequestError } from "../net/http/server/responses.ts";
 import { withRole } from "../api/role_header.ts";
 import { answerBy, type Route } from "../net/http/server/router.ts";
-import { HttpServer } from "../net/http/server/server.ts";
+import { HttpServer, type HttpServerOptions } from "../net/http/server/server.ts";
 import type { ConnectionLimits } from "../net/http/server/connection_table.ts";
 import type { StateCalls } from "../api/state_calls.ts";
 import { stateRoutes } from "../api/state_routes.ts";
@@ -31,12 +31,13 @@ import { openFilesLimit } from "../os/processes.ts";
 
 type Answer = (request: Request) => Promise<Response>;
 
-export interface WebServerOptions {
-  configuration: Pick<Configuration, "rest" | "http">;
-  limits?: ConnectionLimits;
-  addresses: readonly NodeAddress[];
+interface ServerOptions extends Pick<HttpServerOptions, "limits" | "logger"> {
   answer: Answer;
-  logger: Logger;
+}
+
+export interface WebServerOptions extends ServerOptions {
+  configuration: Pick<Configuration, "rest" | "http">;
+  addresses: readonly NodeAddress[];
 }
 
 /**
@@ -70,11 +71,8 @@ function addressesMessage(addresses: readonly NodeAddress[]): string {
     : `Cannot serve the web UI on any address of this host: ${names.join(", ")}`;
 }
 
-export interface RpcServerOptions {
+export interface RpcServerOptions extends ServerOptions {
   configuration: Pick<Configuration, "highAvailability" | "jobmanager" | "http">;
-  limits?: ConnectionLimits;
-  answer: Answer;
-  logger: Logger;
 }
 
 /** Binds the port for workers: the first free one of the configured range, or without high availability the only one. */

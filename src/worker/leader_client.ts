@@ -10,6 +10,13 @@ export interface WorkerIdentity {
   pid: number;
 }
 
+export interface ClientOptions {
+  worker: WorkerIdentity;
+  /** The current token, if one is configured. */
+  token?: () => string | undefined;
+  tls?: TlsClientSettings;
+}
+
 /** The outcome of a call to the leader. */
 export type CallOutcome =
   | { kind: "registered"; heartbeatIntervalMs: number }
@@ -22,40 +29,32 @@ export type CallOutcome =
 /** The calls of one worker to one leader, each with a timeout. Failures are returned, not thrown. */
 export class LeaderClient {
   readonly #baseUrl: string;
-  readonly #worker: WorkerIdentity;
+  readonly #options: ClientOptions;
   readonly #leaderSessionId: string;
-  readonly #tls: TlsClientSettings | undefined;
-  readonly #token: (() => string | undefined) | undefined;
 
-  constructor(leader: Pick<LeaderAddress, "host" | "rpcPort">, options: {
-    worker: WorkerIdentity;
-    leaderSessionId: string;
-    /** The current token, if one is configured. */
-    token?: () => string | undefined;
-    tls?: TlsClientSettings;
-  }) {
-    const { host, rpcPort: port } = leader;
-    this.#baseUrl = `${rpcOrigin({ host, rpcPort: port }, options.tls)}/rpc/v1/workers`;
-    this.#tls = options.tls;
-    this.#worker = options.worker;
+  constructor(
+    leader: Pick<LeaderAddress, "host" | "rpcPort">,
+    options: ClientOptions & { leaderSessionId: string },
+  ) {
+    this.#baseUrl = `${rpcOrigin(leader, options.tls)}/rpc/v1/workers`;
+    this.#options = options;
     this.#leaderSessionId = options.leaderSessionId;
-    this.#token = options.token;
   }
 
   register(options: { timeoutMs: number; signal: AbortSignal }): Promise<CallOutcome> {
-    const body = { ...this.#worker, leaderSessionId: this.#leaderSessionId };
+    const body = { ...this.#options.worker, leaderSessionId: this.#leaderSessionId };
     return this.#call(this.#baseUrl, { method: "POST", body }, options);
   }
 
   heartbeat(options: { timeoutMs: number; signal: AbortSignal }): Promise<CallOutcome> {
-    const url = `${this.#baseUrl}/${this.#worker.workerId}/heartbeat`;
+    const url = `${this.#baseUrl}/${this.#options.worker.workerId}/heartbeat`;
     const body = { leaderSessionId: this.#leaderSessionId };
     return this.#call(url, { method: "PUT", body }, options);
   }
 
   unregister(options: { timeoutMs: number }): Promise<CallOutcome> {
     const query = new URLSearchParams({ leaderSessionId: this.#leaderSessionId });
-    const url = `${this.#baseUrl}/${this.#worker.workerId}?${query}`;
+    const url = `${this.#baseUrl}/${this.#options.worker.workerId}?${query}`;
     return this.#call(url, { method: "DELETE" }, options);
   }
 
@@ -65,9 +64,9 @@ export class LeaderClient {
     options: { timeoutMs: number; signal?: AbortSignal },
   ): Promise<CallOutcome> {
     try {
-      const token = this.#token?.();
+      const token = this.#options.token?.();
       const step = (signal: AbortSignal) =>
-        call(url, { ...request, token, tls: this.#tls, signal });
+        call(url, { ...request, token, tls: this.#options.tls, signal });
       return outcomeOf(await withLimit(step, { act: `${request.method} ${url}`, ...options }));
     } catch (error) {
       if (options.signal?.aborted) throw options.signal.reason;

@@ -8,20 +8,15 @@ import { StartError } from "../base/start_error.ts";
 import type { LeaderDetails, LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
-import type { TlsClientSettings } from "../net/tls/connect.ts";
-import { LeaderClient, type WorkerIdentity } from "./leader_client.ts";
+import { type ClientOptions, LeaderClient } from "./leader_client.ts";
 
 /** Whether this worker is registered with a leader. */
 export type RegistrationState =
   | { kind: "unregistered" }
   | { kind: "registered"; leaderSessionId: string };
 
-export interface RegistrationOptions {
-  worker: WorkerIdentity;
+export interface RegistrationOptions extends ClientOptions {
   configuration: Pick<Configuration, "registration" | "heartbeat">;
-  /** The current token, if one is configured. */
-  token?: () => string | undefined;
-  tls?: TlsClientSettings;
   state: LatestValue<RegistrationState>;
   /** Aborts when the worker stops. Only then does it unregister; a former leader does not need that. */
   stopping: AbortSignal;
@@ -45,9 +40,7 @@ export async function registerWithLeaders(
   while (!signal.aborted) {
     const current = await leader.until((value) => value !== undefined, { signal });
     await runTogether([
-      async (signal) => {
-        await leader.until((value) => !isSameLeader(value, current!), { signal });
-      },
+      (signal) => leader.until((value) => !isSameLeader(value, current!), { signal }),
       (signal) => registerIfReachable(current!, options, signal),
     ], signal);
   }
@@ -87,9 +80,7 @@ export async function limitUnregistered(
   while (!signal.aborted) {
     await state.until(({ kind }) => kind === "unregistered", { signal });
     await runTogether([
-      async (signal) => {
-        await state.until(({ kind }) => kind === "registered", { signal });
-      },
+      (signal) => state.until(({ kind }) => kind === "registered", { signal }),
       async (signal) => {
         await delay(timeoutMs, { signal });
         throw new StartError(
@@ -107,9 +98,9 @@ async function stayRegistered(
   options: RegistrationOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { worker, token, tls, state } = options;
+  const { state } = options;
   const { leaderSessionId, details } = leader;
-  const client = new LeaderClient(details, { worker, leaderSessionId, token, tls });
+  const client = new LeaderClient(details, { ...options, leaderSessionId });
   try {
     while (true) {
       const heartbeatIntervalMs = await register(client, leader.address, options, signal);

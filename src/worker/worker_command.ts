@@ -58,26 +58,17 @@ export async function runWorkerCommand(
     logger,
     system,
   });
+  const reconfigure = ({ configuration }: AppliedConfiguration) =>
+    supervisor.reconfigure(configuration.taskmanager.command!);
   while (!signal.aborted) {
     const known = new LatestValue(await nextLeader(followed, undefined, signal));
     await addressFile.write(known.value.details?.serviceAddress);
     await runTogether([
-      (signal) => followReloads(supervisor, options, signal),
+      (signal) => options.applied?.follow(reconfigure, signal) ?? aborted(signal),
       (signal) => run(supervisor, known, options, signal),
       (signal) =>
         handleLeaderChanges(supervisor, { ...options, followed, known, addressFile }, signal),
     ], signal);
-  }
-}
-
-async function followReloads(
-  supervisor: Supervisor,
-  { applied }: WorkerCommandOptions,
-  signal: AbortSignal,
-): Promise<void> {
-  if (applied === undefined) return await aborted(signal);
-  for await (const { configuration } of applied.changes({ signal })) {
-    supervisor.reconfigure(configuration.taskmanager.command!);
   }
 }
 
@@ -142,8 +133,8 @@ async function nextLeader(
     if (value?.leaderSessionId === registered.leaderSessionId) return value;
     // One of the two values is outdated for a moment: wait until either changes.
     await runTogether([
-      async (signal) => void await leader.until((now) => now !== value, { signal }),
-      async (signal) => void await registration.until((now) => now !== registered, { signal }),
+      (signal) => leader.until((now) => now !== value, { signal }),
+      (signal) => registration.until((now) => now !== registered, { signal }),
     ], signal);
     signal.throwIfAborted();
   }

@@ -1,11 +1,10 @@
 import {
-  ChangeListener,
   getDataIfExists,
-  isFinal,
   isZkError,
   joinPath,
   orGone,
   retryOnConnectionLoss,
+  type Watcher,
   type ZooKeeper,
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
@@ -15,6 +14,7 @@ import { electionLayout } from "../../election/layout.ts";
 import { createLogger, type Logger } from "../../base/log/logger.ts";
 import { nodeAcl } from "../../election/services/zookeeper_access.ts";
 import { currentUser } from "../../config/local_host.ts";
+import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 
 /** Who acts: the name of a token and an IP address, or a user and a host. */
 export type Actor = {
@@ -114,21 +114,12 @@ export class AuditRecordReader {
 
   /** Runs until the session ends or the signal aborts. */
   async follow(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
-    using listener = new ChangeListener(zk);
-    while (!signal.aborted) {
-      listener.reset();
-      await retryOnConnectionLoss(() => this.#readNew(zk, { watch: listener.notify, signal }), {
-        signal,
-      });
-      // Throws if the session has ended, because its watches no longer exist.
-      if (isFinal(zk.state)) await zk.connected({ signal });
-      await listener.next(signal);
-    }
+    await readAtEachChange(zk, (options) => this.#readNew(zk, options), signal);
   }
 
   async #readNew(
     zk: ZooKeeper,
-    options: { watch: () => void; signal: AbortSignal },
+    options: { watch: Watcher; signal: AbortSignal },
   ): Promise<void> {
     const { signal } = options;
     const parent = await getDataIfExists(zk, this.#path, options);

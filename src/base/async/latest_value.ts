@@ -31,6 +31,11 @@ export class LatestValue<T> {
     }
   }
 
+  /** Calls the listener with the value now, then with each newest value, until the signal aborts. */
+  async follow(listener: (value: T) => void, signal: AbortSignal): Promise<void> {
+    for await (const value of this.changes({ signal })) listener(value);
+  }
+
   /** The first value, from now on, for which the predicate holds; rejects with the signal's reason. */
   async until<S extends T>(
     predicate: ((value: T) => value is S) | ((value: T) => boolean),

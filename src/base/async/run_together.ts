@@ -1,7 +1,7 @@
 import { AnySignal } from "./any_signal.ts";
 
 /** Background work with an owner: runs until it is done or the signal aborts. */
-export type Service = (signal: AbortSignal) => Promise<void>;
+export type Service = (signal: AbortSignal) => Promise<unknown>;
 
 /**
  * Runs services as one: the first that ends, well or badly, ends the others, and all are awaited

@@ -44,9 +44,7 @@ export function openZooKeeperServices(
 
 /** Uses one session at a time, and replaces it when it ends. */
 class ZooKeeperServices implements HighAvailabilityServices {
-  readonly connection: LatestValue<ConnectionState> = new LatestValue<ConnectionState>({
-    kind: "connecting",
-  });
+  readonly connection = new LatestValue<ConnectionState>({ kind: "connecting" });
   readonly zookeeper: SessionSource = { connected: (signal) => this.#connected(signal) };
   readonly member: FailsafeMember | undefined;
   readonly #configuration: Configuration["zookeeper"];

@@ -65,8 +65,6 @@ export class ClusterFeed implements MasterObserver {
     this.#survey = new SurveyPoll(options.collect);
   }
 
-  published(): void {}
-
   /** The current document. The first request waits for the other nodes, for a limited time. */
   async document(): Promise<ClusterDocument> {
     this.#options.viewers.asked();
@@ -156,9 +154,7 @@ export class ClusterFeed implements MasterObserver {
   }
 
   async #untilComplete(timeoutMs: number, signal?: AbortSignal): Promise<void> {
-    const wait = async (signal: AbortSignal) => {
-      await this.#isComplete.until(Boolean, { signal });
-    };
+    const wait = (signal: AbortSignal) => this.#isComplete.until(Boolean, { signal });
     // After the timeout, the document contains what is known by then.
     await withLimit(wait, { act: "Collecting the cluster", timeoutMs, signal }).catch(() => {});
     signal?.throwIfAborted();

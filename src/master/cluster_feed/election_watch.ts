@@ -1,4 +1,4 @@
-import { ChangeListener, isFinal, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { isFinal, type ZooKeeper } from "zookeeper";
 import { aborted } from "../../base/async/abortable.ts";
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
@@ -10,6 +10,7 @@ import type { ElectionLayout } from "../../election/layout.ts";
 import { type Pause, readPause } from "../../election/pause.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import type { SessionSource } from "../../election/services/services.ts";
+import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import type { AuditLog } from "../access/audit_log.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { whileTrue } from "./viewers.ts";
@@ -29,17 +30,13 @@ const MIN_PAUSE_MS = 50;
 /** Watches the pause, the requests of operators and, while there are viewers, the candidates of the election. */
 export class ElectionWatch implements MasterObserver, Disposable {
   /** Undefined while there are no viewers. */
-  readonly candidates: LatestValue<Candidates | undefined> = new LatestValue<
-    Candidates | undefined
-  >(undefined);
+  readonly candidates = new LatestValue<Candidates | undefined>(undefined);
   readonly #options: ElectionWatchOptions;
   #reader: { zk: ZooKeeper; reader: ElectionReader } | undefined;
 
   constructor(options: ElectionWatchOptions) {
     this.#options = options;
   }
-
-  published(): void {}
 
   async follow({ zookeeper: source }: FollowedValues, signal: AbortSignal): Promise<void> {
     if (source === undefined) return await aborted(signal);
@@ -59,7 +56,11 @@ export class ElectionWatch implements MasterObserver, Disposable {
     const { layout: { pause: path }, pause, logger } = this.#options;
     await followByEachSession({
       source,
-      follow: (zk, signal) => watchPause(zk, { path, pause }, signal),
+      follow: (zk, signal) =>
+        readAtEachChange(zk, async (options) => {
+          const found = await readPause(zk, path, options);
+          pause.set(unlessSame(pause.value, found));
+        }, signal),
       failure: "cannot watch whether failovers are paused",
       logger,
     }, signal);
@@ -110,24 +111,6 @@ export class ElectionWatch implements MasterObserver, Disposable {
       this.#reader = { zk, reader: new ElectionReader(zk, this.#options.layout) };
     }
     return this.#reader.reader;
-  }
-}
-
-/** Keeps a value up to date with the pause of failovers, until the signal aborts. */
-async function watchPause(
-  zk: ZooKeeper,
-  { path, pause }: { path: string; pause: LatestValue<Pause | undefined> },
-  signal: AbortSignal,
-): Promise<void> {
-  using listener = new ChangeListener(zk);
-  const options = { watch: listener.notify, signal };
-  while (!signal.aborted) {
-    listener.reset();
-    const found = await retryOnConnectionLoss(() => readPause(zk, path, options), { signal });
-    pause.set(unlessSame(pause.value, found));
-    // Throws if the session has ended, because its watches no longer exist.
-    if (isFinal(zk.state)) await zk.connected({ signal });
-    await listener.next(signal);
   }
 }
 

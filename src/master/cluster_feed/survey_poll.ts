@@ -18,9 +18,7 @@ const MIN_INTERVAL_MS = 250;
 /** Asks all masters and ZooKeeper servers at intervals, as `masterd status` does. */
 export class SurveyPoll {
   /** Undefined before the first survey of a run. */
-  readonly last: LatestValue<ClusterSnapshot | undefined> = new LatestValue<
-    ClusterSnapshot | undefined
-  >(undefined);
+  readonly last = new LatestValue<ClusterSnapshot | undefined>(undefined);
   readonly #collect: CollectSurvey;
 
   constructor(collect: CollectSurvey) {

@@ -44,9 +44,6 @@ export async function whileTrue(
 ): Promise<void> {
   while (!signal.aborted) {
     await value.until(Boolean, { signal });
-    const untilFalse = async (signal: AbortSignal) => {
-      await value.until((now) => !now, { signal });
-    };
-    await runTogether([service, untilFalse], signal);
+    await runTogether([service, (signal) => value.until((now) => !now, { signal })], signal);
   }
 }

@@ -3,7 +3,8 @@ import { aborted, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
-import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
+import type { LeaderInformation, Leadership, LeadershipEnd } from "../../election/leadership.ts";
+import type { CommandState } from "../../supervisor/command_state.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
   type Ending,
@@ -112,51 +113,40 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     signal: AbortSignal,
   ): Promise<void> {
     await runTogether([
-      async (signal) => {
-        for await (const { kind } of connection.changes({ signal })) {
-          this.#failoverTimer.connected(kind === "connected");
-        }
-      },
-      async (signal) => {
-        for await (const seen of leader.changes({ signal })) {
-          this.#failoverTimer.observe(seen, heartbeat?.silentSince);
-          this.#leaderChange.set(this.#failoverTimer.leaderChange);
-        }
-      },
-      (signal) => command ? this.#followCommand(command, signal) : aborted(signal),
+      (signal) =>
+        connection.follow(
+          ({ kind }) => this.#failoverTimer.connected(kind === "connected"),
+          signal,
+        ),
+      (signal) => leader.follow((seen) => this.#leaderSeen(seen, heartbeat?.silentSince), signal),
+      (signal) =>
+        command?.follow((state) => this.#commandChanged(state), signal) ?? aborted(signal),
       (signal) => this.#recordAll(signal),
     ], signal);
   }
 
-  async #followCommand(
-    command: NonNullable<FollowedValues["command"]>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    for await (const state of command.changes({ signal })) {
-      if (state.kind === "running" && state.isReady) this.#downSince = undefined;
-      else this.#downSince ??= monotonicNow();
-    }
+  #leaderSeen(leader: LeaderInformation | undefined, silentSince: number | undefined): void {
+    this.#failoverTimer.observe(leader, silentSince);
+    this.#leaderChange.set(this.#failoverTimer.leaderChange);
+  }
+
+  #commandChanged(state: CommandState): void {
+    if (state.kind === "running" && state.isReady) this.#downSince = undefined;
+    else this.#downSince ??= monotonicNow();
   }
 
   async #recordAll(signal: AbortSignal): Promise<void> {
+    const { limitMs: timeoutMs = 10_000, logger } = this.#options;
     for await (const published of this.#published.changes({ signal })) {
       if (published === undefined) continue;
       using ended = new AnySignal([signal, published.leadership.lost]);
-      await this.#record(published, ended.signal).catch((error) => {
+      const limit = { act: "Writing the history", timeoutMs, signal: ended.signal };
+      await withLimit((signal) => this.#write(published, signal), limit).catch((error) => {
         if (ended.signal.aborted) return;
         const { epoch } = published.leadership;
-        this.#options.logger.warn("could not write the leadership to the history", {
-          epoch,
-          error,
-        });
+        logger.warn("could not write the leadership to the history", { epoch, error });
       });
     }
-  }
-
-  async #record(published: PublishedLeadership, signal: AbortSignal): Promise<void> {
-    const { limitMs: timeoutMs = 10_000 } = this.#options;
-    const record = (limited: AbortSignal) => this.#write(published, limited);
-    await withLimit(record, { act: "Writing the history", timeoutMs, signal });
   }
 
   async #write(published: PublishedLeadership, signal: AbortSignal): Promise<void> {

@@ -1,17 +1,10 @@
-import {
-  ChangeListener,
-  isFinal,
-  joinPath,
-  retryOnConnectionLoss,
-  type SessionState,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
+import { joinPath, type SessionState, type Watcher, type ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../election/layout.ts";
 import { leaseBudget } from "../../election/lease.ts";
 import type { SessionSource } from "../../election/services/services.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
+import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";
 
@@ -65,22 +58,10 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     const { source, logger } = this.#options;
     await followByEachSession({
       source,
-      follow: (zk, signal) => this.#watch(zk, signal),
+      follow: (zk, signal) => readAtEachChange(zk, (options) => this.#update(zk, options), signal),
       failure: "cannot observe the heartbeat of the leader",
       logger,
     }, signal);
-  }
-
-  async #watch(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
-    using changes = new ChangeListener(zk);
-    const options = { watch: changes.notify, signal };
-    while (!signal.aborted) {
-      changes.reset();
-      await retryOnConnectionLoss(() => this.#update(zk, options), { signal });
-      // Throws if the session has ended, because its watches no longer exist.
-      if (isFinal(zk.state)) await zk.connected({ signal });
-      await changes.next(signal);
-    }
   }
 
   async #update(zk: ZooKeeper, options: { watch: Watcher; signal: AbortSignal }): Promise<void> {

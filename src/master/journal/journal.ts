@@ -1,6 +1,7 @@
 import type { JournalEvent, JournalKind } from "../../api/cluster_document.ts";
 import type { JournalDocument, JournalFeed } from "../../api/events_feed.ts";
 import { formatEvent } from "../../api/events_format.ts";
+import { concatenate } from "../../base/bytes.ts";
 
 interface Entry {
   number: number;
@@ -72,7 +73,7 @@ export class Journal implements JournalFeed {
   after(number: number): Uint8Array {
     const index = this.#indexAfter(number);
     const { bytes, starts } = this.#text ??= joined(this.#entries);
-    return bytes.subarray(starts[index] ?? bytes.length);
+    return bytes.subarray(starts[index]);
   }
 
   document(): JournalDocument {
@@ -99,16 +100,9 @@ export class Journal implements JournalFeed {
 }
 
 function joined(entries: readonly Entry[]): { bytes: Uint8Array; starts: readonly number[] } {
-  const length = entries.reduce((sum, { bytes }) => sum + bytes.length, 0);
-  const all = new Uint8Array(length);
-  const starts: number[] = [];
-  let start = 0;
-  for (const { bytes } of entries) {
-    starts.push(start);
-    all.set(bytes, start);
-    start += bytes.length;
-  }
-  return { bytes: all, starts };
+  const starts = [0];
+  for (const { bytes } of entries) starts.push(starts.at(-1)! + bytes.length);
+  return { bytes: concatenate(entries.map(({ bytes }) => bytes)), starts };
 }
 
 function bounded(details: JournalDetails): JournalDetails {

@@ -1,9 +1,10 @@
 import { Gauge, Registry } from "prom-client";
+import { aborted } from "../../base/async/abortable.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { MetricsText } from "../../api/metrics.ts";
-import type { SessionObserver } from "../../election/services/services.ts";
+import type { ConnectionState, SessionObserver } from "../../election/services/services.ts";
 import { FailoverTimer } from "../history/failover_timer.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { VERSION } from "../../base/version.ts";
@@ -79,20 +80,12 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     { leader, connection, heartbeat, command }: FollowedValues,
     signal: AbortSignal,
   ): Promise<void> {
+    const onConnection = ({ kind }: ConnectionState) =>
+      this.#failoverTimer.connected(kind === "connected" || kind === "none");
     await runTogether([
-      async (signal) => {
-        for await (const { kind } of connection.changes({ signal })) {
-          this.#failoverTimer.connected(kind === "connected" || kind === "none");
-        }
-      },
-      async (signal) => {
-        for await (const known of leader.changes({ signal })) {
-          this.#leaderSeen(known, heartbeat?.silentSince);
-        }
-      },
-      ...(command === undefined
-        ? []
-        : [(signal: AbortSignal) => this.commandMemory.follow(command, signal)]),
+      (signal) => connection.follow(onConnection, signal),
+      (signal) => leader.follow((known) => this.#leaderSeen(known, heartbeat?.silentSince), signal),
+      (signal) => command ? this.commandMemory.follow(command, signal) : aborted(signal),
     ], signal);
   }
 

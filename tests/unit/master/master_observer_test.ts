@@ -26,7 +26,7 @@ Deno.test("observeTogether() notifies all observers even if one throws, and logs
     follow: () => Promise.resolve(),
   };
   const log = recordedLog();
-  observeTogether([broken, sound], log.logger).published({} as Leadership);
+  observeTogether([broken, sound], log.logger).published?.({} as Leadership);
   assert.deepEqual(received, ["published"]);
   assert.match(
     log.lines.join("\n"),
