@@ -88,7 +88,7 @@ export function contentResponse(
       ...entryHeaders(entry),
       "content-type": "application/octet-stream",
       "content-length": String(entry.length),
-      "repr-digest": `sha-256=:${toBase64(entry.sha256)}:`,
+      "repr-digest": `sha-256=:${Uint8Array.fromHex(entry.sha256).toBase64()}:`,
     },
   });
 }
@@ -96,9 +96,4 @@ export function contentResponse(
 /** The client already has this version. */
 export function notModified(entry: Entry): Response {
   return new Response(null, { status: 304, headers: entryHeaders(entry) });
-}
-
-function toBase64(hexadecimal: string): string {
-  const bytes = hexadecimal.match(/../g)?.map((pair) => parseInt(pair, 16)) ?? [];
-  return btoa(String.fromCharCode(...bytes));
 }

@@ -38,13 +38,15 @@ interface StateRoutesOptions {
 const CHECKED_AHEAD_BYTES = 1024 * 1024;
 const BASE = "/rpc/v1/leaderships/:leaderSessionId/state";
 
-type Answer = (context: {
+interface Context {
   calls: StateCalls;
   request: Request;
   name: string;
   query: URLSearchParams;
   call: StateCall;
-}) => Promise<Response>;
+}
+
+type Answer = (context: Context) => Promise<Response>;
 
 /** Routes on the RPC port with which the leader's command and operators read and write the state. */
 export function stateRoutes({ callsFor, limits }: StateRoutesOptions): Route[] {
@@ -85,7 +87,7 @@ async function answering(
 function contextOf(
   request: Request,
   { leaderSessionId, name = "" }: PathParameters,
-): Omit<Parameters<Answer>[0], "calls"> {
+): Omit<Context, "calls"> {
   // Without `new URL()`, which fails if the request has a malformed Host header.
   const query = new URLSearchParams(request.url.split("#", 1)[0]!.split("?").slice(1).join("?"));
   const call = { leaderSessionId: leaderSessionId!, signal: request.signal };
@@ -113,7 +115,7 @@ function readCollect(body: unknown): { graceMs?: number; isDryRun: boolean } {
 }
 
 const readEntry: Answer = async (context) => {
-  const { calls, call, name, query, request } = context;
+  const { calls, call, name, query } = context;
   if (query.get("history") === "true") {
     const versions = await calls.history(name, call);
     return jsonResponse(200, { versions: versions.map(versionDocument) });
@@ -123,14 +125,13 @@ const readEntry: Answer = async (context) => {
   if (waitMs !== undefined && version !== undefined) {
     throw new RequestError(400, "wait cannot be combined with version");
   }
-  const { headers } = request;
-  if (waitMs !== undefined) await untilChanged({ calls, call, name, headers }, waitMs);
+  if (waitMs !== undefined) await untilChanged(context, waitMs);
   return await withoutContent(context, version) ?? await contentOf(context, version);
 };
 
 /** Answers HEAD, and clients that already have this version; undefined if the content is needed. */
 async function withoutContent(
-  { calls, call, name, request: { method, headers } }: Parameters<Answer>[0],
+  { calls, call, name, request: { method, headers } }: Context,
   version: bigint | undefined,
 ): Promise<Response | undefined> {
   if (method !== "HEAD" && !headers.has("if-none-match")) return undefined;
@@ -140,7 +141,7 @@ async function withoutContent(
 }
 
 async function contentOf(
-  { calls, call, name }: Parameters<Answer>[0],
+  { calls, call, name }: Context,
   version: bigint | undefined,
 ): Promise<Response> {
   const { entry, content } = await calls.get(name, { ...call, version });
@@ -151,7 +152,7 @@ async function contentOf(
 }
 
 async function writeEntry(
-  { calls, call, name, query, request }: Parameters<Answer>[0],
+  { calls, call, name, query, request }: Context,
   limits: StreamLimits,
 ): Promise<Response> {
   refuseVersion(query);
@@ -197,17 +198,12 @@ function readWait(query: URLSearchParams): number | undefined {
  * it exists. Returns after `waitMs` in any case.
  */
 async function untilChanged(
-  { calls, call, name, headers }: {
-    calls: StateCalls;
-    call: StateCall;
-    name: string;
-    headers: Headers;
-  },
+  { calls, call, name, request }: Context,
   waitMs: number,
 ): Promise<void> {
   using limit = new TimeLimit({ ms: waitMs, signal: call.signal });
   for await (const entry of calls.follow(name, { ...call, signal: limit.signal })) {
-    if (isChange(entry, headers)) return;
+    if (isChange(entry, request.headers)) return;
   }
 }
 

@@ -14,19 +14,14 @@ import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import { type LatchNode, LatchNodeGoneError, leaveLatch } from "./latch.ts";
+import type { Publication } from "./leader_format.ts";
 import {
   type LeaderAddress,
   type Leadership,
   type LeadershipFence,
   LeadershipLostError,
 } from "./leadership.ts";
-import {
-  isPublished,
-  type Publication,
-  publish,
-  type Publisher,
-  withdraw,
-} from "./leader_publication.ts";
+import { isPublished, publish, type Publisher, withdraw } from "./leader_publication.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import type { SwitchoverCandidate } from "./switchover/candidate.ts";
 

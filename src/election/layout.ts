@@ -1,51 +1,39 @@
 import { joinPath } from "zookeeper";
 
 /** The paths of an election in ZooKeeper; the same as in Flink since 1.15. */
-export interface ElectionLayout {
-  /** The parent of the candidates' nodes. */
-  latch: string;
-  /** The leader's address and session id in Flink's format; ephemeral. */
-  connectionInfo: string;
-  /** Further details of the leader as JSON; ephemeral, written together with `connectionInfo`. */
-  details: string;
-  /** The parent of the masters' registrations, one ephemeral node for each. */
-  masters: string;
-  /** The request for a planned switchover, and the confirmation of its target. */
-  switchover: { request: string; ready: string };
-  /** While this persistent node exists, no standby takes over. */
-  pause: string;
-  /** The hosts that stay out of elections; persistent. */
-  maintenance: string;
-  /** Recent failbacks; persistent. While it has children, there is no failback. */
-  failback: string;
-  /** The masters on whose promises the leader may rely; persistent. */
-  failsafe: string;
-  /** The last leaderships as JSON; persistent. */
-  history: string;
-  /** The parent of the records of what operators have requested; persistent. */
-  audit: string;
-}
+export type ElectionLayout = ReturnType<typeof electionLayout>;
 
 /** The Flink component whose leader is the web endpoint. */
 const COMPONENT = "rest_server";
 
 /** The layout below `<root>/<cluster-id>`. */
-export function electionLayout(namespace: string): ElectionLayout {
+export function electionLayout(namespace: string) {
   const leader = joinPath(namespace, "leader");
   const component = joinPath(leader, COMPONENT);
   const own = joinPath(namespace, "masterd");
   const switchover = joinPath(own, "switchover");
   return {
+    /** The parent of the candidates' nodes. */
     latch: joinPath(leader, "latch"),
+    /** The leader's address and session id in Flink's format; ephemeral. */
     connectionInfo: joinPath(component, "connection_info"),
+    /** Further details of the leader as JSON; ephemeral, written together with `connectionInfo`. */
     details: joinPath(component, "masterd_info"),
+    /** The parent of the masters' registrations, one ephemeral node for each. */
     masters: joinPath(own, "masters"),
+    /** The request for a planned switchover, and the confirmation of its target. */
     switchover: { request: joinPath(switchover, "request"), ready: joinPath(switchover, "ready") },
+    /** While this persistent node exists, no standby takes over. */
     pause: joinPath(own, "pause"),
+    /** The hosts that stay out of elections; persistent. */
     maintenance: joinPath(own, "maintenance"),
+    /** Recent failbacks; persistent. While it has children, there is no failback. */
     failback: joinPath(own, "failback"),
+    /** The masters on whose promises the leader may rely; persistent. */
     failsafe: joinPath(own, "failsafe"),
+    /** The last leaderships as JSON; persistent. */
     history: joinPath(own, "history"),
+    /** The parent of the records of what operators have requested; persistent. */
     audit: joinPath(own, "audit"),
   };
 }

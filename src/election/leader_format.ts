@@ -6,6 +6,7 @@
  * @module
  */
 import * as v from "valibot";
+import { concatenate } from "../base/bytes.ts";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import type { LeaderDetails } from "./leadership.ts";
 import { Counter, orAbsent, Port, tryParse } from "../base/schema.ts";
@@ -34,11 +35,11 @@ const STREAM_START = [0xac, 0xed, 0x00, 0x05];
  * significant first.
  */
 const UUID_START = Uint8Array.from([
-  ...[0x73, 0x72, 0x00, 0x0e, ...ascii("java.util.UUID")],
+  ...[0x73, 0x72, 0x00, 0x0e, ...encodeModifiedUtf8("java.util.UUID")],
   ...[0xbc, 0x99, 0x03, 0xf7, 0x98, 0x6d, 0x85, 0x2f],
   ...[0x02, 0x00, 0x02],
-  ...[0x4a, 0x00, 0x0c, ...ascii("leastSigBits")],
-  ...[0x4a, 0x00, 0x0b, ...ascii("mostSigBits")],
+  ...[0x4a, 0x00, 0x0c, ...encodeModifiedUtf8("leastSigBits")],
+  ...[0x4a, 0x00, 0x0b, ...encodeModifiedUtf8("mostSigBits")],
   ...[0x78, 0x70],
 ]);
 
@@ -56,15 +57,8 @@ export function encodeLeaderInformation({ address, leaderSessionId }: PublishedL
     );
   }
   const content = Uint8Array.from([text.length >> 8, text.length & 0xff, ...text]);
-  const hex = leaderSessionId.replaceAll("-", "");
-  const [most, least] = [hex.slice(0, 16), hex.slice(16)].map((half) => BigInt(`0x${half}`));
-  return Uint8Array.from([
-    ...STREAM_START,
-    ...blocks(content),
-    ...UUID_START,
-    ...longBytes(least ?? 0n),
-    ...longBytes(most ?? 0n),
-  ]);
+  const uuid = Uint8Array.fromHex(leaderSessionId.replaceAll("-", ""));
+  return Uint8Array.from([...STREAM_START, ...blocks(content), ...UUID_START, ...swapHalves(uuid)]);
 }
 
 /**
@@ -114,9 +108,7 @@ function readUtf(content: Uint8Array): string {
 }
 
 function readUuid(longs: Uint8Array): string {
-  const hex = (bytes: Uint8Array) =>
-    Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
-  const digits = hex(longs.subarray(8)) + hex(longs.subarray(0, 8));
+  const digits = swapHalves(longs).toHex();
   return digits.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");
 }
 
@@ -161,14 +153,9 @@ function decodeModifiedUtf8(bytes: Uint8Array): string {
   return units.join("");
 }
 
-function ascii(text: string): number[] {
-  return Array.from(text, (character) => character.charCodeAt(0));
-}
-
-function longBytes(value: bigint): Uint8Array {
-  const bytes = new Uint8Array(8);
-  new DataView(bytes.buffer).setBigUint64(0, value);
-  return bytes;
+/** Java writes the least significant long of a UUID first. */
+function swapHalves(uuid: Uint8Array): Uint8Array {
+  return concatenate([uuid.subarray(8), uuid.subarray(0, 8)]);
 }
 
 function fail(why: string): never {
@@ -176,7 +163,7 @@ function fail(why: string): never {
 }
 
 /** The details of a leader and the session id of its leadership. */
-export interface PublishedDetails {
+export interface Publication {
   leaderSessionId: string;
   details: LeaderDetails;
 }
@@ -191,7 +178,7 @@ const Details = v.object({
 });
 
 /** Encodes the details as JSON. The epoch is a string, because it has 64 bits. */
-export function encodeDetails({ leaderSessionId, details }: PublishedDetails): Uint8Array {
+export function encodeDetails({ leaderSessionId, details }: Publication): Uint8Array {
   const document = { leaderSessionId, ...details, scheme: undefined, epoch: String(details.epoch) };
   return encodeJson(document);
 }
@@ -200,7 +187,7 @@ export function encodeDetails({ leaderSessionId, details }: PublishedDetails): U
  * Decodes the details, also of other versions: unknown fields are ignored; undefined if a required
  * field is missing or invalid.
  */
-export function decodeDetails(bytes: Uint8Array): PublishedDetails | undefined {
+export function decodeDetails(bytes: Uint8Array): Publication | undefined {
   const { leaderSessionId, ...rest } = parseObject(bytes);
   const details = tryParse(Details, rest);
   return details && typeof leaderSessionId === "string" ? { leaderSessionId, details } : undefined;

@@ -10,14 +10,8 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { ElectionLayout } from "./layout.ts";
-import { encodeDetails, encodeLeaderInformation } from "./leader_format.ts";
-import { leaderAddress, type LeaderDetails } from "./leadership.ts";
-
-/** The published information about a leader. */
-export interface Publication {
-  leaderSessionId: string;
-  details: LeaderDetails;
-}
+import { encodeDetails, encodeLeaderInformation, type Publication } from "./leader_format.ts";
+import { leaderAddress } from "./leadership.ts";
 
 /** How and where to publish. */
 export interface Publisher {

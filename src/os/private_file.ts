@@ -14,15 +14,12 @@ const OTHERS = 0o077;
  * because masterd acts on the content of the file. It is synchronous because failover waits for it, and Deno opens files
  * on the calling thread anyway.
  */
-export function openPrivateFile(
-  path: string,
-  { isWritten = true }: { isWritten?: boolean } = {},
-): PrivateFile {
+export function openPrivateFile(path: string): PrivateFile {
   try {
     const info = Deno.lstatSync(path);
     const reason = objection(info);
     if (reason !== undefined) return { kind: "refused", reason };
-    const file = Deno.openSync(path, { read: true, write: isWritten });
+    const file = Deno.openSync(path, { read: true, write: true });
     if (isSameFile(file.statSync(), info)) return { kind: "opened", file, info };
     file.close();
     return { kind: "refused", reason: "it was replaced while it was opened" };

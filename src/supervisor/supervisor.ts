@@ -15,7 +15,6 @@ import type { Workload } from "./workload/workload.ts";
 export interface SupervisorOptions {
   /** The program and arguments that start a guard process. */
   guard: readonly string[];
-  guardEnvironment?: Readonly<Record<string, string>>;
   command: CommandOptions;
   logFile: string;
   logKept: number;
@@ -61,16 +60,11 @@ export class Supervisor implements AsyncDisposable {
   #unfinished: Unfinished | undefined;
 
   constructor(options: SupervisorOptions) {
-    const { guard, guardEnvironment = {}, logger, system = HOST } = options;
+    const { guard, logger, system = HOST } = options;
     this.#options = options;
     this.#system = system;
     this.#unfinished = options.unfinished;
-    this.#guards = new GuardPool({
-      argv: guard,
-      environment: guardEnvironment,
-      system,
-      logger,
-    });
+    this.#guards = new GuardPool({ argv: guard, system, logger });
   }
 
   /** Undefined until a guard is ready. */

@@ -1,3 +1,4 @@
+import { encodeJson } from "../../base/json_document.ts";
 import type { LeaderAddress } from "../../election/leadership.ts";
 import { rpcOrigin } from "./call.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
@@ -21,7 +22,6 @@ export interface StateClientOptions {
   tls?: TlsClientSettings;
   /** Maximum time without any data sent or received. */
   timeoutMs: number;
-  exchange?: typeof exchange;
 }
 
 /** Content up to this length is sent without waiting for `100 Continue`, which would take longer. */
@@ -37,16 +37,11 @@ const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 export class StateClient {
   readonly #base: string;
   readonly #options: StateClientOptions;
-  readonly #exchange: typeof exchange;
 
   constructor(leader: Pick<LeaderAddress, "host" | "rpcPort">, options: StateClientOptions) {
-    const { host, rpcPort: port } = leader;
     const id = encodeURIComponent(options.leaderSessionId);
-    this.#base = `${
-      rpcOrigin({ host, rpcPort: port }, options.tls)
-    }/rpc/v1/leaderships/${id}/state`;
+    this.#base = `${rpcOrigin(leader, options.tls)}/rpc/v1/leaderships/${id}/state`;
     this.#options = options;
-    this.#exchange = options.exchange ?? exchange;
   }
 
   /** Writes an entry; `length` is the length of the content, if known. */
@@ -81,7 +76,7 @@ export class StateClient {
     options: { graceMs?: number; isDryRun: boolean; signal: AbortSignal },
   ): Promise<Collection> {
     const { graceMs, isDryRun: dryRun, signal } = options;
-    const body = new TextEncoder().encode(JSON.stringify({ collect: { graceMs, dryRun } }));
+    const body = encodeJson({ collect: { graceMs, dryRun } });
     const headers = { "content-type": "application/json" };
     return decodeCollection(await this.#change("", { method: "POST", headers, body, signal }));
   }
@@ -106,7 +101,7 @@ export class StateClient {
     const headers = { ...request.headers, authorization: `Bearer ${token}` };
     const url = new URL(`${this.#base}${path}`);
     try {
-      const answer = await this.#exchange({ ...request, url, headers, tls, timeoutMs });
+      const answer = await exchange({ ...request, url, headers, tls, timeoutMs });
       return { status: answer.status, text: await answer.text(MAX_ANSWER_BYTES) };
     } catch (error) {
       if (upload?.failure !== undefined) throw upload.failure.error;

@@ -32,11 +32,9 @@ const ADVICE: Readonly<Record<KerberosErrorKind, string>> = {
 /** A failed Kerberos operation. The message consists of the problem and the advice. */
 export class KerberosError extends Error {
   override readonly name = "KerberosError";
-  readonly advice: string;
 
   constructor(readonly kind: KerberosErrorKind, readonly problem: string, options?: ErrorOptions) {
     super(`${problem}; ${ADVICE[kind]}`, options);
-    this.advice = ADVICE[kind];
   }
 }
 

@@ -16,7 +16,6 @@ const CHECK_VALID_MS = 1000;
 
 export interface GuardPoolOptions {
   argv: readonly string[];
-  environment: Readonly<Record<string, string>>;
   system: GuardSystem;
   logger: Logger;
 }
@@ -132,8 +131,8 @@ export class GuardPool implements AsyncDisposable {
 
   /** Starts a guard and waits until it is acquired; rejects if it fails before. */
   async #fill(signal: AbortSignal): Promise<void> {
-    const { argv, environment, system } = this.#options;
-    const link = new GuardLink(system.spawn(argv, environment), system);
+    const { argv, system } = this.#options;
+    const link = new GuardLink(system.spawn(argv), system);
     this.#keep(link);
     await this.#offer({ link, workload: await this.#getReady(link, signal) }, signal);
   }

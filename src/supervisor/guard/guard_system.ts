@@ -4,7 +4,7 @@ import { type KillResult, killWorkload, type Workload } from "../workload/worklo
 
 /** The functions with which the daemon starts and kills processes; tests replace them. */
 export interface GuardSystem {
-  spawn(argv: readonly string[], environment: Readonly<Record<string, string>>): GuardProcess;
+  spawn(argv: readonly string[]): GuardProcess;
   killWorkload(
     workload: Workload,
     options: { signal: AbortSignal },
@@ -57,15 +57,11 @@ export interface GuardProcess extends Pick<Deno.ChildProcess, "pid" | "stdin" | 
 }
 
 /** Starts a guard that waits for orders. If this process dies, the guard kills its command and exits. */
-function spawnGuard(
-  argv: readonly string[],
-  environment: Readonly<Record<string, string>>,
-): GuardProcess {
+function spawnGuard(argv: readonly string[]): GuardProcess {
   const [program, ...args] = argv;
   if (program === undefined) throw new TypeError("Cannot start a guard: no program is given");
   return new Deno.Command(program, {
     args,
-    env: environment,
     // In its own session, so that it gets no signals for the daemon's process group or terminal.
     detached: true,
     stdin: "piped",

@@ -83,8 +83,8 @@ export class SupervisedHost implements AsyncDisposable {
   #watched(system: GuardSystem): GuardSystem {
     return {
       ...system,
-      spawn: (words, environment) => {
-        const guard = system.spawn(words, environment);
+      spawn: (words) => {
+        const guard = system.spawn(words);
         this.guardPids.push(guard.pid);
         return guard;
       },

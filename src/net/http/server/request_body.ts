@@ -1,3 +1,4 @@
+import { parseJson } from "../../../base/json_document.ts";
 import { RequestError } from "./responses.ts";
 import { concatenate } from "../../../base/bytes.ts";
 import { abortable } from "../../../base/async/abortable.ts";
@@ -18,12 +19,9 @@ export async function readJson(
   request: Request,
   limits: BodyLimits = DEFAULT_LIMITS,
 ): Promise<unknown> {
-  const bytes = await readBytes(request, limits);
-  try {
-    return JSON.parse(new TextDecoder("utf-8", { fatal: true }).decode(bytes));
-  } catch {
-    throw new RequestError(400, "The body is not JSON");
-  }
+  const body = parseJson(await readBytes(request, limits));
+  if (body === undefined) throw new RequestError(400, "The body is not JSON");
+  return body;
 }
 
 async function readBytes(request: Request, limits: BodyLimits): Promise<Uint8Array> {
