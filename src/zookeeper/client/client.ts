@@ -284,14 +284,8 @@ export class ZooKeeper implements AsyncDisposable {
     watch: Watcher,
     options: CallOptions = {},
   ): Promise<void> {
-    await this.#session.call({
-      operation: operations.addWatch,
-      body: { path: this.#serverPath(path), mode: AddWatchMode[mode] },
-      path,
-      signal: options.signal,
-      onReply: (error) => {
-        if (error === 0) this.#watches.table.add(mode, this.#chroot.toServer(path), watch);
-      },
+    await this.#call(operations.addWatch, path, { mode: AddWatchMode[mode] }, options, (error) => {
+      if (error === 0) this.#watches.table.add(mode, this.#chroot.toServer(path), watch);
     });
   }
 
@@ -301,17 +295,16 @@ export class ZooKeeper implements AsyncDisposable {
     type: keyof typeof WatcherType,
     options: CallOptions = {},
   ): Promise<void> {
-    const serverPath = this.#serverPath(path);
-    await this.#session.call({
-      operation: operations.removeWatches,
-      body: { path: serverPath, type: WatcherType[type] },
+    await this.#call(
+      operations.removeWatches,
       path,
-      signal: options.signal,
-      // The server sends no event for this.
-      onReply: (error) => {
-        if (error === 0) this.#watches.removed(type, serverPath);
+      { type: WatcherType[type] },
+      options,
+      (error) => {
+        // The server sends no event for this.
+        if (error === 0) this.#watches.removed(type, this.#chroot.toServer(path));
       },
-    });
+    );
   }
 
   /** Whether this session has a watch of this type on a path. */
@@ -375,9 +368,10 @@ export class ZooKeeper implements AsyncDisposable {
     path: string,
     parameters: Omit<Request, "path">,
     { signal }: CallOptions,
+    onReply?: (error: number) => void,
   ): Promise<Response> {
     const body = { ...parameters, path: this.#serverPath(path) } as Request;
-    return this.#session.call({ operation, body, path, signal });
+    return this.#session.call({ operation, body, path, signal, onReply });
   }
 
   #read<Response>(
@@ -386,18 +380,9 @@ export class ZooKeeper implements AsyncDisposable {
     { watch, signal }: ReadOptions,
     watchKind: (error: number) => WatchKind | undefined,
   ): Promise<Response> {
-    const serverPath = this.#serverPath(path);
-    return this.#session.call({
-      operation,
-      body: { path: serverPath, watch: watch !== undefined },
-      path,
-      signal,
-      onReply: (error) => {
-        const kind = watchKind(error);
-        if (watch !== undefined && kind !== undefined) {
-          this.#watches.table.add(kind, serverPath, watch);
-        }
-      },
+    return this.#call(operation, path, { watch: watch !== undefined }, { signal }, (error) => {
+      const kind = watchKind(error);
+      if (watch && kind) this.#watches.table.add(kind, this.#chroot.toServer(path), watch);
     });
   }
 }

@@ -31,6 +31,19 @@ const KINDS_BY_TYPE: Record<keyof typeof WatcherType, readonly WatchKind[]> = {
   persistentRecursive: ["persistentRecursive"],
 };
 
+const EVENT_BY_TYPE = new Map<number, WatchEvent["kind"]>([
+  [EventType.created, "created"],
+  [EventType.deleted, "deleted"],
+  [EventType.dataChanged, "dataChanged"],
+  [EventType.childrenChanged, "childrenChanged"],
+]);
+
+const REMOVED_BY_TYPE = new Map<number, readonly WatchKind[]>([
+  [EventType.dataWatchRemoved, ["data", "exist"]],
+  [EventType.childWatchRemoved, ["child"]],
+  [EventType.persistentWatchRemoved, ["persistent", "persistentRecursive"]],
+]);
+
 /** Watches to restore on a new connection, small enough for one packet. */
 export type WatchBatch = Record<WatchKind, string[]>;
 
@@ -126,13 +139,10 @@ export class WatchDispatcher {
   }
 
   /** Handles a notification; unknown types are ignored. */
-  notify(notification: { type: number; path: string }): void {
-    const kind = watchEventKind(notification.type);
-    if (kind === undefined) return;
-    const watchers = kind === "removed"
-      ? this.table.removeAll(removedKinds(notification.type), notification.path)
-      : this.table.take(kind, notification.path);
-    this.#tell(watchers, kind, notification.path);
+  notify({ type, path }: { type: number; path: string }): void {
+    const [kind, removed] = [EVENT_BY_TYPE.get(type), REMOVED_BY_TYPE.get(type)];
+    if (kind) this.#tell(this.table.take(kind, path), kind, path);
+    if (removed) this.#tell(this.table.removeAll(removed, path), "removed", path);
   }
 
   /** Handles the removal of watches by `removeWatches()`. */
@@ -151,31 +161,6 @@ export class WatchDispatcher {
     const event = { kind, path: this.#toClientPath(serverPath) };
     for (const watcher of watchers) watcher(event);
   }
-}
-
-function watchEventKind(type: number): WatchEvent["kind"] | undefined {
-  switch (type) {
-    case EventType.created:
-      return "created";
-    case EventType.deleted:
-      return "deleted";
-    case EventType.dataChanged:
-      return "dataChanged";
-    case EventType.childrenChanged:
-      return "childrenChanged";
-    case EventType.dataWatchRemoved:
-    case EventType.childWatchRemoved:
-    case EventType.persistentWatchRemoved:
-      return "removed";
-    default:
-      return undefined;
-  }
-}
-
-function removedKinds(type: number): readonly WatchKind[] {
-  if (type === EventType.dataWatchRemoved) return ["data", "exist"];
-  if (type === EventType.childWatchRemoved) return ["child"];
-  return ["persistent", "persistentRecursive"];
 }
 
 function emptyBatch(): WatchBatch {

@@ -34,10 +34,6 @@ export class SessionTracker<S extends TrackedSession> {
     return this.#sessions.get(id);
   }
 
-  [Symbol.iterator](): IterableIterator<S> {
-    return this.#sessions.values();
-  }
-
   /** Starts the timeout of a session. */
   add(session: S): void {
     this.#sessions.set(session.id, session);

@@ -27,16 +27,11 @@ export class LatencyStatistics {
   get averageMs(): number {
     return this.#count === 0 ? 0 : Math.round(this.#totalMs / this.#count * 10_000) / 10_000;
   }
-
-  reset(): void {
-    this.#count = this.#totalMs = this.#maxMs = 0;
-    this.#minMs = Infinity;
-  }
 }
 
 /** Counters that four letter words report. */
 export class ServerStatistics {
-  readonly latency = new LatencyStatistics();
+  latency = new LatencyStatistics();
   received = 0;
   sent = 0;
   rejectedConnections = 0;
@@ -45,14 +40,14 @@ export class ServerStatistics {
   snapshots = 0;
 
   reset(): void {
-    this.latency.reset();
+    this.latency = new LatencyStatistics();
     this.received = this.sent = 0;
   }
 }
 
 /** Counters of one connection. */
 export class ConnectionStatistics {
-  readonly latency = new LatencyStatistics();
+  latency = new LatencyStatistics();
   /** On the wall clock. */
   readonly establishedAtMs: number = Date.now();
   received = 0;
@@ -65,15 +60,7 @@ export class ConnectionStatistics {
   lastLatencyMs = 0;
 
   reset(): void {
-    this.latency.reset();
-    this.received =
-      this.sent =
-      this.lastResponseMs =
-      this.lastLatencyMs =
-        0;
-    this.lastOperation = "NA";
-    this.lastXid = -1;
-    this.lastZxid = -1n;
+    Object.assign(this, new ConnectionStatistics(), { establishedAtMs: this.establishedAtMs });
   }
 }
 

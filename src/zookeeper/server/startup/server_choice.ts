@@ -17,9 +17,6 @@ export async function chooseServer(
 ): Promise<ServerKind> {
   if (wanted !== "auto") return wanted;
   if (facts.serverCount > 1 || facts.zookeeperHome) return "apache";
-  return await exists(facts.debianJar ?? DEBIAN_ZOOKEEPER) ? "apache" : "embedded";
-}
-
-async function exists(path: string): Promise<boolean> {
-  return await Deno.stat(path).catch(ignoreMissing) !== undefined;
+  const jar = await Deno.stat(facts.debianJar ?? DEBIAN_ZOOKEEPER).catch(ignoreMissing);
+  return jar ? "apache" : "embedded";
 }

@@ -9,7 +9,7 @@ import {
 } from "./data_files.ts";
 import { syncDirectory } from "./durable_files.ts";
 import { CorruptDataError, wrapStorageErrors } from "./errors.ts";
-import { DATABASE_ID_BYTES } from "./file_header.ts";
+import { DATABASE_ID_BYTES, type FileHeader } from "./file_header.ts";
 import { LogFile } from "./log_file.ts";
 import type { LastLogFile } from "./log_reader.ts";
 import { LogWriter } from "./log_writer.ts";
@@ -108,17 +108,15 @@ export async function createFirstLog(
   directory: string,
 ): Promise<{ log: NamedFile[]; snapshots: NamedFile[] }> {
   const databaseId = crypto.getRandomValues(new Uint8Array(DATABASE_ID_BYTES));
-  const path = join(directory, fileName("log", FIRST_ZXID));
   const zxid = FIRST_ZXID;
-  const created = await LogFile.create(path, {
-    kind: "log",
-    databaseId,
-    zxid,
-    previousChecksum: 0,
-  });
+  const created = await createLog(directory, { databaseId, zxid, previousChecksum: 0 });
   await created.publish();
   created.file.close();
-  return { log: [{ kind: "log", zxid, path }], snapshots: [] };
+  return { log: [{ kind: "log", zxid, path: created.file.path }], snapshots: [] };
+}
+
+function createLog(directory: string, header: Omit<FileHeader, "kind">) {
+  return LogFile.create(join(directory, fileName("log", header.zxid)), { kind: "log", ...header });
 }
 
 /**
@@ -150,12 +148,7 @@ export async function resumeLog(
     fileBytes: segmentBytes,
     logger,
     nextFile: (zxid, previousChecksum) =>
-      LogFile.create(join(directory, fileName("log", zxid)), {
-        kind: "log",
-        databaseId,
-        zxid,
-        previousChecksum,
-      }),
+      createLog(directory, { databaseId, zxid, previousChecksum }),
   });
 }
 
