@@ -1,4 +1,4 @@
-import { delay } from "../base/async/delay.ts";
+import { repeat } from "../base/async/delay.ts";
 import { isLoopback } from "../config/values/locality.ts";
 import type { WorkerStatus } from "../api/status.ts";
 import type {
@@ -144,10 +144,7 @@ export class WorkerRegistry implements WorkerCalls {
 
   /** Removes workers whose heartbeats stopped, until the signal aborts. */
   async watch(signal: AbortSignal): Promise<void> {
-    while (true) {
-      await delay(this.#options.heartbeatIntervalMs, { signal });
-      this.#removeSilent();
-    }
+    await repeat(this.#options.heartbeatIntervalMs, () => this.#removeSilent(), signal);
   }
 
   #isFull(): boolean {

@@ -9,7 +9,7 @@ import { KeyedQueue } from "../base/async/keyed_queue.ts";
 import type { Entry, Expectation } from "./entry.ts";
 import { isStateError, StateError } from "./errors.ts";
 import { checkExpectation, currentVersion, type FoundPointer } from "./pointers.ts";
-import { type Fence, unknownOutcome, writeFenced } from "./fence.ts";
+import { type Fence, type Outcome, unknownOutcome, writeFenced } from "./fence.ts";
 import type { StateDirectory } from "./state_directory.ts";
 import { encodePointer, type Pointer, versionOf, type VersionRecord } from "./pointer.ts";
 import { brokenEntry, noEntry, type StateReader } from "./state_reader.ts";
@@ -160,7 +160,8 @@ export class EntryWriter {
       const outcome = await this.#write(name, current.found, pointer);
       if (outcome.kind === "done") return result;
       progress.isUncertain ||= outcome.isUncertain;
-      if (outcome.isParentMissing) await this.#options.directory.restore(options);
+      const isParentMissing = current.found.kind === "none" && isZkError(outcome.error, "NoNode");
+      if (isParentMissing) await this.#options.directory.restore(options);
     }
     throw new StateError("unavailable", `${name} is constantly changed by another writer`);
   }
@@ -196,23 +197,14 @@ export class EntryWriter {
     };
   }
 
-  async #write(
-    name: string,
-    found: FoundPointer,
-    pointer: Pointer,
-  ): Promise<
-    { kind: "done" } | { kind: "conflict"; isUncertain: boolean; isParentMissing: boolean }
-  > {
+  async #write(name: string, found: FoundPointer, pointer: Pointer): Promise<Outcome> {
     const { reader, fence, acl } = this.#options;
     const path = this.#path(name);
     const data = encode(name, pointer);
     const step: TransactionStep = found.kind === "pointer"
       ? { kind: "setData", path, data, version: found.nodeVersion }
       : { kind: "create", path, data, acl };
-    const outcome = await writeFenced(reader.zk, fence, [step]);
-    if (outcome.kind === "done") return outcome;
-    const isParentMissing = step.kind === "create" && isZkError(outcome.error, "NoNode");
-    return { kind: "conflict", isUncertain: outcome.isUncertain, isParentMissing };
+    return await writeFenced(reader.zk, fence, [step]);
   }
 
   #path(name: string): string {

@@ -81,8 +81,7 @@ export class WebClient {
       }
       return answer;
     } catch (error) {
-      options.signal.throwIfAborted();
-      throw this.#explain(error, master);
+      throw this.#explain(error, master, options);
     }
   }
 
@@ -96,8 +95,7 @@ export class WebClient {
     try {
       return await call(base + path, { method: "POST", ...options, ...transport });
     } catch (error) {
-      options.signal.throwIfAborted();
-      throw this.#explain(error, master);
+      throw this.#explain(error, master, options);
     }
   }
 
@@ -110,8 +108,7 @@ export class WebClient {
       const token = await this.#token?.();
       yield* receiveEvents(`${base}/api/v1/events`, { token, ...options, ...transport });
     } catch (error) {
-      options.signal.throwIfAborted();
-      throw this.#explain(error, master);
+      throw this.#explain(error, master, options);
     }
   }
 
@@ -136,7 +133,8 @@ export class WebClient {
     return { base: this.#publicUrl(master)!, tls: { caFile }, proxyLogin };
   }
 
-  #explain(error: unknown, master: HostPort): unknown {
+  #explain(error: unknown, master: HostPort, { signal }: { signal: AbortSignal }): unknown {
+    if (signal.aborted) return signal.reason;
     if (error instanceof TokenError) return error;
     const route = this.#route(master);
     if (route === "proxy") {

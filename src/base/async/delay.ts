@@ -22,6 +22,18 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return delay(ms, { signal }).catch(() => {});
 }
 
+/** Calls `act` after each interval; rejects with the signal's reason. */
+export async function repeat(
+  intervalMs: number,
+  act: () => void,
+  signal: AbortSignal,
+): Promise<void> {
+  while (true) {
+    await delay(intervalMs, { signal });
+    act();
+  }
+}
+
 /** Reads until a value is accepted or the time is over, and returns the last one. */
 export async function poll<T>(
   read: () => Promise<T>,

@@ -5,6 +5,7 @@ import {
   type SessionState,
   ZooKeeper,
 } from "zookeeper";
+import { abortable } from "../../base/async/abortable.ts";
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
@@ -264,14 +265,11 @@ class ZooKeeperServices implements HighAvailabilityServices {
 /** The state in which a session ended, or undefined if the signal aborts first. */
 async function finalState(zk: ZooKeeper, signal: AbortSignal): Promise<SessionState | undefined> {
   const ended = Promise.withResolvers<void>();
-  const onAbort = () => ended.resolve();
   const unsubscribe = zk.onStateChange((state) => {
     if (isFinal(state)) ended.resolve();
   });
-  signal.addEventListener("abort", onAbort, { once: true });
-  if (!isFinal(zk.state) && !signal.aborted) await ended.promise;
+  if (!isFinal(zk.state)) await abortable(ended.promise, signal).catch(() => {});
   unsubscribe();
-  signal.removeEventListener("abort", onAbort);
   return isFinal(zk.state) ? zk.state : undefined;
 }
 

@@ -1,4 +1,4 @@
-import { delay } from "../../base/async/delay.ts";
+import { repeat } from "../../base/async/delay.ts";
 import type { Actor } from "../../api/access/audit_records.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Journal } from "../journal/journal.ts";
@@ -48,10 +48,7 @@ export class AuditLog implements Disposable {
 
   /** Summarizes each period at its end, until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    while (true) {
-      await delay(PERIOD_MS, { signal });
-      this.summarize();
-    }
+    await repeat(PERIOD_MS, () => this.summarize(), signal);
   }
 
   summarize(): void {

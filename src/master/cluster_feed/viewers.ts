@@ -2,23 +2,22 @@ import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether, type Service } from "../../base/async/run_together.ts";
 import { monotonicNow } from "../../os/clock.ts";
 
+interface ViewersOptions {
+  /** How many streams are open. */
+  streams: () => number;
+  /** How long a request counts; 10 s by default. */
+  lastsMs?: number;
+  /** A monotonic clock in milliseconds. */
+  now?: () => number;
+}
+
 /** Whether there are viewers of the cluster: open streams, or a recent request. */
 export class Viewers {
   readonly wanted: LatestValue<boolean> = new LatestValue(false);
-  readonly #options: { streams: () => number; lastsMs: number; now: () => number };
+  readonly #options: Required<ViewersOptions>;
   #askedAt = -Infinity;
 
-  constructor(
-    options: {
-      /** How many streams are open. */
-      streams: () => number;
-      /** How long a request counts; 10 s by default. */
-      lastsMs?: number;
-      /** A monotonic clock in milliseconds. */
-      now?: () => number;
-    },
-  ) {
-    const { streams, lastsMs = 10_000, now = () => monotonicNow() } = options;
+  constructor({ streams, lastsMs = 10_000, now = monotonicNow }: ViewersOptions) {
     this.#options = { streams, lastsMs, now };
   }
 

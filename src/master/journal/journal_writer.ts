@@ -1,5 +1,5 @@
 import { aborted } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { repeat } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Leadership } from "../../election/leadership.ts";
@@ -137,10 +137,7 @@ export class WorkerEntries {
 
   /** Summarizes each period at its end, until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    while (true) {
-      await delay(PERIOD_MS, { signal });
-      this.summarize();
-    }
+    await repeat(PERIOD_MS, () => this.summarize(), signal);
   }
 
   summarize(): void {

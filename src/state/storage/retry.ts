@@ -18,8 +18,6 @@ export interface RetryOptions {
   /** True for transient errors. Only retry idempotent operations. */
   isRetriable: (error: unknown) => boolean;
   signal: AbortSignal;
-  /** Returns a number from 0 to 1, which shortens the delay by up to half. */
-  random?: () => number;
 }
 
 /** Counts consecutive failures, and waits between attempts. */
@@ -31,7 +29,7 @@ export class Attempts {
 
   constructor(options: RetryOptions) {
     this.#options = options;
-    this.#delays = backoff(options.limits, options.random);
+    this.#delays = backoff(options.limits);
   }
 
   /** Number of the current attempt, starting at 1. */
@@ -52,7 +50,7 @@ export class Attempts {
 
   /** Resets all limits, because the current attempt made progress. */
   progressed(): void {
-    if (this.#failures > 0) this.#delays = backoff(this.#options.limits, this.#options.random);
+    if (this.#failures > 0) this.#delays = backoff(this.#options.limits);
     this.#failures = 0;
     this.#startedAt = monotonicNow();
   }

@@ -69,7 +69,9 @@ export class SwitchoverService implements AsyncDisposable {
     logger.info("switchover requested over HTTP", { to, ...actor });
     try {
       const { switchoverText } = await import("./switchover_text.ts");
-      const result = await (await this.#operation())(configuration, {
+      const planAndSwitchOver = this.#options.planAndSwitchOver ??
+        (await import("./planned_switchover.ts")).planAndSwitchOver;
+      const result = await planAndSwitchOver(configuration, {
         to,
         actor,
         logger,
@@ -85,12 +87,6 @@ export class SwitchoverService implements AsyncDisposable {
       logger.warn("switchover failed", { error: error as Error });
       return { outcome: "undone", message: `The outcome is unknown: ${describeError(error)}` };
     }
-  }
-
-  async #operation() {
-    const { planAndSwitchOver } = this.#options;
-    return planAndSwitchOver ??
-      (await import("./planned_switchover.ts")).planAndSwitchOver;
   }
 
   #targetOf(to: string | undefined): string | undefined {
