@@ -89,12 +89,12 @@ Deno.test("ServiceManager does nothing without a service manager, and its servic
   manager.status("standby");
   await manager.ready();
   manager.stopping({ withinMs: 1 });
-  const services = [
-    manager.watchdog(stop.signal),
-    manager.reportStatus(() => assert.fail("asked for a status"), stop.signal),
-  ];
+  const running = runTogether([
+    (signal) => manager.watchdog(signal),
+    (signal) => manager.reportStatus(() => assert.fail("asked for a status"), signal),
+  ], stop.signal);
   stop.abort();
-  await Promise.all(services);
+  await running;
   assert.deepEqual(lines, []);
 });
 
