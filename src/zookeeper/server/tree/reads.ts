@@ -4,10 +4,13 @@ import type { MultiPart, MultiReply } from "../../wire/multi.ts";
 import type { pathWatchRequest, Stat } from "../../wire/records.ts";
 import { allows, maskedAcl } from "./acls.ts";
 import { type Node, pathOf, statOf } from "./node.ts";
-import { quotaStatistics } from "./quota.ts";
 import type { Reply, Requester } from "./requests.ts";
 import { subtree, type Tree } from "./tree.ts";
 import { Watch, type Watcher, type Watches } from "./watches.ts";
+
+const STATISTICS = "zookeeper_stats";
+const QUOTA_PATH = "/zookeeper/quota";
+const encoder = new TextEncoder();
 
 /** What a read needs: the tree, the requester, and the connection that its watches notify. */
 export interface ReadContext {
@@ -150,4 +153,28 @@ function readNode(
 
 function currentStat(node: Node, tree: Tree): Stat {
   return statOf(node, quotaStatistics(node, tree)?.length);
+}
+
+/**
+ * The statistics of a quota, counted when they are read: the data of
+ * `/zookeeper/quota/a/zookeeper_stats` is `count=3,bytes=17` for the subtree `/a`. Limits are not
+ * enforced, as by default in ZooKeeper 3.8.
+ */
+function quotaStatistics(node: Node, tree: Tree): Uint8Array | undefined {
+  if (node.name !== STATISTICS) return undefined;
+  const prefix = `${QUOTA_PATH}/`;
+  const path = pathOf(node);
+  if (!path.startsWith(prefix)) return undefined;
+  const counted = tree.find(path.slice(QUOTA_PATH.length, -STATISTICS.length - 1));
+  return counted === undefined || counted === tree.root ? undefined : statisticsOf(counted);
+}
+
+function statisticsOf(counted: Node): Uint8Array {
+  let count = 0;
+  let bytes = 0;
+  for (const node of subtree(counted)) {
+    count++;
+    bytes += node.dataLength;
+  }
+  return encoder.encode(`count=${count},bytes=${bytes}`);
 }
