@@ -34,6 +34,16 @@ export function factList(pairs) {
 }
 
 /**
+ * A list that can be scrolled with the keyboard.
+ * @param {string} label
+ * @param {Node} list
+ */
+export function scrollRegion(label, list) {
+  const attributes = { class: "scroll", role: "region", "aria-label": label, tabindex: 0 };
+  return element("div", attributes, list);
+}
+
+/**
  * Shown instead of facts that only the leader reports.
  * @param {object | null} leader
  */

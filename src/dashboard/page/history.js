@@ -1,5 +1,5 @@
 import { since } from "./clock.js";
-import { element } from "./element.js";
+import { element, scrollRegion } from "./element.js";
 import { mark } from "./mark.js";
 import { addressText, countText, durationText, secondsText, timeText } from "./format.js";
 /** @import { PastLeadership } from "../../api/cluster_document.ts" */
@@ -24,11 +24,7 @@ export function renderHistory({ history, leader }, { nowMs, isCurrent }) {
   ]);
   return [
     element("p", {}, summaryOf(history)),
-    element(
-      "div",
-      { class: "scroll", role: "region", "aria-label": "Timeline of leaderships", tabindex: 0 },
-      element("ol", { class: "timeline" }, ...items),
-    ),
+    scrollRegion("Timeline of leaderships", element("ol", { class: "timeline" }, ...items)),
   ];
 }
 

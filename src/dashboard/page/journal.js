@@ -1,4 +1,4 @@
-import { element } from "./element.js";
+import { element, scrollRegion } from "./element.js";
 import { timeText } from "./format.js";
 /** @import { JournalEntry } from "./types.ts" */
 
@@ -21,10 +21,6 @@ export function renderJournal(journal, nowMs) {
     )
   );
   return [
-    element(
-      "div",
-      { class: "scroll", role: "region", "aria-label": "Events", tabindex: 0 },
-      element("ol", { class: "journal" }, ...items),
-    ),
+    scrollRegion("Events", element("ol", { class: "journal" }, ...items)),
   ];
 }

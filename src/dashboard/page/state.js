@@ -1,4 +1,4 @@
-import { element, unknownText } from "./element.js";
+import { element, scrollRegion, unknownText } from "./element.js";
 import { mark } from "./mark.js";
 import { countText } from "./format.js";
 /** @import { StateStatus } from "../../api/status.ts" */
@@ -40,11 +40,7 @@ function renderBroken({ broken, brokenCount }) {
   );
   return [
     element("p", {}, `${countText(brokenCount, "entry", "entries")} cannot be read:`),
-    element(
-      "div",
-      { class: "scroll", role: "region", "aria-label": "Broken entries", tabindex: 0 },
-      element("ul", { class: "broken" }, ...items),
-    ),
+    scrollRegion("Broken entries", element("ul", { class: "broken" }, ...items)),
     brokenCount > broken.length &&
     element("p", { class: "muted" }, `${brokenCount - broken.length} more are not shown.`),
   ];

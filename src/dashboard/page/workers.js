@@ -1,4 +1,4 @@
-import { element, unknownText } from "./element.js";
+import { element, scrollRegion, unknownText } from "./element.js";
 import { countText, durationText, numberText } from "./format.js";
 /** @import { Cluster, Received } from "./types.ts" */
 
@@ -57,11 +57,7 @@ function renderTable(workers, agedMs) {
     element("thead", {}, element("tr", {}, ...head)),
     element("tbody", {}, ...rows),
   );
-  return element(
-    "div",
-    { class: "scroll", role: "region", "aria-label": "List of workers", tabindex: 0 },
-    table,
-  );
+  return scrollRegion("List of workers", table);
 }
 
 /**
