@@ -1,10 +1,10 @@
+import * as v from "valibot";
 import { call } from "../api/client/call.ts";
 import { withLimit } from "../base/async/abortable.ts";
 import { fields, type JsonObject } from "../base/json_document.ts";
 import { KEYS } from "../config/keys.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
 import type { FlinkInstallation } from "./installation.ts";
-import * as v from "valibot";
 import { Printable } from "../base/schema.ts";
 
 const Text = v.fallback(Printable, "");

@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { joinPath, orGone, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
@@ -9,7 +10,6 @@ import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { register } from "../election/registration.ts";
 import type { SessionSource } from "../election/services/services.ts";
 import { nodeAcl } from "../election/services/zookeeper_access.ts";
-import * as v from "valibot";
 import { orAbsent, orNull, Printable, tryParse } from "../base/schema.ts";
 
 /** What the supervisor of a Flink daemon publishes in an ephemeral node. Flink's own nodes do not name standbys. */

@@ -59,11 +59,10 @@ function grantedTerms({ sessionTimeoutMs, tickTimeMs }: LeaseTerms, zooCfg?: Zoo
   return { sessionTimeoutMs: grantedMs, tickTimeMs };
 }
 
-/** Throws the problems of the lease durations, and returns the warnings. */
-export function requireLease(loaded: Loaded): readonly Problem[] {
-  const { problems, warnings } = checkLease(loaded);
+/** Throws the problems of the lease durations. */
+export function requireLease(loaded: Loaded): void {
+  const { problems } = checkLease(loaded);
   if (problems.length > 0) throw new ConfigError(problems);
-  return warnings;
 }
 
 /** Compares the configured tick time with that of zoo.cfg. */

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { AnySignal } from "../../../base/async/any_signal.ts";
 import { backoff } from "../../../base/async/backoff.ts";
 import { delay } from "../../../base/async/delay.ts";
@@ -7,7 +8,6 @@ import { parseJson } from "../../../base/json_document.ts";
 import { formatHostPort, type HostPort } from "../../../config/values/host_port.ts";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { parseEvent, type ReadEvent } from "./journal_text.ts";
-import { isDeepStrictEqual } from "node:util";
 
 export interface FollowOptions {
   /** Yields the master to follow, and each change; undefined while it is unknown. */
@@ -80,14 +80,8 @@ class Follower {
     const watching = this.#untilOther(place, either.signal).then(() => other.abort());
     try {
       const { web = new WebClient() } = this.#options;
-      const lastEventId = this.#last?.id;
-      for await (
-        const { event, id, data } of web.events(place, {
-          lastEventId,
-          idleMs: IDLE_MS,
-          signal: either.signal,
-        })
-      ) {
+      const stream = { lastEventId: this.#last?.id, idleMs: IDLE_MS, signal: either.signal };
+      for await (const { event, id, data } of web.events(place, stream)) {
         const read = event === "journal" ? parseEvent(parseJson(data), id) : undefined;
         if (read !== undefined && !await this.#show(read)) return false;
       }

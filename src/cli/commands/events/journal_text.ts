@@ -1,6 +1,6 @@
+import * as v from "valibot";
 import { fields } from "../../../base/json_document.ts";
 import { printable } from "../../../base/text/printable.ts";
-import * as v from "valibot";
 import { tryParse } from "../../../base/schema.ts";
 
 const Texts = v.object({ id: v.string(), at: v.string(), kind: v.string(), message: v.string() });

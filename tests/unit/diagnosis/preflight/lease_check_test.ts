@@ -154,11 +154,11 @@ ${COMMAND}
   });
 }
 
-Deno.test("requireLease() throws the problems and returns the warnings", async () => {
+Deno.test("requireLease() throws the problems, but not the warnings", async () => {
   const refused = await load(COMMAND, "masterd.jobmanager.stop-grace: 60 s");
   assert.throws(() => requireLease(refused), ConfigError);
   const doubtful = await load(`${SESSION_TIMEOUT}: 2 s`);
-  assert.equal(requireLease(doubtful).length, 1);
+  assert.doesNotThrow(() => requireLease(doubtful));
 });
 
 Deno.test("checkServerTicks() warns about servers with a longer tick time than the lease assumes", async () => {
