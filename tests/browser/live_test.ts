@@ -124,6 +124,12 @@ Deno.test("a switchover can be started from the keyboard, with the token, after 
   await until(() => focused(page), (id) => id === "switchover");
   assert.deepEqual(server.asked, []);
 
+  // The audit blocks the page, which then takes its data for stale.
+  server.setCluster({ ...HEALTHY, switchover: true });
+  await until(
+    () => page.evaluate(`document.getElementById("switchover").ariaDisabled`),
+    (value) => value === "false",
+  );
   await page.press("Enter");
   await until(() => focused(page), (id) => id === "token");
   await page.write("wrong");

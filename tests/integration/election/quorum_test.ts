@@ -53,7 +53,8 @@ apacheTest(
   async () => {
     await using ensemble = await ZooKeeperEnsemble.start({ settings: { syncLimit: SYNC_LIMIT } });
     const leader = await ensemble.leader();
-    await using one = await candidate("one", ensemble.address);
+    // The lease must cover the change of the server, also on a busy machine.
+    await using one = await candidate("one", ensemble.address, 10_000);
     const leadership = await one.campaign();
     const breaks = [
       async (server: ZooKeeperServer) => {

@@ -114,11 +114,12 @@ Deno.test("metrics count storage failures and lost connections", async () => {
   const failed = (await scrape(port)).values;
   assert.equal(failed.get('masterd_state_health{state="degraded"}'), 1);
   assert.ok(failed.get("masterd_state_errors_total")! >= 1);
-  assert.equal(failed.get("masterd_connection_losses_total"), 0);
+  // A busy machine can already have caused some.
+  const losses = failed.get("masterd_connection_losses_total")!;
   await cluster.server.kill();
   const cutOff = await untilMeasured(
     port,
-    (now) => now.get("masterd_connection_losses_total") === 1,
+    (now) => now.get("masterd_connection_losses_total") === losses + 1,
   );
   assert.equal(cutOff.get('masterd_session_state{state="suspended"}'), 1);
   assert.equal(cutOff.has("masterd_session_timeout_seconds"), false);

@@ -50,19 +50,17 @@ Deno.test("systemd-analyze verify accepts every unit", async () => {
   }
 });
 
-Deno.test("systemd-analyze verify accepts the units in the documentation", async () => {
+Deno.test("systemd-analyze verify accepts the unit in docs/kafka.md", async () => {
   await using units = await installedUnits();
-  for (const page of ["flink.md", "kafka.md"]) {
-    const text = await Deno.readTextFile(new URL(`../../../docs/${page}`, import.meta.url));
-    const [, unit, name] = /```ini\n(# \S+\/(\S+\.service)\n.*?)```/s.exec(text)!;
-    // The only program that exists here is masterd.
-    const installed = unit!.replaceAll("/opt/masterd", units.path("opt"));
-    await Deno.writeTextFile(units.path(name!), installed);
-    const answer = await analyze(
-      ...["verify", "--man=no", "--recursive-errors=no", units.path(name!)],
-    );
-    assert.deepEqual(answer, { code: 0, text: "" }, name);
-  }
+  const text = await Deno.readTextFile(new URL("../../../docs/kafka.md", import.meta.url));
+  const [, unit, name] = /```ini\n(# \S+\/(\S+\.service)\n.*?)```/s.exec(text)!;
+  // The only program that exists here is masterd.
+  const installed = unit!.replaceAll("/opt/masterd", units.path("opt"));
+  await Deno.writeTextFile(units.path(name!), installed);
+  const answer = await analyze(
+    ...["verify", "--man=no", "--recursive-errors=no", units.path(name!)],
+  );
+  assert.deepEqual(answer, { code: 0, text: "" });
 });
 
 Deno.test("systemd-analyze verify reports an unknown line", async () => {

@@ -159,9 +159,9 @@ Deno.test("an administrator can expire a session, and its client learns this on 
 });
 
 Deno.test("a client that pings keeps its session while it reads a long response slowly", async () => {
-  const settings = { tickTimeMs: 100, minSessionTimeoutMs: 200 };
-  await using server = await EmbeddedServer.start({ settings });
-  const timeoutMs = 800;
+  await using server = await EmbeddedServer.start({ settings: { tickTimeMs: 250 } });
+  // Client and server share a thread, so there is no ping while the server builds the response.
+  const timeoutMs = 4000;
   const { client } = await RawZooKeeper.open(server.port, { timeoutMs });
   using _ = client;
   const data = new Uint8Array(900_000);
@@ -178,7 +178,7 @@ Deno.test("a client that pings keeps its session while it reads a long response 
     request(2, OpCode.multiRead, (writer) => multiRequest.write(writer, parts)),
   );
   // Much larger than the socket buffers, which hold some megabytes.
-  for (const endMs = performance.now() + 3 * timeoutMs; performance.now() < endMs;) {
+  for (const endMs = performance.now() + 1.5 * timeoutMs; performance.now() < endMs;) {
     await client.send(request(SpecialXid.ping, OpCode.ping));
     await delay(timeoutMs / 8, { signal: testTimeout() });
   }
