@@ -5,7 +5,6 @@ import { violationsOf } from "./accessibility.ts";
 import type { BrowserPage } from "./browser_page.ts";
 import { Chromium } from "./chromium.ts";
 import { ClusterServer } from "./cluster_server.ts";
-import { pictureDirectory } from "./picture_directory.ts";
 import { DEGRADED, FAILOVER, HEALTHY, JOURNAL, LARGE, NO_QUORUM } from "./example_clusters.ts";
 
 const SITUATIONS: Readonly<Record<string, ClusterDocument>> = {
@@ -18,7 +17,6 @@ const SITUATIONS: Readonly<Record<string, ClusterDocument>> = {
 
 for (const [name, cluster] of Object.entries(SITUATIONS)) {
   Deno.test(`the page of a cluster that is ${name} fits the window, is accessible and logs no errors`, async () => {
-    const directory = await pictureDirectory();
     await using server = new ClusterServer({ ...cluster, switchover: true });
     await using browser = await Chromium.start();
     await using page = await browser.page();
@@ -31,7 +29,6 @@ for (const [name, cluster] of Object.entries(SITUATIONS)) {
       const schemes = ["light", "dark"] as const;
       for (const scheme of firstOrAll(1, width === 380 ? schemes : schemes.toReversed())) {
         await page.setView({ width, scheme });
-        await page.picture(`${directory}/${name}-${width}-${scheme}.png`);
         assert.deepEqual(await violationsOf(page), [], `${width} ${scheme}`);
         assert.equal(await overflow(page), 0, `${width} ${scheme}`);
       }

@@ -183,7 +183,8 @@ export class ZooKeeperServer implements AsyncDisposable {
     if (this.#binary !== undefined) {
       return [this.#binary, "zookeeper", "--config-dir", this.#directory];
     }
-    const program = fileURLToPath(new URL("embedded_server_program.ts", import.meta.url));
+    const program = Deno.env.get("MASTERD_TEST_SERVER_BUNDLE") ??
+      fileURLToPath(new URL("embedded_server_program.ts", import.meta.url));
     return [
       Deno.execPath(),
       "run",

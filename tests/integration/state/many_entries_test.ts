@@ -2,11 +2,12 @@ import assert from "node:assert/strict";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { checkState } from "../../../src/state/check.ts";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { pieces } from "../../unit/state/storage/contents.ts";
 import { StateMaster } from "./state_master.ts";
 
-const ENTRIES = Number(Deno.env.get("ENTRIES") ?? 10_000);
+const ENTRIES = Number(Deno.env.get("ENTRIES") ?? shortOrFull(1500, 10_000));
 const PARALLEL_PUTS = 50;
 
 /** Runs the operation and, if requested, prints its duration and the memory use. */
