@@ -1,7 +1,7 @@
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
+.PHONY: help run stop test test-hosts check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 22
@@ -12,8 +12,11 @@ run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/
 stop: ## Stops the cluster, and ZooKeeper if this installation started it
 	@tools/run.sh stop
 
-test: ## Runs all tests, with real ZooKeeper servers; checks format, lint and types
+test: ## Tests daemons and commands, with real ZooKeeper servers; checks format, lint and types
 	@tools/test/suite.sh
+
+test-hosts: ## Tests scripts, SSH, deployments, upgrades and the recipes
+	@tools/test/suite.sh --hosts
 
 check: ## Runs the fast tests, which need no Java
 	@tools/test/suite.sh --fast

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Runs all checks and tests. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper
-# server. --newest runs those for the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
+# Runs the checks, and the tests of daemons and commands. --hosts runs those of scripts, SSH, deployments and recipes.
+# --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper server. --newest runs those for
+# the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -30,13 +31,14 @@ shell_scripts() {
     xargs -0 --max-procs="$(nproc)" --max-args=16 shellcheck --external-sources
 }
 
-# Prepares a bundle of masterd and a class archive of Apache ZooKeeper. Both halve the start time of the hundreds of
-# daemons and servers that the tests start.
+# Prepares bundles of masterd and the embedded server, and a class archive of Apache ZooKeeper. They halve the start
+# time of the hundreds of daemons and servers that the tests start.
 quick_starts() {
   rm -rf "${quick}"
   "${deno}" bundle --quiet --platform deno --code-splitting --outdir "${quick}" main.ts
   # At each start, Deno would read all parts whose names it finds in import().
   sed -i -E 's/\bimport\(("\.\/[^"]+")\)/import(String(\1))/g' "${quick}"/*.js
+  "${deno}" bundle --quiet --platform deno --output "${quick}/server.js" tests/support/embedded_server_program.ts
   "${deno}" run --no-check --allow-all tests/support/class_archive.ts "${quick}/zookeeper.jsa"
 }
 
@@ -85,45 +87,49 @@ old_runtime_stage() {
     tests/integration/security/tls_test.ts tests/integration/zookeeper_server/limits_test.ts
 }
 
-use_quick_starts() {
+prepare_slow_tests() {
+  local failed_before="${failed}"
+  stage "tools" "${tools}/test/suite.sh" --needed-tools
+  # Without the tools, every test would fail for the same reason.
+  if ((failed > failed_before)); then
+    echo "Not run because of missing tools: all tests that start servers"
+    return 1
+  fi
   stage "quick starts" "${tools}/test/suite.sh" --quick-starts
   # Saves each guard the search for Deno.
   MASTERD_DENO="$("${deno}" --path)"
-  export MASTERD_DENO MASTERD_MAIN="${quick}/main.js"
+  export MASTERD_DENO MASTERD_MAIN="${quick}/main.js" MASTERD_TEST_SERVER_BUNDLE="${quick}/server.js"
   # Old versions of Java do not create an archive.
   [[ ! -e "${quick}/zookeeper.jsa" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${quick}/zookeeper.jsa"
 }
 
 # The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
-  local files directories=(tests/browser tests/integration tests/differential tests/unit)
-  stage "tools" "${tools}/test/suite.sh" --needed-tools
-  use_quick_starts
+  local files directories=(tests/recipes tests/browser tests/integration tests/differential tests/unit)
+  prepare_slow_tests || return 0
   ! tests/cluster/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
   mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults)\.ts' "${directories[@]}")
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
 }
 
-slow_stages() {
-  local directories=(tests/faults tests/simulation tests/browser tests/integration tests/differential tests/shell)
-  stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
-  local failed_before="${failed}"
-  stage "tools" "${tools}/test/suite.sh" --needed-tools
-  # Without the tools, every test would fail for the same reason.
-  if ((failed > failed_before)); then
-    echo "Not run because of missing tools: shell scripts, integration, browser, fault, wrapper and cluster tests"
-    return
-  fi
+host_stages() {
+  local directories=(tests/recipes tests/shell)
+  prepare_slow_tests || return 0
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
-  use_quick_starts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/cluster/can_make_hosts.sh; then
     directories=(tests/cluster "${directories[@]}")
   else
     printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
   fi
+  deno_tests "cluster, recipe and script tests" "${directories[@]}"
+}
+
+slow_stages() {
+  stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
+  prepare_slow_tests || return 0
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
-  deno_tests "integration, browser, fault, wrapper and cluster tests" "${directories[@]}"
+  deno_tests "integration, browser and fault tests" tests/{faults,simulation,browser,differential,integration}
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
@@ -149,6 +155,7 @@ main() {
     --needed-tools) needed_tools ;;
     --shell-scripts) shell_scripts ;;
     --quick-starts) quick_starts ;;
+    --hosts) deno_stage && host_stages && summary ;;
     --campaigns) deno_stage && campaign_stages && summary ;;
     --newest) deno_stage && types_and_unit_tests && summary ;;
     --fast)
@@ -156,7 +163,7 @@ main() {
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && source_stages && slow_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--fast|--newest|--campaigns]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--hosts|--fast|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 

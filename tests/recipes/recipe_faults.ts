@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import { freePorts } from "../../support/ports.ts";
-import { until } from "../../support/until.ts";
-import { type TestMaster, twoMasters } from "../daemon/two_masters.ts";
-import { asNobody } from "../process/test_guard.ts";
-import { firstOrAll } from "../../support/full_run.ts";
+import { freePorts } from "../support/ports.ts";
+import { until } from "../support/until.ts";
+import { type TestMaster, twoMasters } from "../integration/daemon/two_masters.ts";
+import { asNobody } from "../integration/process/test_guard.ts";
+import { firstOrAll } from "../support/full_run.ts";
 
-const EXAMPLES = resolve(import.meta.dirname!, "../../../examples");
+const EXAMPLES = resolve(import.meta.dirname!, "../../examples");
 export const IS_ROOT = Deno.uid() === 0;
 export const USERS = IS_ROOT ? firstOrAll(1, ["an ordinary user", "root"]) : ["an ordinary user"];
 

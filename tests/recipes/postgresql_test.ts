@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { TestProcess } from "../../support/process.ts";
+import { TestProcess } from "../support/process.ts";
 import { IS_ROOT, type Recipe, runFaults, succeeds, USERS } from "./recipe_faults.ts";
 
 const BIN = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgresql")][0]!.name}/bin`;

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import { childrenWithArgument } from "../../faults/process_tree.ts";
-import { until } from "../../support/until.ts";
-import { twoMasters } from "../daemon/two_masters.ts";
+import { childrenWithArgument } from "../faults/process_tree.ts";
+import { until } from "../support/until.ts";
+import { twoMasters } from "../integration/daemon/two_masters.ts";
 
-const EXAMPLES = resolve(import.meta.dirname!, "../../../examples");
+const EXAMPLES = resolve(import.meta.dirname!, "../../examples");
 const DAY_S = 86_400;
 
 /** Holds a lock until it may finish. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../src/base/async/delay.ts";
-import { freePort } from "../../support/ports.ts";
-import { until } from "../../support/until.ts";
-import { filesCluster } from "../daemon/files_cluster.ts";
-import { shortOrFull } from "../../support/full_run.ts";
+import { delay } from "../../src/base/async/delay.ts";
+import { freePort } from "../support/ports.ts";
+import { until } from "../support/until.ts";
+import { filesCluster } from "../integration/daemon/files_cluster.ts";
+import { shortOrFull } from "../support/full_run.ts";
 
 const OPERATIONS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(6, 20));
 
@@ -31,7 +31,7 @@ function startWriter(port: number): AsyncDisposable & { acknowledged: string[] }
 Deno.test("planned operations on the Redis example lose no acknowledged write", async () => {
   const port = freePort();
   const example = (name: string) =>
-    Deno.readTextFileSync(new URL(`../../../examples/redis/${name}`, import.meta.url)).replaceAll(
+    Deno.readTextFileSync(new URL(`../../examples/redis/${name}`, import.meta.url)).replaceAll(
       "6380",
       String(port),
     );

@@ -1,4 +1,4 @@
-import { delay } from "../../../src/base/async/delay.ts";
+import { delay } from "../../src/base/async/delay.ts";
 import { type Load, runFaults, USERS } from "./recipe_faults.ts";
 
 function load(port: number): Load {

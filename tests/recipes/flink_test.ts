@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { FLINK_DAEMONS } from "../../../src/flink/distribution.ts";
-import type { FlinkSnapshot } from "../../../src/flink/snapshot.ts";
-import { ownProgram } from "../../../src/os/own_program.ts";
-import { freePorts } from "../../support/ports.ts";
-import { TestProcess } from "../../support/process.ts";
-import { until } from "../../support/until.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { FLINK_DAEMONS } from "../../src/flink/distribution.ts";
+import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
+import { ownProgram } from "../../src/os/own_program.ts";
+import { freePorts } from "../support/ports.ts";
+import { TestProcess } from "../support/process.ts";
+import { until } from "../support/until.ts";
+import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 
 const FAKE = join(import.meta.dirname!, "fake_jobmanager.ts");
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import { freePorts } from "../../support/ports.ts";
-import { testTimeout } from "../../support/test_timeout.ts";
-import { until } from "../../support/until.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { freePorts } from "../support/ports.ts";
+import { testTimeout } from "../support/test_timeout.ts";
+import { until } from "../support/until.ts";
+import { ZooKeeperServer } from "../support/zookeeper_server.ts";
+import { MasterdHome } from "../integration/daemon/masterd_home.ts";
 
-const EXAMPLE = resolve(import.meta.dirname!, "../../../examples/queue");
+const EXAMPLE = resolve(import.meta.dirname!, "../../examples/queue");
 
 /** Repeats a request until it succeeds, as a client of the queue does. */
 async function call(

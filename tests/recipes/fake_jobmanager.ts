@@ -2,9 +2,9 @@
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, parentPath } from "zookeeper";
-import { latchQueue } from "../../../src/election/latch_order.ts";
-import { electionLayout } from "../../../src/election/layout.ts";
-import { encodeLeaderInformation } from "../../../src/election/leader_format.ts";
+import { latchQueue } from "../../src/election/latch_order.ts";
+import { electionLayout } from "../../src/election/layout.ts";
+import { encodeLeaderInformation } from "../../src/election/leader_format.ts";
 
 const setting = (key: string) =>
   Deno.args.findLast((word) => word.startsWith(`${key}=`))!.slice(key.length + 1);
