@@ -71,7 +71,7 @@ export async function reloadCluster(
     reports.set(host, report);
     if (report.checksum === checksum) return;
     output.printError(
-      "[WARN] Its configuration files differ from those of this host; bin/deploy-cluster.sh copies them.",
+      "[WARN] Its configuration files differ from those of this host; masterd deploy-cluster copies them.",
     );
   };
   await using cluster = await monitorCluster(configuration, operation);
