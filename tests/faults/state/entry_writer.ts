@@ -26,6 +26,8 @@ export interface EntryWriterOptions {
 
 /** Repeatedly writes one entry, as fast as the leader acknowledges it; it has no other writer. */
 export class EntryWriter {
+  /** If set, it sends nothing to other leaderships. */
+  onlyEpoch: bigint | undefined;
   readonly #options: EntryWriterOptions;
   #lastEpoch = -1n;
   #doneCount = 0;
@@ -52,7 +54,8 @@ export class EntryWriter {
     while (!rest.aborted && !signal.aborted) {
       const leader = await this.#options.leaders.newest({ signal: rest }).catch(() => undefined);
       if (leader === undefined) return;
-      const isDone = await this.#write(leader, signal);
+      const isAllowed = leader.epoch === (this.onlyEpoch ?? leader.epoch);
+      const isDone = isAllowed && await this.#write(leader, signal);
       if (!isDone) await delay(PAUSE_MS, { signal: rest }).catch(() => {});
     }
   }

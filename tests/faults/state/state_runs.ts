@@ -87,6 +87,8 @@ async function failOver(
   },
 ): Promise<Change> {
   const beganMs = cluster.options.clock.now();
+  // For a switchover, `begin` returns only when the next leader accepts writes.
+  writers.confine(epoch);
   await fault.begin();
   writers.rest();
   const next = await cluster.leadershipAfter(epoch);

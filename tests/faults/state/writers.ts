@@ -75,6 +75,11 @@ export class Writers implements AsyncDisposable {
     });
   }
 
+  /** Keeps the resting writers away from the next leader, whose writes would race with the inspection. */
+  confine(epoch: bigint): void {
+    for (const writer of this.#resting) writer.onlyEpoch = epoch;
+  }
+
   /** Pauses some writers without waiting for their pending writes. */
   rest(): void {
     for (const writer of this.#resting) this.#work.get(writer)?.rest.abort();
@@ -83,6 +88,7 @@ export class Writers implements AsyncDisposable {
   /** Resumes all writers. */
   resume(): void {
     for (const writer of [...this.#busy, ...this.#resting]) {
+      writer.onlyEpoch = undefined;
       if (this.#work.get(writer)?.rest.signal.aborted === false) continue;
       const before = this.#work.get(writer)?.done;
       this.#begin(writer, async (rest) => {
