@@ -62,7 +62,9 @@ rest.bind-address: localhost
 });
 
 Deno.test("metrics describe a leadership, its command and the failover to the next leader", async () => {
+  // A master that sees both changes of the leader at once measures no gap. The hook separates them.
   await using cluster = await StateCluster.create(`masterd.jobmanager.command: sleep 1000
+masterd.jobmanager.before-start: sleep 1
 masterd.jobmanager.restart-delay: 100 ms
 `);
   const [first, second] = cluster.ports;

@@ -59,7 +59,7 @@ Deno.test("the kernel kills the command when its guard and the guard's helper ar
   assert.equal((await killWorkload({ id: guard.id, cgroup })).left, 0);
 });
 
-Deno.test("T20 kill -9 of the daemon kills its command before the session is released", async () => {
+Deno.test("T20 kill -9 of the daemon kills its command, and starts the release", async () => {
   const log = await Deno.makeTempFile({ prefix: "masterd_guard_" });
   await using daemon = TestProcess.start(Deno.execPath(), {
     args: [
@@ -86,8 +86,9 @@ Deno.test("T20 kill -9 of the daemon kills its command before the session is rel
   );
   const pids = await until(() => readPids(log), (found) => found.length === FAMILY.length);
   daemon.signal("SIGKILL");
+  // Without a session, the release does not wait for the kill. release_test.ts checks that order.
   await daemon.waitForLine("no session to release");
-  assert.deepEqual(await alive(pids), []);
+  await until(() => alive(pids), (left) => left.length === 0);
   await Deno.remove(log);
 });
 
