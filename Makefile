@@ -1,10 +1,10 @@
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-hosts check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
+.PHONY: help run stop test test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
 
 help: ## Prints this list
-	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 22
+	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
 
 run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/
 	@tools/run.sh start
@@ -12,11 +12,11 @@ run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/
 stop: ## Stops the cluster, and ZooKeeper if this installation started it
 	@tools/run.sh stop
 
-test: ## Tests daemons and commands, with real ZooKeeper servers; checks format, lint and types
+test: ## Tests the daemons, with real ZooKeeper servers; checks format, lint and types
 	@tools/test/suite.sh
 
-test-hosts: ## Tests scripts, SSH, deployments, upgrades and the recipes
-	@tools/test/suite.sh --hosts
+test-operations: ## Tests the command line, web page, scripts, deployments and recipes
+	@tools/test/suite.sh --operations
 
 check: ## Runs the fast tests, which need no Java
 	@tools/test/suite.sh --fast

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Runs the checks, and the tests of daemons and commands. --hosts runs those of scripts, SSH, deployments and recipes.
-# --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper server. --newest runs those for
-# the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
+# Runs the checks, and the tests of the daemons. --operations runs those of the command line, the web page, scripts,
+# deployments and recipes. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper server.
+# --newest runs those for the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -112,8 +112,8 @@ campaign_stages() {
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
 }
 
-host_stages() {
-  local directories=(tests/recipes tests/shell)
+operation_stages() {
+  local directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
   prepare_slow_tests || return 0
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
@@ -122,14 +122,14 @@ host_stages() {
   else
     printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
   fi
-  deno_tests "cluster, recipe and script tests" "${directories[@]}"
+  deno_tests "cluster, recipe, command line, browser and script tests" "${directories[@]}"
 }
 
 slow_stages() {
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
   prepare_slow_tests || return 0
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
-  deno_tests "integration, browser and fault tests" tests/{faults,simulation,browser,differential,integration}
+  deno_tests "integration and fault tests" --ignore=tests/integration/cli tests/{faults,simulation,differential,integration}
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
@@ -155,7 +155,7 @@ main() {
     --needed-tools) needed_tools ;;
     --shell-scripts) shell_scripts ;;
     --quick-starts) quick_starts ;;
-    --hosts) deno_stage && host_stages && summary ;;
+    --operations) deno_stage && operation_stages && summary ;;
     --campaigns) deno_stage && campaign_stages && summary ;;
     --newest) deno_stage && types_and_unit_tests && summary ;;
     --fast)
@@ -163,7 +163,7 @@ main() {
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && source_stages && slow_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--hosts|--fast|--newest|--campaigns]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--operations|--fast|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 
