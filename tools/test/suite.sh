@@ -128,8 +128,10 @@ operation_stages() {
 slow_stages() {
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
   prepare_slow_tests || return 0
+  local integration
+  mapfile -t integration < <(find tests/integration -name '*_test.ts' -not -path 'tests/integration/cli/*' | sort)
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
-  deno_tests "integration and fault tests" --ignore=tests/integration/cli tests/{faults,simulation,differential,integration}
+  deno_tests "integration and fault tests" tests/{faults,simulation,differential} "${integration[@]}"
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
