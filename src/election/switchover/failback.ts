@@ -160,7 +160,7 @@ export function encodeAttempts(attempts: readonly string[]): Uint8Array {
   return encodeJson({ format: FORMAT, attempts: attempts.slice(-MAX_ATTEMPTS) });
 }
 
-function decodeAttempts(data: Uint8Array | undefined): string[] {
+export function decodeAttempts(data: Uint8Array | undefined): string[] {
   const { format, attempts } = parseObject(data ?? new Uint8Array());
   return format === FORMAT && tryParse(validItems(v.string(), MAX_ATTEMPTS), attempts) || [];
 }

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { decodeMaintenance, encodeMaintenance } from "../../../src/election/maintenance.ts";
+import { decodeAttempts } from "../../../src/election/switchover/failback.ts";
+
+// Persistent nodes in format 1. Later versions must still read these bytes.
+const MAINTENANCE = '{"format":1,"hosts":[' +
+  '{"name":"host2","since":"2026-01-02T03:04:05.000Z","by":"ann@host1","reason":"new kernel"},' +
+  '{"name":"[fd00::3]:8081","since":"2026-01-02T04:00:00.000Z","by":"root@host1","reason":null}]}';
+const FAILBACK = '{"format":1,"attempts":["host1:8081","host1:8081"]}';
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+Deno.test("the maintenance node of format 1 is read and written unchanged", () => {
+  const entries = decodeMaintenance(bytes(MAINTENANCE));
+  assert.deepEqual(entries, JSON.parse(MAINTENANCE).hosts);
+  assert.deepEqual(encodeMaintenance(entries), bytes(MAINTENANCE));
+});
+
+Deno.test("the failback node of format 1 is read", () => {
+  assert.deepEqual(decodeAttempts(bytes(FAILBACK)), ["host1:8081", "host1:8081"]);
+});
+
+Deno.test("an unreadable maintenance or failback node lists nobody", () => {
+  for (const text of ["", "{", "null", '{"format":1,"hosts":7,"attempts":7}']) {
+    assert.deepEqual(decodeMaintenance(bytes(text)), [], text);
+    assert.deepEqual(decodeAttempts(bytes(text)), [], text);
+  }
+});
