@@ -148,11 +148,17 @@ export class Cluster implements AsyncDisposable {
    */
   async startRun(): Promise<{ leader: Master; leadership: ObservedLeadership }> {
     this.baselineMs = await measureBaseline();
-    const settled = await this.settled();
-    this.#file.reset();
-    this.#watch.reset();
-    await this.untilCommandRuns(TEST_TIMEOUT_MS);
-    return settled;
+    const settle = async () => {
+      const settled = await this.settled();
+      this.#file.reset();
+      this.#watch.reset();
+      await this.untilCommandRuns(TEST_TIMEOUT_MS);
+      return settled;
+    };
+    // Servers that have just started can be so slow that the command restarts before any fault.
+    const isSameCommand = () =>
+      this.commandLog.processes.every(({ isNew, termMs }) => !isNew && termMs === undefined);
+    return await until(settle, isSameCommand);
   }
 
   /** Keeps the log files after the test. */
