@@ -45,8 +45,11 @@ export class HalfSentPut implements Disposable {
     try {
       await this.#send(this.#rest).catch(() => {});
       const text = await new Response(this.#connection.readable).text();
+      // A leader that was frozen before it read the head may close the connection for its timeout.
+      // The checker still verifies that nothing was written.
+      if (text === "") return { kind: "refused", why: "closed" };
       const status = /^HTTP\/1\.[01] (\d{3}) /.exec(text)?.[1];
-      if (status === undefined) throw new Error("The answer is not HTTP");
+      if (status === undefined) throw new Error(`The answer is not HTTP: ${text}`);
       return readWriteAnswer(Number(status), text.slice(text.indexOf("\r\n\r\n") + 4));
     } finally {
       closing.abort();
