@@ -133,7 +133,8 @@ export class Heartbeat implements AsyncDisposable {
 
   /**
    * Starts a heartbeat immediately. Resolves once a heartbeat that was started after this call is
-   * acknowledged and the lease is valid, even if this takes several attempts and connections.
+   * acknowledged and the lease lasts until the next one, even if this takes several attempts and
+   * connections. A leadership with a shorter lease would end before anything could extend it.
    * @throws {ZkError} if the write is rejected, or the session ends
    */
   async confirm(signal: AbortSignal): Promise<void> {
@@ -177,8 +178,9 @@ export class Heartbeat implements AsyncDisposable {
   async #beat(signal: AbortSignal): Promise<void> {
     const pending = [...this.#confirmations];
     const { sessionTimeoutMs } = this.#lease;
+    const { beatIntervalMs } = leaseBudget(this.#lease);
     if (await this.#write(signal)) this.#confirm(pending, { leftMs: sessionTimeoutMs / 2 });
-    if (await this.#write(signal)) this.#confirm(pending, { leftMs: 0 });
+    if (await this.#write(signal)) this.#confirm(pending, { leftMs: beatIntervalMs });
   }
 
   /** Resolves pending `confirm()` calls if more than `leftMs` of the lease is left. */

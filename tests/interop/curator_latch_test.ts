@@ -11,7 +11,7 @@ import { CuratorCandidate } from "./curator_candidate.ts";
 import { LeadershipLog } from "./leadership_log.ts";
 
 const HANDOVERS = 20;
-/** Long enough to keep a lease while Java starts on a busy machine. */
+/** Long enough to keep a lease on a busy machine. */
 const SESSION_TIMEOUT_MS = 6000;
 
 /** Starts Curator on masterd's latch, and records its leaderships. */
@@ -43,19 +43,19 @@ function waitForCandidates(zk: ZooKeeper, count: number): Promise<unknown> {
 
 Deno.test("campaign() and Curator hand leadership to each other 20 times each way", async () => {
   await using server = await ZooKeeperServer.start({ tickTimeMs: TICK_TIME_MS });
+  const leaderships = new LeadershipLog();
+  await using curator = await startCurator(server.address, leaderships);
   await using zk = await connect(server.address, {
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
     signal: testTimeout(),
   });
-  const leaderships = new LeadershipLog();
-  await using curator = await startCurator(server.address, leaderships);
 
   let leadership = await lead(zk, leaderships);
   for (let round = 1; round <= HANDOVERS; round++) {
     await curator.join();
     await waitForCandidates(zk, 2);
     assert.deepEqual(await curator.participants(), ["masterd", "curator"]);
-    assert.equal(leadership.lost.aborted, false);
+    leadership.lost.throwIfAborted();
     await leadership.release();
     await leaderships.reached("curator", round);
     assert.equal(await curator.leader(), "curator");
@@ -77,12 +77,12 @@ Deno.test("campaign() and Curator hand leadership to each other 20 times each wa
 
 Deno.test("campaign() takes over from a killed Curator candidate", async () => {
   await using server = await ZooKeeperServer.start({ tickTimeMs: TICK_TIME_MS });
+  const leaderships = new LeadershipLog();
+  await using curator = await startCurator(server.address, leaderships);
   await using zk = await connect(server.address, {
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
     signal: testTimeout(),
   });
-  const leaderships = new LeadershipLog();
-  await using curator = await startCurator(server.address, leaderships);
   await curator.join();
   await leaderships.reached("curator", 1);
   const campaigning = lead(zk, leaderships);
@@ -102,12 +102,12 @@ Deno.test("campaign() takes over from a killed Curator candidate", async () => {
 Deno.test("Curator takes over from a partitioned campaign() only after that has lost leadership", async () => {
   await using server = await ZooKeeperServer.start({ tickTimeMs: TICK_TIME_MS });
   await using proxy = TcpProxy.start({ target: server.address });
+  const leaderships = new LeadershipLog();
+  await using curator = await startCurator(server.address, leaderships);
   await using zk = await connect(proxy.address, {
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
     signal: testTimeout(),
   });
-  const leaderships = new LeadershipLog();
-  await using curator = await startCurator(server.address, leaderships);
   await using _leadership = await lead(zk, leaderships);
   await curator.join();
   await waitForCandidates(zk, 2);

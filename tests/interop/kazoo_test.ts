@@ -19,8 +19,6 @@ function connectTo(server: ZooKeeperServer) {
 
 Deno.test("Kazoo reads the candidates of campaign() in order, and the leader information", async () => {
   await using server = await ZooKeeperServer.start();
-  await using first = await connectTo(server);
-  await using second = await connectTo(server);
   await using curator = await CuratorCandidate.start({
     address: server.address,
     latchPath: layout.latch,
@@ -29,6 +27,8 @@ Deno.test("Kazoo reads the candidates of campaign() in order, and the leader inf
     onLeader: () => {},
     onNotLeader: () => {},
   });
+  await using first = await connectTo(server);
+  await using second = await connectTo(server);
   await using leadership = await campaign(first, {
     ...campaignOptions(first, "first"),
     signal: testTimeout(),

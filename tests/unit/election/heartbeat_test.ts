@@ -143,6 +143,16 @@ Deno.test("Heartbeat.confirm() waits for further writes until there is a valid l
   assert.ok(fake.writes.length >= 4, "an anchor, a relay and a last write");
 });
 
+Deno.test("Heartbeat.confirm() does not accept a lease that ends before the next heartbeat", async () => {
+  await using started = start();
+  const { fake, heartbeat } = started;
+  // After the margin of 100 ms, 50 ms are left; the next heartbeat follows after 70 ms.
+  const attachSentAt = performance.now() - SESSION_TIMEOUT_MS + 150;
+  fake.connect(attachSentAt);
+  await heartbeat.confirm(signal);
+  assert.ok(heartbeat.deadline() > attachSentAt + SESSION_TIMEOUT_MS);
+});
+
 /** Whether confirm() resolved with the first of the two writes of a heartbeat. */
 async function isProvenByFirstWrite({ fake, heartbeat }: ReturnType<typeof start>) {
   await heartbeat.confirm(signal);
