@@ -12,6 +12,8 @@ import { LocalCluster } from "./local_cluster.ts";
 
 const NAMESPACE = "/flink/cluster_one";
 const REQUEST = `${NAMESPACE}/masterd/switchover/request`;
+/** The session of a frozen master must outlast the start of a command on a busy machine. */
+const MASTER_SESSION_MS = 120_000;
 
 /** A ZooKeeper server and three masters: the first one leads, the others wait in order. */
 class Cluster extends LocalCluster<ZooKeeperServer, readonly number[]> {
@@ -19,7 +21,10 @@ class Cluster extends LocalCluster<ZooKeeperServer, readonly number[]> {
 
   static async create(options: { masters?: number; conf?: string } = {}): Promise<Cluster> {
     const { masters = 3, conf = "" } = options;
-    const server = await ZooKeeperServer.start({ kind: quickKind, tickTimeMs: 500 });
+    const server = await ZooKeeperServer.start({
+      kind: quickKind,
+      maxSessionTimeoutMs: MASTER_SESSION_MS,
+    });
     const ports = freePorts(3);
     const settings = `masterd.zookeeper.tick-time: 500 ms\n${conf}`;
     const home = await MasterdHome.create({
@@ -34,7 +39,8 @@ class Cluster extends LocalCluster<ZooKeeperServer, readonly number[]> {
 
   /** Starts a master and waits until it is registered, and leads if it is the first. */
   async start(zk: ZooKeeper, port: number, ...words: string[]): Promise<void> {
-    this.masters.push(this.master(port, ...words));
+    const session = `high-availability.zookeeper.client.session-timeout=${MASTER_SESSION_MS}`;
+    this.masters.push(this.master(port, "-D", session, ...words));
     const count = this.masters.length;
     if (count === 1) await this.masters[0]!.waitForLine(PUBLISHED);
     const known = `${NAMESPACE}/masterd/masters`;
@@ -146,9 +152,7 @@ Deno.test("masterd switchover does not ask a candidate other than masterd to ste
 });
 
 Deno.test("masterd switchover to a frozen master changes nothing, exit code 75", async () => {
-  // The session of the frozen master must outlast the start of the command.
-  const conf = "high-availability.zookeeper.client.session-timeout: 10 s\n";
-  await using cluster = await Cluster.create({ conf });
+  await using cluster = await Cluster.create();
   const [first, second] = cluster.ports.map((port) => `localhost:${port}`);
   cluster.masters[1]!.signal("SIGSTOP");
   const { code, errors } = await cluster.switchover("--to", second!, "--timeout", "0.5");
