@@ -1,5 +1,7 @@
+import { connect } from "zookeeper";
 import { freePort } from "./ports.ts";
 import { TcpProxy } from "./tcp_proxy.ts";
+import { testTimeout } from "./test_timeout.ts";
 import { until } from "./until.ts";
 import { ZooKeeperServer, type ZooKeeperServerOptions } from "./zookeeper_server.ts";
 
@@ -28,13 +30,14 @@ export class ZooKeeperEnsemble implements AsyncDisposable {
   readonly #links: Links;
   #servers: readonly ZooKeeperServer[] = [];
 
-  /** Starts all servers and waits until every one is running. */
+  /** Starts all servers and waits until every one has committed a write. */
   static async start(options: ZooKeeperEnsembleOptions = {}): Promise<ZooKeeperEnsemble> {
     const { size = 3, publishesAddresses = false, ...rest } = options;
     const members = Array.from({ length: size }, (_, index) => newMember(index + 1));
     const ensemble = new ZooKeeperEnsemble(new Links(members, { publishesAddresses }));
     try {
       await ensemble.#launch(members, rest);
+      await Promise.all(ensemble.servers.map(warmUp));
     } catch (error) {
       await ensemble[Symbol.asyncDispose]();
       throw error;
@@ -119,6 +122,21 @@ export class ZooKeeperEnsemble implements AsyncDisposable {
     );
     return this.servers.filter((_, index) => answers[index]!.includes(`Mode: ${mode}`));
   }
+}
+
+/** On a busy machine, the first write of a new Java server takes longer than the sessions of many tests. */
+async function warmUp({ address }: ZooKeeperServer): Promise<void> {
+  await until(async () => {
+    const signal = testTimeout();
+    await using zk = await connect(address, { sessionTimeoutMs: 10_000, signal });
+    const node = { path: "/warm-up", data: new Uint8Array() };
+    // In one transaction, so that nothing remains after a lost connection.
+    await zk.multi([
+      { kind: "create", ...node },
+      { kind: "setData", ...node },
+      { kind: "delete", path: node.path },
+    ], { signal });
+  }, () => true);
 }
 
 /** One proxy for each ordered pair of servers. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { ZooKeeper } from "zookeeper";
+import type { Leadership } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
@@ -23,10 +24,16 @@ function serverOf({ state }: ZooKeeper): string | undefined {
   return state.kind === "connected" ? state.server : undefined;
 }
 
-/** Reconnects the session until it is on a follower. */
-async function moveToFollower(zk: ZooKeeper, leader: ZooKeeperServer): Promise<void> {
+/** Reconnects the session until a follower has renewed the lease; returns its address. */
+async function moveToFollower(
+  zk: ZooKeeper,
+  leadership: Leadership,
+  leader: ZooKeeperServer,
+): Promise<string | undefined> {
   const reason = new Error("the test wants a follower");
-  await until(() => {
+  return await until(async () => {
+    // The client leaves a follower that is slow, for example one that has just been resumed.
+    await renewal(leadership);
     const server = serverOf(zk);
     if (server === leader.address) zk.reconnect(reason);
     return server;
@@ -68,9 +75,7 @@ apacheTest(
       },
     ];
     for (const breakServer of breaks) {
-      await moveToFollower(one.zk, leader);
-      await renewal(leadership);
-      const address = serverOf(one.zk);
+      const address = await moveToFollower(one.zk, leadership, leader);
       const server = ensemble.servers.find((server) => server.address === address)!;
       const repair = await breakServer(server);
       await until(() => serverOf(one.zk), (now) => now !== undefined && now !== address);
