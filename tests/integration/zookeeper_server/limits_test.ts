@@ -132,7 +132,7 @@ Deno.test("a server disconnects a client that does not read its events", async (
 Deno.test("the socket of a client that does not read counts toward its limit until it is free", async () => {
   const settings = { maxConnectionsPerAddress: 2, tickTimeMs: 100 };
   await using server = await EmbeddedServer.start({ settings });
-  const { client: deaf } = await RawZooKeeper.open(server.port, { timeoutMs: 200 });
+  const { client: deaf } = await RawZooKeeper.open(server.port, { timeoutMs: 2000 });
   await deaf.send(create(1, "/large", new Uint8Array(900_000)));
   assert.equal((await deaf.reply())?.error, 0);
   const get = (xid: number) =>

@@ -68,11 +68,11 @@ Deno.test("masterd zookeeper does not count its downtime toward session timeouts
   const { home, address, start } = await installation(["minSessionTimeout=1000"]);
   await using _ = home;
   const server = await start();
-  await using zk = await open(address, { sessionTimeoutMs: 1000 });
+  await using zk = await open(address, { sessionTimeoutMs: 3000 });
   await zk.create("/mine", bytes("a"), { mode: "ephemeral" });
   server.signal("SIGSTOP");
   // Longer than the timeout on purpose: the downtime is what is tested.
-  await new Promise((resolve) => setTimeout(resolve, 3000));
+  await new Promise((resolve) => setTimeout(resolve, 6000));
   server.signal("SIGCONT");
   const { stat } = await until(() => zk.getData("/mine"), () => true);
   assert.ok(stat.ephemeralOwner !== 0n);

@@ -29,13 +29,14 @@ async function ephemeralCount(server: EmbeddedServer): Promise<number> {
 
 Deno.test("a session without requests for its timeout expires with its nodes, in one transaction", async () => {
   await using server = await EmbeddedServer.start({ settings: { tickTimeMs: 200 } });
-  const { client, session } = await RawZooKeeper.open(server.port, { timeoutMs: 400 });
+  const { client, session } = await RawZooKeeper.open(server.port, { timeoutMs: 3000 });
   using _ = client;
+  // The timeout starts with the request; the reply waits for the disk.
+  const startedAtMs = performance.now();
   await client.send(createEphemeral(1, "/mine"));
   assert.equal((await client.reply())?.error, 0);
-  const startedAtMs = performance.now();
   assert.equal(await client.frame(), undefined);
-  assert.ok(performance.now() - startedAtMs > 390, "not before the timeout");
+  assert.ok(performance.now() - startedAtMs >= 3000, "not before the timeout");
   await until(() => ephemeralCount(server), (count) => count === 0);
   assert.match(server.log, /sessions expired/);
   const again = await RawZooKeeper.open(server.port, credentials(session));
@@ -45,9 +46,9 @@ Deno.test("a session without requests for its timeout expires with its nodes, in
 
 Deno.test("a ping keeps a session alive", async () => {
   await using server = await EmbeddedServer.start({ settings: { tickTimeMs: 100 } });
-  const { client } = await RawZooKeeper.open(server.port, { timeoutMs: 300 });
+  const { client } = await RawZooKeeper.open(server.port, { timeoutMs: 2000 });
   using _ = client;
-  for (let count = 0; count < 12; count++) {
+  for (let count = 0; count < 25; count++) {
     await client.send(request(-2, OpCode.ping));
     assert.equal((await client.reply())?.xid, -2);
     await new Promise((resolve) => setTimeout(resolve, 100));
