@@ -30,7 +30,8 @@ type Slot = { kind: "empty" } | { kind: "ready"; guard: ReadyGuard } | { kind: "
 
 /**
  * Keeps one guard ready, so that a new leader does not wait for a process to start. The next guard is
- * started when the acquired one is released.
+ * started as soon as the acquired one is released: without a guard, the session of a killed daemon would have
+ * to expire.
  */
 export class GuardPool implements AsyncDisposable {
   readonly #options: GuardPoolOptions;

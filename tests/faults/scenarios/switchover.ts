@@ -4,8 +4,11 @@ import { runSeries, untilCalm } from "../series.ts";
 import { clusterOptions, type Scenario } from "./scenario.ts";
 
 const ROUNDS = 10;
-/** The limit in baselines. */
-const GAP_RATIO = 3;
+/**
+ * The limit in baselines, as for a crash. About one is for the former leader's next guard, which starts during the gap,
+ * and here on the processors of the new leader.
+ */
+const GAP_RATIO = 4;
 
 /** A switchover leaves only a short gap without a leader, and there are never two. */
 export const switchoverScenario: Scenario = (context, setting) => [{
