@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Operates clusters on fresh hosts with a real systemd, with the commands of the manual. Needs root.
-#   cluster.sh [tarball|deb|user|faults|flink|flink_hosts]...
+#   cluster.sh [tarball|deb|user|faults|flink|PART]...
+# PART runs tests/packages/PART.sh, such as flink_hosts.sh, with the directory of the packages as its argument.
 # faults takes SEED and STEPS.
 # flink needs MASTERD_FLINK_HOME from `make interop-extra`, and flink_hosts also the single binary in MASTERD_BIN.
 # PACKAGES is a directory with an existing tarball and .deb.
@@ -22,13 +23,13 @@ main() {
   if [[ ! -e "${image}" ]]; then
     rm -rf --one-file-system "${image}.new"
     mmdebstrap --variant=apt bookworm "${image}.new" \
-      --include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,zookeeper
+      --include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
     mv "${image}.new" "${image}"
   fi
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")
     [[ "${part}" != faults ]] || script=(tests/packages/random_faults.sh)
-    [[ "${part}" != flink_hosts ]] || script=(tests/packages/flink_hosts.sh)
+    [[ ! -x "tests/packages/${part}.sh" ]] || script=("tests/packages/${part}.sh")
     stage "${part}" unshare --net --mount "${script[@]}" "${PACKAGES:-dist}"
   done
   summary
