@@ -1,7 +1,7 @@
 import { monotonicNow } from "../os/clock.ts";
 import { cString, libc, readKernelFile } from "../os/libc.ts";
 
-type Addresses = Pick<Deno.TcpConn, "localAddr" | "remoteAddr">;
+export type Addresses = Pick<Deno.TcpConn, "localAddr" | "remoteAddr">;
 
 const [AF_INET, AF_INET6] = [2, 10];
 /** A struct sockaddr of the family AF_UNSPEC. */
@@ -17,11 +17,17 @@ const MANY_CONNECTIONS = 500;
  * Aborts a connection, so that its peer gets an error instead of a normal end. Blocked reads and writes fail. The caller
  * still closes it. Deno has no such function, and hides the file descriptor, which is therefore found by its addresses.
  */
-export function resetConnection({ localAddr, remoteAddr }: Addresses): void {
+export function resetConnection(connection: Addresses): void {
+  const fd = descriptorOf(connection);
+  if (fd !== undefined) libc().connect(fd, NO_ADDRESS, NO_ADDRESS.length);
+}
+
+/** Undefined if the connection has ended. The result is valid only until the next `await`. */
+export function descriptorOf({ localAddr, remoteAddr }: Addresses): number | undefined {
   const key = `${encode(localAddr)} ${encode(remoteAddr)}`;
   const isKnown = () => keyOf(descriptors.get(key) ?? -1) === key;
   if (!isKnown() && monotonicNow() >= nextSearchAt) findDescriptors();
-  if (isKnown()) libc().connect(descriptors.get(key)!, NO_ADDRESS, NO_ADDRESS.length);
+  return isKnown() ? descriptors.get(key) : undefined;
 }
 
 function findDescriptors(): void {

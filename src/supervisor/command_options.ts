@@ -10,6 +10,10 @@ export interface RelayedEnsemble {
   tls?: AccessSettings["tls"];
   /** The port on the loopback addresses; 0 for a free one. */
   port: number;
+  /** Whether it connects the command only until the `relayDeadline` of its context. */
+  isLeased?: boolean;
+  /** It cuts a connection if the host of the server is silent for this time. */
+  silenceLimitMs?: number;
 }
 
 /** A program that runs before or after each run of a command. */
@@ -47,7 +51,9 @@ export interface RunContext {
   readonly environment: Readonly<Record<string, string>>;
   /** The deadline of the command on the clock of monotonicNow(); Infinity without a limit. */
   deadline(): number;
-  /** Calls the listener whenever the deadline has moved; returns the unsubscribe function. */
+  /** The same for a leased relay. The command continues after it. */
+  relayDeadline?(): number;
+  /** Calls the listener whenever a deadline has moved; returns the unsubscribe function. */
   onRenewal(listener: () => void): () => void;
   /** The longest stop grace period that fits before the deadline; a longer one is reduced to it. */
   readonly maxStopGraceMs?: number;

@@ -48,7 +48,7 @@ export interface SupervisedCommandOptions {
   /** Called when the workload must be recorded again. */
   onWorkload?: (workload: Workload) => void | Promise<void>;
   /** Called with all sessions that the command has open through its relay. */
-  onSessions?: (sessions: readonly SessionCredentials[]) => void;
+  onSessions?: (sessions: readonly SessionCredentials[], isLeased?: boolean) => void;
 }
 
 /** The command of one guard. If the guard fails, the daemon kills the command itself. */
@@ -108,6 +108,7 @@ export class SupervisedCommand implements RunningCommand {
     this.#started.promise.catch(() => {});
     link.listen((report) => this.#handle(report));
     link.send({ ...order, kind: "run", deadline: link.toGuardTime(context.deadline()) });
+    if (context.relayDeadline) this.#renew();
     this.#unsubscribe = context.onRenewal(() => this.#renew());
     const onGone = () => void this.#takeOver("guard-died");
     link.gone.addEventListener("abort", onGone, { once: true });
@@ -184,6 +185,8 @@ export class SupervisedCommand implements RunningCommand {
   #renew(): void {
     const { link, context } = this.#options;
     link.send({ kind: "deadline", deadline: link.toGuardTime(context.deadline()) });
+    if (context.relayDeadline === undefined) return;
+    link.send({ kind: "relay-deadline", deadline: link.toGuardTime(context.relayDeadline()) });
   }
 
   // Waiting for a slow guard must not delay the next leader, so it also ends at the deadline, which moves.
@@ -220,7 +223,7 @@ export class SupervisedCommand implements RunningCommand {
         this.#remains = report.remains;
         return this.#settle(this.#startError(report));
       case "sessions":
-        return this.#options.onSessions?.(report.sessions.map(parseSession));
+        return this.#options.onSessions?.(report.sessions.map(parseSession), report.isLeased);
       case "expiring":
         return logger.warn("the lease is about to expire: stopping the command", {
           pid: this.#pid,

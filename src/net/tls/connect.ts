@@ -68,9 +68,10 @@ async function connectWithNode(
   const { fingerprint, verifiesHostName = true, signal } = options;
   const credentials = await abortable(currentCredentials(options), signal);
   // Deno 2.6 supports only its own sockets.
-  const transport = CHECKS_CLIENT_CERTIFICATES
-    ? new TlsTransport(plainSocket(await connectTcp({ hostname: address, port, signal })))
+  const tcp = CHECKS_CLIENT_CERTIFICATES
+    ? await connectTcp({ hostname: address, port, signal })
     : undefined;
+  const transport = tcp && new TlsTransport(plainSocket(tcp));
   const tls = process.getBuiltinModule("node:tls").connect({
     socket: transport?.stream,
     host: address,
@@ -97,7 +98,14 @@ async function connectWithNode(
       fingerprint,
       side: "server",
     });
-    return socket;
+    // As on Deno's own sockets, the addresses identify the TCP connection.
+    const { hostname, port: localPort } = tcp?.localAddr ??
+      { hostname: tls.localAddress, port: tls.localPort };
+    const addresses = {
+      localAddr: { hostname, port: localPort },
+      remoteAddr: { hostname: address, port },
+    };
+    return Object.assign(socket, hostname === undefined ? {} : addresses);
   } catch (error) {
     // Deno 2.6 never closes a socket that is destroyed during its handshake.
     if (transport === undefined) handshake.finally(() => socket.close()).catch(() => {});

@@ -4,6 +4,7 @@ import { delay } from "../../base/async/delay.ts";
 import { invariant, onViolation } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow, RESUME_CHECK_MS } from "../../os/clock.ts";
+import { RelayLease } from "../../zookeeper/relay/relay_lease.ts";
 import { formatSession } from "../../zookeeper/relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../../zookeeper/relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "../command_options.ts";
@@ -84,6 +85,7 @@ class Guard implements AsyncDisposable {
   /** Aborts when the workload is killed. */
   readonly #killing = new AbortController();
   readonly #closing = new AbortController();
+  readonly #relayLease = new RelayLease();
   readonly #daemonPid = Deno.ppid;
   #state: GuardState = { kind: "idle" };
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -123,6 +125,7 @@ class Guard implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     clearTimeout(this.#timer);
     this.#closing.abort();
+    this.#relayLease[Symbol.dispose]();
     await this.#relay?.[Symbol.asyncDispose]();
     const signal = AbortSignal.timeout(OUTPUT_LIMIT_MS);
     await abortable(this.#output, signal).catch(() => {});
@@ -159,6 +162,8 @@ class Guard implements AsyncDisposable {
         return this.#activate(order);
       case "deadline":
         return this.#handle({ kind: "deadline", deadline: order.deadline ?? Infinity });
+      case "relay-deadline":
+        return this.#relayLease.renew(order.deadline ?? Infinity);
       case "signal":
         if (this.#state.kind === "idle") return;
         return this.#options.command.signal(order.signal as Deno.Signal);
@@ -315,14 +320,16 @@ class Guard implements AsyncDisposable {
     });
   }
 
-  #openRelay({ quorum, port, tls }: RelayedEnsemble): ZooKeeperRelay {
+  #openRelay({ quorum, port, tls, isLeased, silenceLimitMs }: RelayedEnsemble): ZooKeeperRelay {
     return new ZooKeeperRelay({
       ensemble: parseConnectString(quorum),
       access: { tls },
       port,
+      lease: isLeased ? this.#relayLease : undefined,
+      silenceLimitMs,
       logger: this.#options.logger,
       onSessions: (sessions) => {
-        this.#report({ kind: "sessions", sessions: sessions.map(formatSession) });
+        this.#report({ kind: "sessions", sessions: sessions.map(formatSession), isLeased });
         return this.#options.output.flushed();
       },
     });

@@ -57,6 +57,7 @@ const ORDERS = [
   }),
   message("activate", ACTIVATION),
   message("deadline", { deadline: Deadline }),
+  message("relay-deadline", { deadline: Deadline }),
   message("signal", { signal: Signal }),
   message("stop", { graceMs: Span }),
 ] as const;
@@ -80,6 +81,8 @@ const REPORTS = [
   // All sessions that the command has open through the relay; sent when they change.
   message("sessions", {
     sessions: named<readonly SessionText[]>("a list of sessions", v.array(SessionText)),
+    /** Confirms `relay.isLeased`, which guards of earlier versions ignore. */
+    isLeased: v.optional(Flag),
   }),
   message("expiring", {}),
   message("ended", {

@@ -46,6 +46,11 @@ export class ConnectionWatch {
     this.#events = events;
   }
 
+  /** False once the connection is known to be encrypted, or not one of ZooKeeper. */
+  get isReadable(): boolean {
+    return this.#isReadable;
+  }
+
   /** Whether the client has requested a session, and the server has not responded. */
   get isConnecting(): boolean {
     return this.#isConnecting;

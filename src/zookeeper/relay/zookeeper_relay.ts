@@ -14,11 +14,13 @@ import {
 import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { resetConnection } from "../../net/tcp_reset.ts";
+import { type Addresses, resetConnection } from "../../net/tcp_reset.ts";
+import { watchSilence } from "../../net/tcp_silence.ts";
 import type { AccessSettings } from "../access/settings.ts";
 import { accessOptions } from "../access/options.ts";
 import { type ConnectionEvents, ConnectionWatch } from "./connection_watch.ts";
 import { listenOnLoopback } from "./loopback.ts";
+import type { RelayLease } from "./relay_lease.ts";
 import { formatSessionId } from "./session_text.ts";
 
 export interface RelayOptions {
@@ -30,6 +32,10 @@ export interface RelayOptions {
   port: number;
   logger: Logger;
   resolve?: ResolveHost;
+  /** Connections are cut when it ends, and refused until it is renewed. */
+  lease?: RelayLease;
+  /** A connection is cut if the host of its server is silent for this time, so that the program tries another one. */
+  silenceLimitMs?: number;
   /**
    * Called with all open sessions whenever the program opened or closed one; must not throw. The program learns of a new
    * session only after this has resolved, so that no session with nodes is unknown if this process is killed.
@@ -41,6 +47,8 @@ const BUFFER_BYTES = 64 * 1024;
 // Clients with a short session timeout give up earlier, and then try the next address.
 const CONNECT_LIMIT_MS = 5000;
 const OPENING_LIMIT_MS = 2000;
+/** After an outage, the lease returns a moment after ZooKeeper. A refused client would pause for longer. */
+const LEASE_WAIT_MS = 2000;
 /** For the replies to a client that has finished sending. */
 const HALF_CLOSED_LIMIT_MS = 10_000;
 const MAX_FAILED_ADDRESSES = 64;
@@ -135,7 +143,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
       try {
         const client = await listener.accept();
         const server = servers[target % servers.length]!;
-        const connection = this.#serve(client, server)
+        const connection = this.#admit(client, server)
           .then(async (hasResponded) => {
             if (hasResponded) return;
             target++;
@@ -150,21 +158,35 @@ export class ZooKeeperRelay implements AsyncDisposable {
     }
   }
 
+  /** Serves a connection within one term of the lease; returns false if the server has failed. */
+  async #admit(client: Deno.TcpConn, target: Server): Promise<boolean> {
+    const { lease } = this.#options;
+    if (lease === undefined) return await this.#serve(client, target);
+    const limit = { act: "Waiting", timeoutMs: LEASE_WAIT_MS, signal: this.#stop.signal };
+    // The end of the lease was logged when it cut the previous connection.
+    const term = await withLimit((signal) => lease.term(signal), limit).catch(() => undefined);
+    if (term !== undefined) return await this.#serve(client, target, term);
+    client.close();
+    return true;
+  }
+
   /** Serves one connection until either side closes it; returns whether the server has responded to the handshake. */
-  async #serve(client: Deno.TcpConn, target: Server): Promise<boolean> {
+  async #serve(client: Deno.TcpConn, target: Server, term?: AbortSignal): Promise<boolean> {
     const { signal } = this.#stop;
     client.setNoDelay(true);
     const { socket: server, address = "" } = await this.#connect(target) ?? {};
-    if (server === undefined || signal.aborted) {
+    if (server === undefined || signal.aborted || term?.aborted) {
       client.close();
       server?.close();
       return false;
     }
     const watch = new ConnectionWatch(this.#events);
     const broken = new Set<Socket>();
-    const requests = passOn(client, server, { broken, observe: (chunk) => watch.sent(chunk) });
+    using cut = this.#cutWhenDue({ client, server, address }, { watch, term });
+    const passing = { broken, isCut: cut.isDone };
+    const requests = passOn(client, server, { ...passing, observe: (chunk) => watch.sent(chunk) });
     const replies = passOn(server, client, {
-      broken,
+      ...passing,
       observe: (chunk) => {
         watch.received(chunk);
         return this.#recorded;
@@ -185,6 +207,37 @@ export class ZooKeeperRelay implements AsyncDisposable {
     watch.closed();
     if (watch.isConnecting) this.#failed = [...this.#failed, address].slice(-MAX_FAILED_ADDRESSES);
     return !watch.isConnecting;
+  }
+
+  /** Cuts a connection at the end of its term, or if the host of the server is silent. */
+  #cutWhenDue(
+    { client, server, address }: { client: Deno.TcpConn; server: Socket; address: string },
+    { watch, term }: { watch: ConnectionWatch; term: AbortSignal | undefined },
+  ): Disposable & { isDone: () => boolean } {
+    const { lease, silenceLimitMs: limitMs, logger } = this.#options;
+    const stack = new DisposableStack();
+    let isDone = false;
+    const cut = (reason: string) => {
+      isDone = true;
+      // After a normal close, the kernel would still deliver old requests when the network returns.
+      for (const side of [server, client]) if (isTcp(side)) resetConnection(side);
+      // Ends the exchange even if a reset has not found its connection.
+      client[Symbol.dispose]();
+      logger.warn("cutting the command's connection to ZooKeeper", { reason, server: address });
+    };
+    // Nobody relies on the lease for a session that the relay cannot know.
+    const onEnd = () => void (watch.isReadable && cut("the lease has ended"));
+    term?.addEventListener("abort", onEnd);
+    stack.defer(() => term?.removeEventListener("abort", onEnd));
+    if (limitMs !== undefined && isTcp(server)) {
+      stack.use(watchSilence(server, { limitMs, onSilent: () => cut("the host is silent") }));
+    }
+    return Object.assign(stack, {
+      isDone: () => {
+        lease?.check();
+        return isDone;
+      },
+    });
   }
 
   /** Reports a wrong port or a refused certificate, of which the program sees only closed connections. */
@@ -286,10 +339,14 @@ async function halfClose(server: Socket, exchange: Exchange): Promise<void> {
 async function closeBoth(client: Deno.TcpConn, server: Socket, exchange: Exchange): Promise<void> {
   const isClientBroken = exchange.broken.has(client);
   if (exchange.broken.has(server)) resetConnection(client);
-  client.close();
+  client[Symbol.dispose]();
   await untilSessionKnown(exchange);
-  if (isClientBroken && "localAddr" in server) resetConnection(server as Deno.TcpConn);
+  if (isClientBroken && isTcp(server)) resetConnection(server);
   server.close();
+}
+
+function isTcp(socket: Socket): socket is Socket & Addresses {
+  return "localAddr" in socket;
 }
 
 /** A server that is opening a session may also execute requests that the client sent in advance. */
@@ -303,8 +360,9 @@ async function untilSessionKnown({ watch, replies }: Exchange): Promise<void> {
 async function passOn(
   from: Socket,
   to: Socket,
-  { broken, observe }: {
+  { broken, isCut, observe }: {
     broken: Set<Socket>;
+    isCut: () => boolean;
     observe: (chunk: Uint8Array) => void | Promise<void>;
   },
 ): Promise<void> {
@@ -315,6 +373,7 @@ async function passOn(
       const chunk = buffer.subarray(0, count);
       await observe(chunk);
       side = to;
+      if (isCut()) throw new Error("The connection is cut");
       await writeAll(to, chunk);
     }
   } catch {

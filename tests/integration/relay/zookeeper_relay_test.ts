@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { createLogger } from "../../../src/base/log/logger.ts";
-import { resetConnection } from "../../../src/net/tcp_reset.ts";
+import { descriptorOf, resetConnection } from "../../../src/net/tcp_reset.ts";
+import { monotonicNow } from "../../../src/os/clock.ts";
+import { RelayLease } from "../../../src/zookeeper/relay/relay_lease.ts";
 import { ZooKeeperRelay } from "../../../src/zookeeper/relay/zookeeper_relay.ts";
 import { connect, parseConnectString, type ZooKeeper } from "../../../src/zookeeper/mod.ts";
 import { operations } from "../../../src/zookeeper/wire/operations.ts";
@@ -204,6 +207,50 @@ Deno.test("a relay passes on half-close and resets", async () => {
       await assert.rejects(to.read(buffer), Deno.errors.ConnectionReset, end);
     }
   }
+});
+
+Deno.test("a relay connects its program only within a term of the lease", async (test) => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  using lease = new RelayLease();
+  await using relay = new ZooKeeperRelay({
+    ensemble: parseConnectString(`127.0.0.1:${listener.addr.port}`),
+    port: 0,
+    logger: createLogger("relay", { level: "off" }),
+    lease,
+    silenceLimitMs: 1,
+  });
+  const address = { hostname: "127.0.0.1", port: Number(relay.connectString.split(":")[1]) };
+  const buffer = new Uint8Array(10);
+  const isCutBy = async (end: (client: Deno.Conn) => unknown) => {
+    lease.renew(Infinity);
+    using client = await Deno.connect(address);
+    using server = await listener.accept();
+    await client.write(new Uint8Array(1));
+    assert.equal(await server.read(buffer), 1);
+    await end(client);
+    for (const side of [server, client]) {
+      await assert.rejects(side.read(buffer), Deno.errors.ConnectionReset);
+    }
+  };
+  await test.step("it refuses connections without a lease", async () => {
+    using client = await Deno.connect(address);
+    assert.equal(await client.read(buffer), null);
+  });
+  await test.step("it resets both sides at the deadline", () =>
+    isCutBy(() => lease.renew(monotonicNow() + 50)));
+  await test.step("also if a renewal is read after a freeze, before the timer fires", () =>
+    isCutBy(() => {
+      const deadline = monotonicNow() + 5;
+      lease.renew(deadline);
+      while (monotonicNow() < deadline);
+      lease.renew(Infinity);
+    }));
+  await test.step("a server that sends nothing is not silent while its kernel answers", () =>
+    isCutBy(async (client) => {
+      await sleep(3000);
+      assert.ok(descriptorOf(client as Deno.TcpConn) !== undefined);
+      lease.renew(0);
+    }));
 });
 
 Deno.test("a relay tries the next address of a name if a server accepts, but grants no session", async () => {
