@@ -32,7 +32,7 @@ export interface ClusterDocument {
   history: PastLeadership[];
   paused: Pause | null;
   /** The ZooKeeper servers, with their state as in `masterd quorum-status`; absent while unknown. */
-  servers?: { name: string; state: string }[];
+  servers?: { name: string; state: string; isWitness?: boolean }[];
   verdict: ClusterVerdict;
   /** Whether the master that answers accepts `POST /api/v1/switchover`. */
   switchover: boolean;

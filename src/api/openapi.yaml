@@ -883,6 +883,7 @@ components:
             properties:
               name: { type: string }
               state: { type: string, description: As in `masterd quorum-status` }
+              isWitness: { const: true, description: Its host is in conf/witnesses }
         verdict: { $ref: "#/components/schemas/Verdict" }
         switchover: {
           type: boolean,

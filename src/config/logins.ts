@@ -5,10 +5,10 @@ import { normalHost } from "./values/locality.ts";
 
 export type SshHost = Login & { readonly host: string };
 
-/** Reads the hosts in conf/masters and conf/workers with their ssh logins, by `normalHost()`. Missing files are ignored. */
+/** Reads the hosts in conf/masters, conf/workers and conf/witnesses with their ssh logins, by `normalHost()`, if these exist. */
 export async function loadSshHosts(confDir: string): Promise<Map<string, SshHost>> {
   const hosts = new Map<string, SshHost>();
-  for (const name of ["masters", "workers"]) {
+  for (const name of ["masters", "workers", "witnesses"]) {
     const found = await findConfFile(confDir, name);
     if (found === undefined) continue;
     const lines = parseHostLines(found.text, found.file, { suggestedPort: 8081 });

@@ -61,7 +61,7 @@ export function clusterDocument(
     history: history.map(pastLeadership),
     paused: pause ?? null,
     ...(servers &&
-      { servers: servers.map(({ name, state }) => ({ name, state: stateName(state) })) }),
+      { servers: servers.map((server) => ({ ...server, state: stateName(server.state) })) }),
     verdict: verdictOf(snapshot, own),
     switchover: acceptsSwitchovers,
   };

@@ -140,6 +140,8 @@ export interface ServerSnapshot {
   /** `host:port`. */
   name: string;
   state: ServerState;
+  /** Its host runs nothing else of this cluster. */
+  isWitness?: boolean;
 }
 
 /** A wall clock compared with that of this host. */

@@ -95,7 +95,7 @@ export async function configuredWorkers({ confDir }: { confDir: string }): Promi
   });
 }
 
-/** The servers of conf/zoo.cfg. Their SSH logins come from conf/masters and conf/workers. */
+/** The servers of conf/zoo.cfg. Their SSH logins come from the lists of hosts. */
 export async function configuredServers(
   { confDir, homeDir }: { confDir: string; homeDir: string },
 ): Promise<ServerDaemon[]> {

@@ -62,6 +62,22 @@ Deno.test("init reports the problems of all hosts and writes nothing", async () 
   assert.ok(!(await installation.files(installation.home)).includes("conf"));
 });
 
+Deno.test("init suggests a witness for two hosts, and lists one only while it is named", async () => {
+  await using installation = await unpacked();
+  const initPair = (...args: string[]) =>
+    init(installation, ["--skip-checks", "dark1", "dark2", ...args]);
+  const read = () => readFile(installation.path("conf", "witnesses"), "utf8");
+  const { code, errors } = await initPair("--witness", "ann@dark3");
+  assert.equal(code, 0, errors);
+  assert.doesNotMatch(errors, /witness/);
+  assert.match(await read(), /^ann@dark3$/m);
+  assert.match((await initPair()).errors, /while dark1 is down, .* add --witness HOST/);
+  assert.doesNotMatch(await read(), /dark3/);
+  for (const args of [["DARK2"], ["dark3", "--zookeeper", "dark4:2181", "-z", "/a"]]) {
+    assert.equal((await initPair("--witness", ...args)).code, 64);
+  }
+});
+
 Deno.test("init creates tokens once for a new cluster of several hosts, and none for an existing one", async () => {
   await using installation = await unpacked();
   const [tokens, conf] = [

@@ -2,6 +2,7 @@ import { posix } from "node:path";
 import { readUserFile, undecodedAsLatin1, UnfitFileError } from "../../base/text/text_file.ts";
 import { decodeConfText, NOT_UTF8 } from "./conf_text.ts";
 import { ConfigError, type Problem, ProblemList } from "../config_error.ts";
+import { type HostLine, parseHostLines } from "./host_lines.ts";
 import { type MastersEntry, parseMasters } from "./masters.ts";
 import { parseWorkers, type WorkersEntry } from "./workers.ts";
 import { parseZooCfg, type ZooCfg } from "../zoo_cfg/zoo_cfg.ts";
@@ -30,6 +31,12 @@ export async function loadWorkers(
 ): Promise<WorkersEntry[]> {
   const found = await readConfFile(confDir, "workers", "one host per line");
   return parseHosts(found, (text) => parseWorkers(text, found.file, options));
+}
+
+/** Reads conf/witnesses, an optional list of the hosts that run only a ZooKeeper server. */
+export async function loadWitnesses(confDir: string): Promise<HostLine[]> {
+  const found = await findConfFile(confDir, "witnesses");
+  return found ? parseHosts(found, (text) => parseHostLines(text, found.file, {})) : [];
 }
 
 /** Reads conf/zoo.cfg; a relative `dataDir` is relative to the installation directory. */

@@ -192,14 +192,14 @@ function factsOf(master, nowMs) {
  * @param {Cluster} cluster
  */
 export function renderServers({ servers = [] }) {
-  return servers.map(({ name, state }) => {
+  return servers.map(({ name, state, isWitness }) => {
     const isServing = ["leader", "follower", "observer", "standalone"].includes(state);
     return element(
       "p",
       { key: name, class: `state ${isServing ? "healthy" : "degraded"}` },
       mark(isServing ? "ok" : "warning"),
       element("b", {}, name),
-      `, ${state}`,
+      `${isWitness ? " (witness)" : ""}, ${state}`,
     );
   });
 }

@@ -1,5 +1,11 @@
-import { hasConfFile, loadMasters, loadWorkers } from "../../config/syntax/conf_file.ts";
+import {
+  hasConfFile,
+  loadMasters,
+  loadWitnesses,
+  loadWorkers,
+} from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { hostKey } from "../../config/values/locality.ts";
 import type { PortRange } from "../../config/values/port_range.ts";
 
 /** A master that the configuration lists. */
@@ -18,6 +24,8 @@ export interface ConfiguredCluster {
   masters: readonly ConfiguredMaster[];
   /** The host of each worker. */
   workerHosts: readonly string[];
+  /** Absent if there are none. */
+  witnessHosts?: readonly string[];
 }
 
 /** How many ports of `rest.bind-port` are tried if the port in use is not known. */
@@ -32,7 +40,10 @@ export async function loadConfiguredCluster(
     ? [singleMaster(configuration)]
     : await electedMasters(configuration);
   const workers = await loadWorkers(confDir);
-  return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
+  return await withWitnesses(
+    { clusterId, masters, workerHosts: workers.map(({ host }) => host) },
+    confDir,
+  );
 }
 
 /**
@@ -52,7 +63,23 @@ export async function reloadConfiguredCluster(
     ? []
     : await electedMasters(configuration).catch(orNothing("masters", previous?.masters));
   const workers = await loadWorkers(confDir).catch(orNothing("workers", previous?.workerHosts));
-  return { clusterId, masters, workerHosts: workers.map(({ host }) => host) };
+  return await withWitnesses(
+    { clusterId, masters, workerHosts: workers.map(({ host }) => host) },
+    confDir,
+  );
+}
+
+async function withWitnesses(
+  cluster: ConfiguredCluster,
+  confDir: string,
+): Promise<ConfiguredCluster> {
+  const busy = [...cluster.masters.map(({ host }) => host), ...cluster.workerHosts].map(hostKey);
+  // The list only labels servers here, and check-config reports an invalid one.
+  const lines = await loadWitnesses(confDir).catch(() => []);
+  const witnessHosts = lines.map(({ host }) => host).filter((host) =>
+    !busy.includes(hostKey(host))
+  );
+  return witnessHosts.length === 0 ? cluster : { ...cluster, witnessHosts };
 }
 
 function singleMaster({ rest, jobmanager }: Configuration): ConfiguredMaster {

@@ -2,6 +2,7 @@ import { resolveHost } from "zookeeper";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
+import { hostKey } from "../../config/values/locality.ts";
 import type { WebClient } from "../../api/client/web_client.ts";
 import { stateOf } from "../ensemble/server_state.ts";
 import { askMaster } from "./ask_master.ts";
@@ -57,7 +58,7 @@ export class NodeSurvey {
     const options = { signal, limitMs: Math.min(limitMs, NODE_LIMIT_MS) };
     const [masters, servers] = await Promise.all([
       this.#askMasters(election, expected, options),
-      this.#askServers(options),
+      this.#askServers(expected, options),
     ]);
     const { clusterId, mode } = this.#settings.highAvailability;
     const seen = { clusterId, mode: mode.kind, election, masters, servers };
@@ -69,12 +70,17 @@ export class NodeSurvey {
     };
   }
 
-  async #askServers(options: CollectOptions): Promise<ServerSnapshot[] | undefined> {
+  async #askServers(
+    { witnessHosts = [] }: ConfiguredCluster,
+    options: CollectOptions,
+  ): Promise<ServerSnapshot[] | undefined> {
     const { highAvailability: { mode }, zookeeper: { servers, tls } } = this.#settings;
     if (mode.kind !== "zookeeper") return undefined;
-    return await Promise.all(servers.map(async (server) => (
-      { name: formatHostPort(server), state: await stateOf(server, { ...options, tls }) }
-    )));
+    return await Promise.all(servers.map(async (server) => ({
+      name: formatHostPort(server),
+      state: await stateOf(server, { ...options, tls }),
+      ...witnessHosts.map(hostKey).includes(hostKey(server.host)) && { isWitness: true },
+    })));
   }
 
   async #askMasters(

@@ -1,4 +1,5 @@
 import type { Problem } from "../../config/config_error.ts";
+import { displayName } from "../../config/syntax/conf_file.ts";
 import { formatHost, formatHostPort } from "../../config/values/host_port.ts";
 import { findProperty } from "../../config/zoo_cfg/java_properties.ts";
 import { KEYS } from "../../config/keys.ts";
@@ -26,6 +27,21 @@ export function checkHosts(installation: Installation, isLocal: LocalHostTest): 
     ...loopbackQuorum(installation, names),
     ...(installation.zooCfg === undefined ? [] : loopbackServers(installation.zooCfg, names)),
   ];
+}
+
+/** Finds witnesses that run more or less than a ZooKeeper server. */
+export function checkWitnesses(
+  { loaded, masters, workers, witnesses = [], zooCfg }: Installation,
+): Problem[] {
+  const file = displayName(loaded.configuration.confDir, "witnesses");
+  return witnesses.flatMap(({ host, line }) => {
+    const isIn = (lines: readonly { host: string }[] = []) =>
+      lines.some((one) => hostKey(one.host) === hostKey(host));
+    const message = isIn(masters) || isIn(workers)
+      ? `${host} is no witness, because it has a master or a worker; remove this line`
+      : !isIn(zooCfg?.servers) && `${host} has no server in zoo.cfg; add one, or remove this line`;
+    return message ? [{ file, line, value: host, message }] : [];
+  });
 }
 
 /** Whether masters run on several hosts, and therefore need storage that all of them can reach. */

@@ -1,5 +1,6 @@
 import type { Problem } from "../../config/config_error.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
+import type { HostLine } from "../../config/syntax/host_lines.ts";
 import type { MastersEntry } from "../../config/syntax/masters.ts";
 import type { WorkersEntry } from "../../config/syntax/workers.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
@@ -13,6 +14,7 @@ export interface Installation {
   readonly loaded: Loaded;
   readonly masters: readonly MastersEntry[];
   readonly workers: readonly WorkersEntry[];
+  readonly witnesses?: readonly HostLine[];
   readonly zooCfg?: ZooCfg;
   /** The base directory of relative paths. */
   readonly homeDir: string;

@@ -2,6 +2,7 @@ import {
   displayName,
   findConfFile,
   loadMasters,
+  loadWitnesses,
   loadWorkers,
   loadZooCfg,
 } from "../../config/syntax/conf_file.ts";
@@ -19,7 +20,7 @@ import { chooseServer, type ServerKind } from "../../zookeeper/server/startup/se
 import { checkSecurityFiles } from "../../zookeeper/server/startup/security.ts";
 import { checkEnsemble } from "./ensemble.ts";
 import { checkFiles } from "./files.ts";
-import { checkHosts } from "./hosts.ts";
+import { checkHosts, checkWitnesses } from "./hosts.ts";
 import { checkHttps } from "./https.ts";
 import { type Findings, type Installation, joinFindings, type Loaded } from "./installation.ts";
 import { checkService } from "./service.ts";
@@ -55,6 +56,7 @@ export async function runPreflight(
     await checkFiles(installation, { isLocal, signal }),
     await checkStorage(installation, { signal }),
     { warnings: checkHosts(installation, isLocal) },
+    { warnings: checkWitnesses(installation) },
     checkHttps(installation, isLocal),
     await checkService(installation, isLocal),
     await checkZooCfg(installation, options),
@@ -86,6 +88,7 @@ async function readInstallation(
     ? await read(loadMasters(confDir, { defaultPort: rest.port, warn }))
     : undefined;
   const workers = await read(loadWorkers(confDir, { warn }));
+  const witnesses = await read(loadWitnesses(confDir));
   const zooFile = await read(findConfFile(confDir, "zoo.cfg"));
   const zooCfg = zooFile && await read(loadZooCfg(confDir, { homeDir }));
   // This is the only check that works for a file with errors.
@@ -94,6 +97,7 @@ async function readInstallation(
     loaded,
     masters: masters ?? [],
     workers: workers ?? [],
+    witnesses,
     zooCfg,
     homeDir,
     mastersFile: displayName(confDir, "masters"),

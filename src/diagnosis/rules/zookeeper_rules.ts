@@ -183,7 +183,9 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     sentence: (missing, { servers = [] }) =>
       `${missing.length} of ` +
       `${counted(servers.length, "ZooKeeper server")} ${verb(missing, "does", "do")} not serve: ` +
-      listed(missing.map((server) => `${server.name} (${whyNot(server)})`)),
+      listed(missing.map((server) =>
+        `${server.isWitness ? "the witness " : ""}${server.name} (${whyNot(server)})`
+      )),
     advice: (missing) =>
       missing.every(({ state }) => state.kind === "not-serving")
         ? `${WAIT} check that the servers reach each other on their ports in conf/zoo.cfg. If its ` +

@@ -18,6 +18,8 @@ export interface ClusterRequest {
   /** By default one on each host of a master. */
   readonly workers: readonly SshHost[];
   readonly omitsWorkers?: boolean;
+  /** Runs the third ZooKeeper server, and nothing else. */
+  readonly witness?: SshHost;
   readonly clientPort: number;
   readonly failoverMs?: number;
   /** The flink-conf.yaml that init wrote before, if any. */
@@ -27,25 +29,27 @@ export interface ClusterRequest {
 }
 
 export type ConfFiles = Readonly<
-  Record<"flink-conf.yaml" | "masters" | "workers" | "zoo.cfg", string>
+  Record<"flink-conf.yaml" | "masters" | "workers" | "zoo.cfg", string> & { witnesses?: string }
 >;
 
 export const WEB_PORT = 8081;
 export const PEER_PORTS = [2888, 3888] as const;
 /** Also marks a file whose timing init has derived. */
 const TIMING_NOTE = "# The session timeout and the tick time must match the ZooKeeper servers.";
+export const WITNESSES_NOTE = "# One host per line that runs only its ZooKeeper server of zoo.cfg.";
 const ENSEMBLE_SIZE = 3;
 const LOCAL_MASTERS = [WEB_PORT, WEB_PORT + 1].map((port) => ({ host: "localhost", port }));
 
 /** Assigns daemons to the hosts, and returns the configuration files. */
 export function planCluster(request: ClusterRequest): ConfFiles {
-  const { clientPort, failoverMs, previous } = request;
+  const { clientPort, failoverMs, previous, witness } = request;
   const masters = request.masters.length > 0 ? request.masters : LOCAL_MASTERS;
   const masterHosts = distinct(masters);
   const workers = request.workers.length > 0 || request.omitsWorkers
     ? request.workers
     : masterHosts;
   const hosts = distinct([...masters, ...workers]).map(({ host }) => host);
+  if (witness) hosts.splice(ENSEMBLE_SIZE - 1, 0, witness.host);
   const isPrivate = hosts.every(isLoopback);
   const given = new Map(request.settings.map(([key, value]) => [currentName(key), value]));
   // Two servers are worse than one, because both are needed for a quorum.
@@ -83,8 +87,17 @@ export function planCluster(request: ClusterRequest): ConfFiles {
       "# One worker per line: its host.",
       ...workers.map((host) => hostLine({ ...host, priority: undefined })),
     ]),
+    ...witness && { witnesses: text([WITNESSES_NOTE, hostLine(witness)]) },
     "zoo.cfg": text(zooCfgLines(servers, { clientPort, isPrivate, timing })),
   };
+}
+
+/** Whether a key is given, under any of its names. */
+export function hasSetting(
+  settings: ClusterRequest["settings"],
+  { name }: { name: string },
+): boolean {
+  return settings.some(([key]) => currentName(key) === name);
 }
 
 function zooCfgLines(

@@ -8,6 +8,7 @@ import {
   parseHostLines,
 } from "../../../config/syntax/host_lines.ts";
 import { parsePort } from "../../../config/values/host_port.ts";
+import { hostKey } from "../../../config/values/locality.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../../config/sources.ts";
@@ -30,7 +31,13 @@ import {
 } from "../../../hosts/init/host_checks.ts";
 import { type HostNeeds, readHostFacts } from "../../../hosts/init/host_facts.ts";
 import { hostNeeds } from "../../../hosts/init/host_needs.ts";
-import { type ClusterRequest, planCluster, WEB_PORT } from "../../../hosts/init/plan.ts";
+import {
+  type ClusterRequest,
+  hasSetting,
+  planCluster,
+  WEB_PORT,
+  WITNESSES_NOTE,
+} from "../../../hosts/init/plan.ts";
 import { tokenFile, tokenSettings } from "../../../hosts/init/tokens.ts";
 import { checkVirtualIps } from "../../../hosts/init/virtual_ip_checks.ts";
 import type { Operation } from "../../../hosts/installation.ts";
@@ -67,7 +74,11 @@ export async function init(context: CommandContext): Promise<number> {
   const request = requestFrom(options);
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
-  const bodies = planCluster({ ...request, previous, settings: [...tokens, ...request.settings] });
+  const bodies = {
+    // The list of an earlier call must not stay.
+    ...await readGenerated(confDir, "witnesses") && { witnesses: `${WITNESSES_NOTE}\n` },
+    ...planCluster({ ...request, previous, settings: [...tokens, ...request.settings] }),
+  };
   if (options.flag("dry-run")) {
     for (const [name, body] of Object.entries(bodies)) {
       context.print(`==> ${join(confDir, name)} <==\n${body}`);
@@ -95,7 +106,7 @@ export async function init(context: CommandContext): Promise<number> {
     context.print(
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
-    reportServers(needs, context);
+    reportServers(needs, request, context);
     if (!options.flag("no-workers")) context.print(workersNote(configuration));
     // start-cluster.sh copies the configuration only to hosts without an installation.
     const installed = inspected?.filter(({ isInstalled }) => isInstalled || context.package) ??
@@ -123,9 +134,11 @@ function requestFrom(options: Options): ClusterRequest {
   problems.throwIfAny();
   const invalid = properties.find(({ key }) => !/^\w[\w.-]*$/.test(key));
   if (invalid) throw new UsageError(`-D: ${JSON.stringify(invalid.key)} is not a key`);
-  return {
+  const witness = options.text("witness");
+  const request: ClusterRequest = {
     masters: options.operands.map((text) => parseHost(text, { suggestedPort: WEB_PORT })),
     workers: options.list("worker").map((text) => parseHost(text, {})),
+    witness: witness === undefined ? undefined : parseHost(witness, {}),
     omitsWorkers: options.flag("no-workers"),
     clientPort: options.parsed("zookeeper-port", (text) => parsePort(text, { min: 1 })) ??
       CLIENT_PORT,
@@ -136,6 +149,22 @@ function requestFrom(options: Options): ClusterRequest {
         .map(([option, key]) => [key.name, options.text(option)!] as const),
     ],
   };
+  checkWitness(request);
+  return request;
+}
+
+function checkWitness({ witness, masters, workers, settings }: ClusterRequest): void {
+  if (witness === undefined) return;
+  const others = new Set([...masters, ...workers].map(({ host }) => hostKey(host)));
+  if (hasSetting(settings, KEYS.quorum)) {
+    throw new UsageError("--witness cannot be combined with existing ZooKeeper servers");
+  }
+  if (others.has(hostKey(witness.host))) {
+    throw new UsageError(`the witness ${witness.host} cannot have a master or a worker, too`);
+  }
+  if (masters.length === 0 || others.size < 2) {
+    throw new UsageError("--witness needs two other hosts: init HOST1 HOST2 --witness HOST3");
+  }
 }
 
 function parseHost(text: string, options: HostLineOptions): HostLine {
@@ -258,14 +287,20 @@ async function warnOfChanges(
   );
 }
 
-function reportServers(needs: readonly HostNeeds[], context: CommandContext): void {
+function reportServers(
+  needs: readonly HostNeeds[],
+  { witness }: ClusterRequest,
+  context: CommandContext,
+): void {
   const names = needs.filter(({ server }) => server).map(({ host }) => host.name);
   if (names.length > 0) context.print(`ZooKeeper will run on ${listed(names)}.`);
+  if (witness) {
+    context.print(`${witness.host} is the witness: it runs nothing else, and never leads.`);
+  }
   if (names.length !== 1 || needs.length === 1) return;
   context.printError(
-    `warning: while ${
-      names[0]
-    } is down, there is no leader; to survive the failure of any host, name three hosts`,
+    `warning: while ${names[0]} is down, there is no leader; to survive the failure of any host, ` +
+      "add --witness HOST, a third host that runs only a ZooKeeper server",
   );
 }
 

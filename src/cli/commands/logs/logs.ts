@@ -69,7 +69,7 @@ export async function logs(context: CommandContext): Promise<number> {
   });
 }
 
-/** The named hosts, or all hosts in conf/masters and conf/workers. */
+/** The named hosts, or all that the configuration lists. */
 async function hostsFor(options: Options, confDir: string): Promise<SshHost[]> {
   const listed = await loadSshHosts(confDir);
   if (options.operands.length === 0) return [...listed.values()];

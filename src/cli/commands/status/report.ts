@@ -115,7 +115,7 @@ export function formatJson(status: ClusterStatus): string {
     files: actingLeader(snapshot)?.status.state?.files,
     program: actingLeader(snapshot)?.status.program,
     virtualIps: actingLeader(snapshot)?.status.virtualIps,
-    servers: snapshot.servers?.map(({ name, state }) => ({ name, state: stateName(state) })),
+    servers: snapshot.servers?.map((server) => ({ ...server, state: stateName(server.state) })),
     verdict: findings[0],
     findings,
     problems: isWell(status) ? [] : problemsJson(status),
@@ -173,8 +173,10 @@ function serviceLine(snapshot: ClusterSnapshot): string[] {
 }
 
 function serverTable(servers: readonly ServerSnapshot[], style: Style): string {
-  const rows = servers.map(({ name, state }) => [name, stateName(state)]);
-  return table(["ZOOKEEPER", "STATE"], rows, styledTitles(style));
+  const rows = servers.map((
+    { name, state, isWitness },
+  ) => [name, stateName(state), isWitness ? "witness" : ""]);
+  return table(["ZOOKEEPER", "STATE", ""], rows, styledTitles(style));
 }
 
 function masterRow(master: MasterSnapshot, snapshot: ClusterSnapshot): Cell[] {

@@ -32,6 +32,17 @@ Deno.test("planCluster() uses one or three ZooKeeper servers, also on hosts of w
   );
 });
 
+Deno.test("planCluster() gives a witness the third ZooKeeper server, and nothing else", () => {
+  const witness = { host: "w", user: "ann", sshPort: 2222 };
+  for (const hosts of [["a", "b"], ["a", "b", "c"]]) {
+    const files = plan(hosts, { witness });
+    assert.deepEqual(servers(files), ["server.1=a", "server.2=b", "server.3=w"]);
+    assert.match(files.witnesses!, /\nann@w ssh-port=2222\n$/);
+    assert.doesNotMatch(files.masters + files.workers, /^(ann@)?w\b/m);
+  }
+  assert.equal(plan(["a", "b"]).witnesses, undefined);
+});
+
 Deno.test("planCluster() writes values that are read back unchanged", async () => {
   for (
     const value of [
