@@ -66,7 +66,8 @@ export class Heartbeat implements AsyncDisposable {
   readonly #zk: ZooKeeper;
   readonly #logger: Logger;
   readonly #observer: HeartbeatObserver | undefined;
-  readonly #registration: { path: string; data: Uint8Array; acl: readonly Acl[] };
+  readonly #options: HeartbeatOptions;
+  readonly #path: string;
   readonly #stop = new AbortController();
   readonly #changes: ChangeListener;
   readonly #unsubscribe: () => void;
@@ -79,12 +80,11 @@ export class Heartbeat implements AsyncDisposable {
   #lastProblem: string | undefined;
 
   constructor(zk: ZooKeeper, options: HeartbeatOptions) {
-    const { layout, acl = OPEN_ACL } = options;
     this.#zk = zk;
+    this.#options = options;
     this.#logger = options.logger;
     this.#observer = options.observer;
-    const path = joinPath(layout.masters, crypto.randomUUID());
-    this.#registration = { path, data: encodeRegistration(options), acl };
+    this.#path = joinPath(options.layout.masters, crypto.randomUUID());
     this.#lease = newLease(options.tickTimeMs);
     this.#unsubscribe = zk.onStateChange((state) => this.#follow(state));
     this.#follow(zk.state);
@@ -215,6 +215,12 @@ export class Heartbeat implements AsyncDisposable {
     return true;
   }
 
+  /** It publishes the length of the lease, after which a standby may evict this master (`eviction.ts`). */
+  get #registration(): { path: string; data: Uint8Array; acl: readonly Acl[] } {
+    const data = encodeRegistration({ ...this.#options, leaseMs: this.#lease.sessionTimeoutMs });
+    return { path: this.#path, data, acl: this.#options.acl ?? OPEN_ACL };
+  }
+
   #steps(latch: HeldLatch | undefined): TransactionStep[] {
     const { path, data } = this.#registration;
     const check: TransactionStep[] = latch ? [{ kind: "check", path: latch.latchPath }] : [];
@@ -260,8 +266,7 @@ export class Heartbeat implements AsyncDisposable {
     if (signal.aborted || isFinal(this.#zk.state)) return;
     const { message } = error as Error;
     if (message !== this.#lastProblem) {
-      const { path } = this.#registration;
-      this.#logger.warn("ZooKeeper heartbeat failed", { path, error: error as Error });
+      this.#logger.warn("ZooKeeper heartbeat failed", { path: this.#path, error: error as Error });
     }
     this.#lastProblem = message;
     await this.#pause(signal).catch(() => {});

@@ -19,11 +19,14 @@ export interface Registration {
   process?: { pid: number; startedAt: string };
   /** Identifies the process in failsafe mode; absent in versions without that mode. */
   memberId?: string;
+  /** No lease lasts longer than this after the write; absent in versions that must not be evicted. */
+  leaseMs?: number;
 }
 
 /** A master with a session. */
 export interface RegisteredMaster extends Pick<Registration, "participant" | "memberId"> {
   owner: bigint;
+  path: string;
 }
 
 /** Reads all registrations. Only their list is watched, because each heartbeat writes one. */
@@ -32,23 +35,29 @@ export async function readRegistrations(
   parent: string,
   { watch, signal }: { watch?: Watcher; signal: AbortSignal },
 ): Promise<RegisteredMaster[]> {
-  const names = await readChildren(zk, parent, { watch, signal });
-  const nodes = await Promise.all(
-    names.map((name) => orGone(zk.getData(joinPath(parent, name), { signal }))),
-  );
-  return nodes.filter((node) => node !== undefined).flatMap(({ data, stat }) => {
-    const { participant, memberId } = parseObject(data);
+  const paths = (await readChildren(zk, parent, { watch, signal }))
+    .map((name) => joinPath(parent, name));
+  const nodes = await Promise.all(paths.map((path) => orGone(zk.getData(path, { signal }))));
+  return nodes.flatMap((node, index) => {
+    if (node === undefined) return [];
+    const { participant, memberId } = parseObject(node.data);
     if (typeof participant !== "string") return [];
     const member = typeof memberId === "string" ? { memberId } : {};
-    return [{ participant, ...member, owner: stat.ephemeralOwner }];
+    return [{ participant, ...member, owner: node.stat.ephemeralOwner, path: paths[index]! }];
   });
 }
 
 /** Encodes a registration as JSON. */
 export function encodeRegistration(
-  { participant, version, process, memberId }: Registration,
+  { participant, version, process, memberId, leaseMs }: Registration,
 ): Uint8Array {
-  return encodeJson({ participant, version, ...process, memberId });
+  return encodeJson({ participant, version, ...process, memberId, leaseMs });
+}
+
+/** The length of the lease in a registration, if it has one that a timer can wait for. */
+export function decodeLeaseMs(data: Uint8Array): number | undefined {
+  const { leaseMs } = parseObject(data);
+  return typeof leaseMs === "number" && leaseMs > 0 && leaseMs < 2 ** 31 ? leaseMs : undefined;
 }
 
 /**

@@ -1,5 +1,6 @@
 import type { OpenSocket, Socket } from "../../src/zookeeper/client/transport.ts";
 import { OpCode } from "../../src/zookeeper/wire/constants.ts";
+import type { MultiPart } from "../../src/zookeeper/wire/multi.ts";
 import { JuteReader } from "../../src/zookeeper/wire/jute_reader.ts";
 import {
   connectResponseFrame,
@@ -79,7 +80,8 @@ export class Ensemble {
   lagsUntil = 0;
   /** Until then, a connection may break between a write and its reply. */
   losesRepliesUntil = 0;
-  slow = { until: 0, writeMs: 0 };
+  /** Slow deletions let heartbeats overtake an eviction. */
+  slow: { until: number; writeMs: number; isOnlyDeleting?: boolean } = { until: 0, writeMs: 0 };
   readonly #world: World;
   readonly #servers = SERVERS.map(() => new Server());
   readonly #sessions = new Map<bigint, { timeoutMs: number; touchedAt: number }>();
@@ -269,7 +271,8 @@ export class Ensemble {
       connection.send(frames.reply(header, served.response, reply.body));
     };
     connection.server.touched.add(connection.requester.sessionId);
-    const isSlow = isWrite && now < this.slow.until;
+    const isSlow = isWrite && now < this.slow.until &&
+      (!this.slow.isOnlyDeleting || deletes(request));
     if (!isSlow && connection.queue.length === 0) return answer();
     connection.busyUntil = Math.max(connection.busyUntil, now + (isSlow ? this.slow.writeMs : 0));
     connection.queue.push(answer);
@@ -296,6 +299,11 @@ export class Ensemble {
     for (const event of events) connection.notify(event);
     return reply;
   }
+}
+
+function deletes({ operation, body }: Request): boolean {
+  return operation === OpCode.multi &&
+    (body as MultiPart[]).some((part) => part.operation === "delete");
 }
 
 async function* chunksOf(backup: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {

@@ -7,7 +7,10 @@ import { FAILING_COMMANDS, tryLastingDefects } from "./failing_commands.ts";
 import { expectRecovery, RECOVERY_LIMIT, tidyUp } from "./recovery.ts";
 import { World } from "./world.ts";
 
-const TIMINGS = [[2000, 200], [4000, 250], [4000, 2000], [10_000, 2000], [40_000, 2000]] as const;
+const TIMINGS = [[1500, 125], [2000, 200], [3300, 250], [4000, 250], [4000, 2000], [10_000, 2000], [
+  40_000,
+  2000,
+]] as const;
 const PRIORITIES = [0, 0, 5, 10];
 const EPISODES = 8;
 
@@ -44,6 +47,22 @@ const OUTAGES: Readonly<Record<string, Fault>> = {
     ensemble.isolate(SERVERS, ms / 10),
   "a server loses its leader silently": ({ ensemble, world }, _, ms) =>
     ensemble.isolate([world.pick(SERVERS)], ms),
+  "HOST is lost together with ZooKeeper's leader": (cluster, master, ms) => {
+    cluster.ensemble.isolate(SERVERS, cluster.world.between(200, 600));
+    return restarting("powerOff")(cluster, master, ms);
+  },
+  "HOST is killed, a standby freezes for about a lease, and evictions are slow": (
+    cluster,
+    master,
+    ms,
+  ) => {
+    const { world, ensemble, settings: { sessionTimeoutMs } } = cluster;
+    world.pick(cluster.processes).actor.freeze(sessionTimeoutMs * world.between(0.9, 1.2));
+    world.actor.after(200, () => ensemble.isolate(SERVERS, 200));
+    const writeMs = world.between(0, sessionTimeoutMs / 3);
+    ensemble.slow = { until: world.now + 2 * sessionTimeoutMs, writeMs, isOnlyDeleting: true };
+    return restarting("kill")(cluster, master, ms);
+  },
   "ZooKeeper freezes": ({ ensemble }, _, ms) => ensemble.actor.freeze(ms),
   "ZooKeeper writes slowly": ({ ensemble, world, settings }, _, ms) =>
     ensemble.slow = {

@@ -29,6 +29,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     failbacks: 0,
     maintenances: 0,
     attestations: 0,
+    evictions: 0,
     dataLosses: 0,
     resets: 0,
     outsideGuarantee: 0,
@@ -50,6 +51,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     totals.failbacks += count("failing back");
     totals.maintenances += count(": entered");
     totals.attestations += count("attested that");
+    totals.evictions += count("evicted a leader");
     totals.dataLosses += count("recovery from the loss of data");
     totals.resets += count("reset-failsafe: reset");
     totals.outsideGuarantee += count("outside the guarantee");

@@ -77,6 +77,16 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["bond !== undefined", "false"],
     scenario: "an attestation waits",
   },
+  "evict without the version check": {
+    file: "eviction.ts",
+    replace: ["path: heartbeatPath, version }", "path: heartbeatPath }"],
+    scenario: "overtakes an eviction",
+  },
+  "evict after half the lease": {
+    file: "eviction.ts",
+    replace: ["this.#seen.at + leaseMs", "this.#seen.at + leaseMs / 2"],
+    scenario: "is evicted only after its lease",
+  },
   "a host in maintenance may keep the others waiting": {
     file: "../state/files/handover.ts",
     replace: ["master) !== undefined", "master) === null"],

@@ -9,6 +9,7 @@ for (const [name, rule] of Object.entries(WEAKENED_RULES)) {
       rule.scenario,
       "scenarios_test.ts",
       "bad_days_test.ts",
+      "eviction_test.ts",
       "saved_files_test.ts",
       "failing_commands_test.ts",
     ]);

@@ -11,6 +11,7 @@ import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { campaign } from "../campaign.ts";
+import { evictWhenSilent, masterEviction } from "../eviction.ts";
 import { attestWhenNeeded } from "../failsafe/attestation.ts";
 import { FailsafeLeadership } from "../failsafe/failsafe_leadership.ts";
 import type { FailsafeMember } from "../failsafe/member.ts";
@@ -58,7 +59,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   readonly #session: LatestValue<ZooKeeper>;
   readonly #renewal: Promise<void>;
   readonly #prefetching: Promise<void>;
-  readonly #attesting: Promise<void>;
+  readonly #watching: Promise<void>;
   readonly #options: Omit<OpenOptions, "signal">;
   readonly #process: { pid: number; startedAt: string };
   #heartbeat: { zk: ZooKeeper; heartbeat: Heartbeat } | undefined;
@@ -79,7 +80,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#session = new LatestValue(this.#open());
     this.#renewal = this.#renewSessions(this.#closing.signal);
     this.#prefetching = this.#prefetchTickets(this.#closing.signal);
-    this.#attesting = this.#attest(this.#closing.signal);
+    this.#watching = this.#watchLeaders(this.#closing.signal);
   }
 
   get leaseProblem(): string | undefined {
@@ -157,7 +158,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#closing.abort();
     await this.#renewal;
     await this.#prefetching;
-    await this.#attesting;
+    await this.#watching;
     await this.#heartbeat?.heartbeat[Symbol.asyncDispose]();
     await this.#session.value.close();
   }
@@ -202,13 +203,18 @@ class ZooKeeperServices implements HighAvailabilityServices {
     }
   }
 
-  async #attest(signal: AbortSignal): Promise<void> {
+  /** Lets others take over from a lost leader, whether or not this master is a candidate. */
+  async #watchLeaders(signal: AbortSignal): Promise<void> {
     const member = this.#member;
     const layout = electionLayout(this.#configuration.namespace);
     const logger = this.#logger.named("election");
     while (member !== undefined && !signal.aborted) {
       const zk = await this.#connected(signal).catch(() => undefined);
-      if (zk !== undefined) await attestWhenNeeded(zk, { layout, member, logger }, signal);
+      if (zk === undefined) continue;
+      await Promise.all([
+        attestWhenNeeded(zk, { layout, member, logger }, signal),
+        evictWhenSilent(zk, masterEviction(zk, { layout, member, logger }), signal),
+      ]);
     }
   }
 

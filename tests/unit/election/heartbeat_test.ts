@@ -118,7 +118,11 @@ Deno.test("Heartbeat registers its master with an ephemeral node", async () => {
   await using started = await confirmed();
   const { path, data, options } = started.fake.created[0]!;
   assert.match(path, /^\/cluster\/masterd\/masters\/[0-9a-f-]{36}$/);
-  assert.deepEqual(JSON.parse(data), { participant: "host-1:8081", version: "1.2.3" });
+  assert.deepEqual(JSON.parse(data), {
+    participant: "host-1:8081",
+    version: "1.2.3",
+    leaseMs: 600,
+  });
   const { mode, acl } = options as { mode: string; acl: unknown };
   assert.deepEqual({ mode, acl }, { mode: "ephemeral", acl: CREATOR_ACL });
 });

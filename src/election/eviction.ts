@@ -1,0 +1,239 @@
+/**
+ * Eviction: a standby deletes the latch node of a leader whose lease has ended. ZooKeeper would do so later, because
+ * it rounds each expiry up to a tick, and a new leader of the ensemble restarts all session timeouts.
+ *
+ * The rules:
+ * 1. Each heartbeat of a leader writes its heartbeat node, and checks its latch node in the same transaction. The
+ *    data contain T, the session timeout from which its lease is calculated. T never grows.
+ * 2. A standby reads version v of that node, and has the reply at the time s. It evicts no earlier than s + T, in a
+ *    transaction that requires version v.
+ *
+ * Claim: the lease has ended when an eviction is committed.
+ * a. The leadership began with a heartbeat that checked the latch node, and all later ones do so, too. So ZooKeeper
+ *    has committed each acknowledged heartbeat before the eviction; any later one fails.
+ * b. The eviction has found version v, so each of them has written v or an earlier version, and was sent before s.
+ *    A server that lags can show an old v, but then the eviction fails.
+ * c. A lease ends at least its margin before T has passed since the last acknowledged write was sent (lease.ts). That
+ *    is before s + T, also if the clock of the standby is 0.1 % faster.
+ *
+ * The expiry of a session guarantees no more than that. So what follows is unchanged:
+ * - The next candidate checks for a pause, for maintenance and for its promises when it is first. Promises may extend
+ *   a leadership beyond its lease, and their proof needs only that the latch node lasts as long as the lease.
+ * - A living master that holds back its release, because a process survives or its after-stop hook fails, continues
+ *   its heartbeats and is not evicted. If it is dead, and its guard refuses the release, it is evicted no earlier than
+ *   its session could have expired. The lease reserves the timeout of the hook.
+ * - The session itself stays open. Its owner may be alive, and then joins the election again.
+ *
+ * Assumptions: those of lease.ts and promises.ts. Nobody else writes the heartbeat node, or deletes it without the latch
+ * node, after which its versions would repeat.
+ * @module
+ */
+import {
+  ChangeListener,
+  isFinal,
+  isZkError,
+  joinPath,
+  orGone,
+  retryOnConnectionLoss,
+  type TransactionStep,
+  type Watcher,
+  type ZooKeeper,
+} from "zookeeper";
+import { sleep } from "../base/async/delay.ts";
+import { asError, type Logger } from "../base/log/logger.ts";
+import { monotonicNow } from "../os/clock.ts";
+import { readChildren } from "./candidates.ts";
+import type { FailsafeMember } from "./failsafe/member.ts";
+import { isSameMember, readRecord } from "./failsafe/record.ts";
+import { latchQueue } from "./latch_order.ts";
+import type { ElectionLayout } from "./layout.ts";
+import { readPausedLeader } from "./pause.ts";
+import { decodeLeaseMs, readRegistrations } from "./registration.ts";
+import { notifyAt } from "./switchover/candidate.ts";
+
+export interface Watching {
+  watch: Watcher;
+  signal: AbortSignal;
+}
+
+/** The first candidate of a latch, which another process represents by heartbeats. */
+export interface LeaseHolder {
+  /** For the log. */
+  name: string;
+  latchPath: string;
+  /** The session of the latch node. */
+  owner: bigint;
+  heartbeatPath: string;
+  /** Nodes that are deleted with the latch node if they belong to the same session, as its expiry would do. */
+  ephemerals: readonly string[];
+}
+
+export interface EvictionOptions {
+  /** Undefined if there is nobody to evict. Is called again when a watch of it fires. */
+  findHolder: (watching: Watching) => Promise<LeaseHolder | undefined>;
+  /** T of the proof, from the data of the heartbeat node; undefined if the holder has published none. */
+  leaseMsOf: (data: Uint8Array, holder: LeaseHolder) => number | undefined;
+  /** Puts off an eviction that is due until the returned time of monotonicNow(), or until a watch fires. */
+  notBefore?: (watching: Watching) => Promise<number | undefined>;
+  logger: Logger;
+}
+
+/** ZooKeeper answers a session in order, so the requests of a failover go first. */
+const SETTLE_MS = 50;
+const RETRY_MS = 1000;
+/** A version that has wrapped around to this value would match any other. */
+const ANY_VERSION = -1;
+
+/** Evicts each holder that becomes silent, until the signal aborts or the session ends. Never rejects. */
+export async function evictWhenSilent(
+  zk: ZooKeeper,
+  options: EvictionOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  using evictor = new Evictor(zk, options);
+  let problem: string | undefined;
+  while (!signal.aborted && !isFinal(zk.state)) {
+    try {
+      await retryOnConnectionLoss(() => evictor.step(signal), { signal });
+    } catch (error) {
+      if (signal.aborted || isFinal(zk.state)) return;
+      if (problem !== String(error)) {
+        options.logger.warn("cannot evict a silent leader; its session would have to expire", {
+          error: asError(error),
+        });
+      }
+      problem = String(error);
+      await sleep(RETRY_MS, signal);
+    }
+  }
+}
+
+class Evictor implements Disposable {
+  readonly #zk: ZooKeeper;
+  readonly #options: EvictionOptions;
+  readonly #changes: ChangeListener;
+  /** Undefined when it has to be found again. */
+  #found: Promise<LeaseHolder | undefined> | undefined;
+  /** The last write of the holder, and when it was first seen. It outlasts connections. */
+  #seen: { latchPath: string; mzxid: bigint; at: number } | undefined;
+
+  constructor(zk: ZooKeeper, options: EvictionOptions) {
+    this.#zk = zk;
+    this.#options = options;
+    this.#changes = new ChangeListener(zk);
+  }
+
+  /** Reads the heartbeat, evicts if that is due, and waits for the next change. */
+  async step(signal: AbortSignal): Promise<void> {
+    this.#changes.reset();
+    try {
+      const holder = await (this.#found ??= this.#options.findHolder({
+        watch: this.#onHolderChange,
+        signal,
+      }));
+      const dueAt = holder && await this.#examine(holder, { watch: this.#changes.notify, signal });
+      using _ = notifyAt(this.#changes, dueAt === Infinity ? undefined : dueAt);
+      await this.#changes.next(signal);
+    } catch (error) {
+      this.#found = undefined;
+      throw error;
+    }
+    if (this.#found === undefined) await sleep(SETTLE_MS, signal);
+  }
+
+  [Symbol.dispose](): void {
+    this.#changes[Symbol.dispose]();
+  }
+
+  readonly #onHolderChange = (): void => {
+    this.#found = undefined;
+    this.#changes.notify();
+  };
+
+  /** Returns when to call this again at the latest. */
+  async #examine(holder: LeaseHolder, watching: Watching): Promise<number | undefined> {
+    const { leaseMsOf, notBefore } = this.#options;
+    const { latchPath, heartbeatPath } = holder;
+    const node = await orGone(this.#zk.getData(heartbeatPath, watching));
+    const leaseMs = node && leaseMsOf(node.data, holder);
+    if (node === undefined || leaseMs === undefined) return undefined;
+    const { mzxid, version } = node.stat;
+    if (this.#seen?.latchPath !== latchPath || this.#seen.mzxid !== mzxid) {
+      this.#seen = { latchPath, mzxid, at: monotonicNow() };
+    }
+    const endsAt = this.#seen.at + leaseMs;
+    if (monotonicNow() < endsAt) return endsAt;
+    if (version === ANY_VERSION) return undefined;
+    const [later, ephemerals] = await Promise.all([
+      notBefore?.(watching),
+      this.#ownedBy(holder, watching.signal),
+    ]);
+    if (later !== undefined) return later;
+    const steps: TransactionStep[] = [
+      { kind: "check", path: heartbeatPath, version },
+      ...[latchPath, ...ephemerals].map((path) => ({ kind: "delete" as const, path })),
+    ];
+    try {
+      await this.#zk.multi(steps, { signal: watching.signal });
+      this.#options.logger.warn("evicted a leader that has been silent for its whole lease", {
+        leader: holder.name,
+        leaseMs,
+      });
+    } catch (error) {
+      // A heartbeat, another standby or the expiry was first.
+      if (!isZkError(error, "BadVersion", "NoNode")) throw error;
+    }
+    this.#onHolderChange();
+  }
+
+  /** No other session replaces these nodes while the latch node exists. */
+  async #ownedBy({ ephemerals, owner }: LeaseHolder, signal: AbortSignal): Promise<string[]> {
+    const stats = await Promise.all(ephemerals.map((path) => this.#zk.exists(path, { signal })));
+    return ephemerals.filter((_, index) => stats[index]?.ephemeralOwner === owner);
+  }
+}
+
+/** How a master evicts others. The heartbeat node of a master is its registration. */
+export function masterEviction(
+  zk: ZooKeeper,
+  { layout, member, logger }: { layout: ElectionLayout; member: FailsafeMember; logger: Logger },
+): EvictionOptions {
+  return {
+    findHolder: (watching) => findFirstMaster(zk, layout, watching),
+    leaseMsOf: decodeLeaseMs,
+    // In these cases nobody could take over, and a leader in failsafe mode would only lose its promises.
+    notBefore: async (watching) => {
+      const [pause, { record }] = await Promise.all([
+        readPausedLeader(zk, layout.pause, watching),
+        readRecord(zk, layout.failsafe, watching),
+      ]);
+      const isStranger = record !== undefined && record.members.length > 0 &&
+        !record.members.some((one) => isSameMember(one, member));
+      return pause !== undefined || isStranger ? Infinity : member.bond(record)?.until;
+    },
+    logger,
+  };
+}
+
+async function findFirstMaster(
+  zk: ZooKeeper,
+  layout: ElectionLayout,
+  watching: Watching,
+): Promise<LeaseHolder | undefined> {
+  // A missing node cannot have a watch on its children.
+  await Promise.all([layout.latch, layout.masters].map((path) => zk.exists(path, watching)));
+  const [first] = latchQueue(await readChildren(zk, layout.latch, watching)).candidates;
+  if (first === undefined) return undefined;
+  const latchPath = joinPath(layout.latch, first);
+  const owner = (await zk.exists(latchPath, { signal: watching.signal }))?.ephemeralOwner;
+  if (owner === undefined || owner === zk.credentials.id) return undefined;
+  const masters = await readRegistrations(zk, layout.masters, watching);
+  const master = masters.find((master) => master.owner === owner);
+  return master && {
+    name: master.participant,
+    latchPath,
+    owner,
+    heartbeatPath: master.path,
+    ephemerals: [master.path, layout.connectionInfo, layout.details],
+  };
+}
