@@ -23,6 +23,7 @@ import { printTls } from "./tls.ts";
 import { median } from "./statistics.ts";
 import { printStatusLoad } from "./status/run.ts";
 import { formatTable } from "./table.ts";
+import { printVersions } from "./versions/run.ts";
 import { type BenchClient, type OperationCounts, type RoundResult, runRound } from "./workloads.ts";
 
 const ROUNDS = 7;
@@ -77,6 +78,7 @@ const ROWS: readonly Row[] = [
 ];
 
 async function main(): Promise<void> {
+  if (Deno.args[0] === "versions") return await printVersions(Deno.args.slice(1));
   if (Deno.args.includes("state")) return await printOnlyState();
   if (Deno.args.includes("storage")) return await printStorage();
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);

@@ -6,12 +6,10 @@ export interface Candidate {
   readonly joined: Promise<void>;
   /** Kills it with SIGKILL; returns the time just before. */
   crash(): Promise<number>;
-  /** Returns when it first printed this text; only for masterd. */
-  printed?(text: string): Promise<number>;
 }
 
 /** An implementation of leader election that is compared with others. */
-export interface Implementation extends AsyncDisposable {
+export interface Implementation<T extends Candidate = Candidate> extends AsyncDisposable {
   name: string;
-  startCandidate(round: number): Promise<Candidate>;
+  startCandidate(round: number): Promise<T>;
 }

@@ -1,3 +1,4 @@
+import { success } from "../../tests/cluster/namespaces.ts";
 import { CuratorCandidate } from "../../tests/interop/curator_candidate.ts";
 import { freePort } from "../../tests/support/ports.ts";
 import { TestProcess } from "../../tests/support/process.ts";
@@ -12,6 +13,16 @@ export interface ElectionOptions {
   tickTimeMs: number;
 }
 
+export interface MasterCandidate extends Candidate {
+  /** Returns when it first printed this text. */
+  printed(text: string): Promise<number>;
+  /** Runs `masterd switchover`; returns when that has exited. */
+  switchOver(): Promise<number>;
+  stop(): Promise<unknown>;
+}
+
+export type MasterElection = Implementation<MasterCandidate>;
+
 /**
  * masterd with a command that only the leader runs. A candidate counts as elected when its command
  * runs and connects to this process.
@@ -19,7 +30,7 @@ export interface ElectionOptions {
 export async function masterdElection(
   binary: string,
   options: ElectionOptions & { name: string },
-): Promise<Implementation> {
+): Promise<MasterElection> {
   const home = await Deno.makeTempDir({ prefix: "masterd_bench_" });
   const running: TestProcess[] = [];
   return {
@@ -50,6 +61,11 @@ export async function masterdElection(
         joined: until(() => isReady(webuiPort), Boolean).then(() => {}),
         crash: () => crash(master),
         printed: async (text) => (await master.waitForLine((line) => line.includes(text))).atMs,
+        async switchOver() {
+          await success([binary, "switchover", "--configDir", `${directory}/conf`]);
+          return performance.now();
+        },
+        stop: () => master.stop(),
       };
     },
     async [Symbol.asyncDispose]() {

@@ -1,7 +1,7 @@
+import { setTimeout as sleep } from "node:timers/promises";
 import { ZooKeeperServer } from "../../tests/support/zookeeper_server.ts";
-import { median } from "../statistics.ts";
-import { formatTable } from "../table.ts";
-import { masterdElection } from "./implementations.ts";
+import { formatSeries, type Series } from "../table.ts";
+import { type MasterCandidate, masterdElection, type MasterElection } from "./implementations.ts";
 import { createParent, within } from "./run.ts";
 
 const ROUNDS = 12;
@@ -9,25 +9,23 @@ const SETTLE_MS = 1000;
 const SESSION_TIMEOUT_MS = 2000;
 const TICK_TIME_MS = 400;
 
-/** What has happened a number of milliseconds after the kill. */
-interface Phases {
-  closed: number;
-  acquired: number;
-  running: number;
+/** Prints how long the phases of masterd's failover take, and a switchover. */
+export async function printPhases(programs: Readonly<Record<string, string>>): Promise<void> {
+  console.log(
+    formatSeries(`median of ${ROUNDS} rounds, ms`, await measurePhases(programs, ROUNDS)),
+  );
 }
 
-/**
- * Prints how long the phases of masterd's failover take. With MASTERD_BASELINE, another binary is measured in
- * alternating rounds, so that other load on the machine affects both equally.
- */
-export async function printPhases(programs: Readonly<Record<string, string>>): Promise<void> {
-  const baseline = Deno.env.get("MASTERD_BASELINE");
-  const binaries = baseline === undefined ? programs : { ...programs, baseline };
+/** Measures the programs in alternating rounds, so that other load on the machine affects them equally. */
+export async function measurePhases(
+  programs: Readonly<Record<string, string>>,
+  rounds: number,
+): Promise<Map<string, Series>> {
   await using server = await ZooKeeperServer.start({ tickTimeMs: TICK_TIME_MS });
   await createParent(server.address, "/bench");
   await using stack = new AsyncDisposableStack();
-  const measured = [];
-  for (const [name, program] of Object.entries(binaries)) {
+  const subjects = new Map<string, Subject>();
+  for (const [name, program] of Object.entries(programs)) {
     const election = stack.use(
       await masterdElection(program, {
         name,
@@ -38,41 +36,61 @@ export async function printPhases(programs: Readonly<Record<string, string>>): P
     );
     const leader = await election.startCandidate(0);
     await within(leader.elected, `${name} to elect a leader`);
-    measured.push({ name, election, leader, rounds: [] as Phases[] });
+    subjects.set(name, new Subject(election, leader));
   }
-  for (let round = 1; round <= ROUNDS; round++) {
-    for (const subject of measured) {
-      const { election, leader, rounds } = subject;
-      const standby = await election.startCandidate(round);
-      await within(standby.joined, "a standby to start");
-      await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
-      const crashedAt = await leader.crash();
-      const [closed, acquired, running] = await within(
-        Promise.all([
-          leader.printed!("session released"),
-          standby.printed!("leadership acquired"),
-          standby.elected,
-        ]),
-        "a failover",
-      );
-      rounds.push({
-        closed: closed - crashedAt,
-        acquired: acquired - crashedAt,
-        running: running - crashedAt,
-      });
-      subject.leader = standby;
-    }
+  for (let round = 0; round < rounds; round++) {
+    for (const subject of subjects.values()) await subject.crash();
   }
-  console.log(`failover after kill -9, median of ${ROUNDS} rounds, ms after the kill`);
-  const cell = (rounds: readonly Phases[], phase: keyof Phases) =>
-    median(rounds.map((round) => round[phase])).toFixed(0);
-  console.log(formatTable([
-    ["", "session closed", "leadership acquired", "command runs"],
-    ...measured.map(({ name, rounds }) => [
-      name,
-      cell(rounds, "closed"),
-      cell(rounds, "acquired"),
-      cell(rounds, "running"),
-    ]),
-  ]));
+  for (let round = 0; round < rounds; round++) {
+    for (const subject of subjects.values()) await subject.switchOver();
+  }
+  return new Map([...subjects].map(([name, { series }]) => [name, series]));
+}
+
+/** The cluster of one program. Each round has a new standby, which has never run the code of a leader. */
+class Subject {
+  readonly series: Series = {};
+  readonly #election: MasterElection;
+  #leader: MasterCandidate;
+  #candidates = 0;
+
+  constructor(election: MasterElection, leader: MasterCandidate) {
+    this.#election = election;
+    this.#leader = leader;
+  }
+
+  async crash(): Promise<void> {
+    const [leader, standby] = await this.#nextPair();
+    await this.#record(await leader.crash(), {
+      "kill -9 to closed session": leader.printed("session released"),
+      "kill -9 to next leader": standby.printed("leadership acquired"),
+      "kill -9 to next command": standby.elected,
+    });
+  }
+
+  async switchOver(): Promise<void> {
+    const [leader, standby] = await this.#nextPair();
+    await this.#record(performance.now(), {
+      "switchover to next command": standby.elected,
+      "switchover to its exit": leader.switchOver(),
+    });
+    await leader.stop();
+  }
+
+  async #nextPair(): Promise<[leader: MasterCandidate, standby: MasterCandidate]> {
+    const leader = this.#leader;
+    this.#leader = await this.#election.startCandidate(++this.#candidates);
+    await within(this.#leader.joined, "a standby to start");
+    await sleep(SETTLE_MS);
+    return [leader, this.#leader];
+  }
+
+  async #record(startMs: number, events: Record<string, Promise<number>>): Promise<void> {
+    await Promise.all(
+      Object.entries(events).map(async ([name, event]) => {
+        const values = this.series[name] ??= [];
+        values.push(await within(event, name) - startMs);
+      }),
+    );
+  }
 }
