@@ -25,6 +25,7 @@ const SYMBOLS = {
   prctl: { parameters: ["i32", "usize"], result: "i32" },
   prlimit: { parameters: ["i32", "i32", "buffer", "buffer"], result: "i32" },
   read: { parameters: ["i32", "buffer", "usize"], result: "i32" },
+  readlink: { parameters: ["buffer", "buffer", "usize"], result: "i32" },
   rmdir: { parameters: ["buffer"], result: "i32" },
   sendto: { parameters: ["i32", "buffer", "usize", "i32", "buffer", "u32"], result: "i32" },
   setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
@@ -91,6 +92,12 @@ export function readKernelFile(path: string): string | undefined {
     return length;
   });
   return isRead ? text : undefined;
+}
+
+/** The target of a link in /proc or /sys; undefined if it cannot be read. */
+export function readKernelLink(path: string): string | undefined {
+  const length = libc().readlink(cString(path), buffer, BigInt(buffer.length));
+  return length < 0 ? undefined : decoder.decode(buffer.subarray(0, length));
 }
 
 /** The names of the subdirectories or links in a directory of /proc or /sys. */

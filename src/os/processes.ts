@@ -1,5 +1,5 @@
 import { withLimit } from "../base/async/abortable.ts";
-import { libc, listKernelDirectory, readKernelFile } from "./libc.ts";
+import { libc, listKernelDirectory, readKernelFile, readKernelLink } from "./libc.ts";
 
 export interface ProcessStatus {
   readonly pid: number;
@@ -57,6 +57,12 @@ export function readProcess(pid: number): ProcessStatus | undefined {
     isAlive: !"ZX".includes(fields[0]!) || Number(fields[17]) > 1,
     isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,
   };
+}
+
+/** The same text for processes that see the same addresses, processes and cgroups. */
+export function ownNamespaces(): string {
+  return ["net", "pid", "cgroup"].map((kind) => readKernelLink(`/proc/self/ns/${kind}`)).join(" ")
+    .trim();
 }
 
 /** Whether the initial environment of a process still contains this `NAME=VALUE`. */

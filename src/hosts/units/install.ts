@@ -20,7 +20,14 @@ import {
   unitPrefix,
   unitsIn,
 } from "./unit.ts";
-import { HEADER, type UnitNeeds, type UnitSetup, unitText } from "./unit_file.ts";
+import {
+  HEADER,
+  releaseUnitOf,
+  releaseUnitText,
+  type UnitNeeds,
+  type UnitSetup,
+  unitText,
+} from "./unit_file.ts";
 
 /** Follows the name of a unit whose daemon runs without it, or with older settings. Callers on other hosts look for it. */
 export const NEEDS_RESTART = "takes effect when its daemon is restarted.";
@@ -105,7 +112,8 @@ async function removeUnit(unit: Unit, { host, output }: Settings): Promise<void>
   const { name, systemd } = unit;
   await systemd.control(["disable", name]);
   if (await isRunning(unit)) return output.print(`Disabled ${name} on ${host}; it still runs.`);
-  await systemd.run(["rm", join(systemd.directory, name)]);
+  const files = [name, releaseUnitOf(name)].map((file) => join(systemd.directory, file));
+  await systemd.run(["rm", "-f", ...files]);
   await systemd.control(["daemon-reload"]);
   output.print(`Removed ${name} on ${host}.`);
 }
@@ -173,9 +181,16 @@ async function writeUnits(
   const known = [...names, ...unitsIn(systemd.directory, systemd), ...await findUnits(setup)];
   const servers = new Set(known.filter(({ kind }) => kind === "zookeeper").map(({ name }) => name));
   const workers = names.filter(({ kind }) => kind === "taskexecutor").map(({ name }) => name);
-  const units = names.map((unit, index) => (
-    { ...unit, text: unitText(all[index]!, { ...setup, servers: [...servers].sort(), workers }) }
-  ));
+  const units = names.map((unit, index) => {
+    const [needs, own] = [all[index]!, {
+      ...setup,
+      servers: [...servers].sort(),
+      workers,
+      unit: unit.name,
+    }];
+    const releaseText = needs.hasReleaseUnit ? releaseUnitText(needs, own) : undefined;
+    return { ...unit, text: unitText(needs, own), releaseText };
+  });
   const changed = units.filter(({ text }) => !installed.some((old) => old.text === text));
   if (changed.length === 0) return units;
   const directories = [pidDir, logDir, ...all.flatMap(({ directories = [] }) => directories)];
@@ -186,7 +201,10 @@ async function writeUnits(
   if (!existsSync(setup.environmentFile)) {
     await systemd.write(environmentName(systemd, setup), environmentText(), { isPrivate: true });
   }
-  for (const { name, text } of changed) await systemd.write(name, text);
+  for (const { name, text, releaseText } of changed) {
+    if (releaseText !== undefined) await systemd.write(releaseUnitOf(name), releaseText);
+    await systemd.write(name, text);
+  }
   await systemd.control(["daemon-reload"]);
   return units;
 }

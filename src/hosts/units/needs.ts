@@ -59,6 +59,7 @@ export async function unitNeeds(
         ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
       ],
       watchdogMs: masterWatchdogMs(loaded, servers.length > 0 ? zooCfg : undefined),
+      hasReleaseUnit: mode.kind === "zookeeper" && !jobmanager.command?.afterStop,
       capabilities: masterCapabilities(configuration, port),
       ...masterPaths(configuration),
       isOptional: isWorkerHost,

@@ -20,6 +20,8 @@ export interface UnitNeeds {
   readonly writable?: readonly string[];
   /** Whether a shutdown must stop it before the workers of its host. */
   readonly stopsFirst?: boolean;
+  /** Whether a second unit waits to close its session after a crash. */
+  readonly hasReleaseUnit?: boolean;
   /** Whether it gets a unit only if masterd already runs it. */
   readonly isOptional?: boolean;
 }
@@ -64,7 +66,7 @@ const SANDBOX = [
 ];
 
 /** The text of a unit. docs/systemd.md explains its settings. */
-export function unitText(needs: UnitNeeds, setup: UnitSetup): string {
+export function unitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }): string {
   const { kind, name } = needs;
   const { scope, machine, servers, workers = [], confDir, program } = setup;
   return [
@@ -78,6 +80,7 @@ export function unitText(needs: UnitNeeds, setup: UnitSetup): string {
     ],
     kind !== "zookeeper" && `After=${["zookeeper.service", ...servers].join(" ")}`,
     needs.stopsFirst && workers.map((unit) => `After=${unit}`),
+    needs.hasReleaseUnit && `Wants=${releaseUnitOf(setup.unit)}`,
     machine && `ConditionHost=${machine}`,
     // The units remain after a removal without purge.
     setup.package?.kind === "system" && `ConditionPathExists=${escaped(program)}`,
@@ -88,6 +91,37 @@ export function unitText(needs: UnitNeeds, setup: UnitSetup): string {
     "\n[Install]",
     `WantedBy=${BOOT_TARGETS[scope]}\n`,
   ].flat(3).filter(Boolean).join("\n");
+}
+
+/** The name of the unit that waits beside that of a master. It is not a daemon, so `unitsIn()` must not match it. */
+export function releaseUnitOf(unit: string): string {
+  return unit.replace(/-jobmanager(-\d+\.service)$/, "-release$1");
+}
+
+/**
+ * When a daemon dies, systemd kills all processes of its unit, so only one outside it can close the session without
+ * first having to start. Nothing depends on it: ExecStopPost= does the same later.
+ */
+export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }): string {
+  const { unit, scope, program, environmentFile } = setup;
+  const runtimeDir = `%t/${unit.replace(/\.service$/, "")}`;
+  return [
+    `# masterd replaces this file together with ${unit}.`,
+    "[Unit]",
+    `Description=masterd release for ${unit}`,
+    [`After=${unit}`, `PartOf=${unit}`, "StartLimitIntervalSec=0"],
+    // systemd also starts it when the master begins to wait for its restart.
+    `ConditionPathExists=${runtimeDir}/session`,
+    "\n[Service]",
+    `EnvironmentFile=-${escaped(environmentFile)}`,
+    `ExecStart=${commandLine([program, "release", "--wait"])} --session-file ${runtimeDir}/session`,
+    ["SuccessExitStatus=64 65 69 71 75", "Restart=on-abnormal", "RestartSec=1s"],
+    // A restart of the master waits for this.
+    "TimeoutStopSec=500ms",
+    "SyslogIdentifier=%N",
+    scope === "system" && privilegeLines(needs, setup),
+    scope === "system" && isSandboxed(setup) && `ReadWritePaths=-${runtimeDir}`,
+  ].flat(3).filter(Boolean).join("\n") + "\n";
 }
 
 type Lines = (string | string[] | false | undefined)[];
@@ -139,6 +173,10 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
  * Only the user of the packages gets a sandbox. The commands of other users have worked under the scripts, and no
  * configuration says which files and devices they use.
  */
+function isSandboxed(setup: UnitSetup): boolean {
+  return setup.user === "masterd" && setup.package?.kind === "system";
+}
+
 function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
   const { capabilities = [], identityDir = [], directories = [], writable = [] } = needs;
   const { user, homeDir, confDir, pidDir, logDir } = setup;
@@ -147,7 +185,7 @@ function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
   return [
     `User=${user}`,
     user !== "root" && `AmbientCapabilities=${capabilities.join(" ")}`,
-    user === "masterd" && setup.package?.kind === "system" && [
+    isSandboxed(setup) && [
       `CapabilityBoundingSet=${capabilities.join(" ")}`,
       `ReadWritePaths=${paths.map((path) => word(`-${path}`)).join(" ")}`,
       `ProtectHome=${uses(/^\/(?:home|root)\//) ? "read-only" : "yes"}`,

@@ -17,6 +17,7 @@ import {
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
 import { removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
+import { ownNamespaces } from "../../os/processes.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "../../base/start_error.ts";
 import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_record.ts";
@@ -28,7 +29,7 @@ const TAKEOVER_LOCK_MS = 7000;
 export interface ReleaseOptions {
   logger: Logger;
   signal: AbortSignal;
-  /** How long to wait for the lock, because the process may not have exited completely. */
+  /** How long to wait for the lock, because the process may not have exited completely. Can be Infinity. */
   lockLimitMs?: number;
   /** Timeout for closing the session. */
   closeLimitMs?: number;
@@ -36,6 +37,8 @@ export interface ReleaseOptions {
   kill?: (workload: Workload, options: { signal: AbortSignal }) => Promise<{ left: number }>;
   /** A guard cleans up its own workload, and only its result is awaited. */
   guarded?: { id: string; remains: Promise<Remains | undefined> };
+  /** This process is outside the daemon's unit, whose ExecStopPost= will release whatever this one leaves. */
+  isOutsideUnit?: boolean;
 }
 
 /** The outcome of a release. After the first three, no session exists any more. */
@@ -44,6 +47,7 @@ export type ReleaseOutcome =
   | { kind: "already-over" }
   | { kind: "no-file" }
   | { kind: "still-held" }
+  | { kind: "left-to-unit"; reason: string }
   | Remains & { workload: Workload }
   | { kind: "address-left"; error: Error }
   | { kind: "unreachable"; error: Error }
@@ -79,6 +83,9 @@ export async function releaseSession(
       logger.error("not releasing the session: cannot remove its virtual IP address", {
         error: outcome.error,
       });
+      break;
+    case "left-to-unit":
+      logger.info("leaving the session to the daemon's unit", { reason: outcome.reason });
       break;
     case "released":
       logger.info("session released");
@@ -178,6 +185,8 @@ async function releaseLocked(
     return { kind: "unusable", reason: error.message };
   }
   if (record === undefined) return { kind: "already-over" };
+  const reason = options.isOutsideUnit ? whyUnitIsNeeded(record) : undefined;
+  if (reason !== undefined) return { kind: "left-to-unit", reason };
   logger.info("releasing session", {
     session: record.sessions.map(({ id }) => formatSessionId(id)).join(","),
     quorum: record.quorum,
@@ -216,6 +225,16 @@ async function releaseLocked(
   } finally {
     abandoned.abort();
   }
+}
+
+/**
+ * ExecStopPost= starts when systemd has emptied the unit, and has the daemon's settings. Another process may act before
+ * it only if it has the same proof: it sees the daemon's addresses, and the cgroup that no process of a command can leave.
+ */
+function whyUnitIsNeeded({ namespaces, workloads }: SessionRecord): string | undefined {
+  if (namespaces !== ownNamespaces()) return "the daemon may have had other namespaces";
+  if (workloads.some(({ cgroup }) => cgroup === undefined)) return "its command has no cgroup";
+  if (workloads.some(({ afterStop }) => afterStop)) return "its command has an after-stop hook";
 }
 
 async function cleanUp(

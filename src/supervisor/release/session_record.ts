@@ -24,6 +24,8 @@ export interface SessionRecord {
   workloads: readonly Workload[];
   /** The addresses that the host may have for this daemon. */
   virtualIps?: readonly VirtualIp[];
+  /** `ownNamespaces()` of the daemon. */
+  namespaces?: string;
 }
 
 /** Much more than any record needs. */
@@ -54,6 +56,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     workloads,
     virtualIps,
     access: record.access,
+    namespaces: record.namespaces,
   });
   return new TextEncoder().encode(`${line}\n`);
 }
@@ -77,6 +80,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     workloads: workloadsOf(value.workloads),
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
     ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
+    ...(typeof value.namespaces === "string" && { namespaces: value.namespaces }),
   };
 }
 

@@ -6,6 +6,7 @@ import { takeOverSessionFile } from "./release_session.ts";
 import type { SessionFile } from "./session_file.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { ownNamespaces } from "../../os/processes.ts";
 import type { Unfinished } from "../supervisor.ts";
 import type { Workload } from "../workload/workload.ts";
 import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.ts";
@@ -33,6 +34,7 @@ export async function openSessionRecorder(
     unfinished,
     quorum,
     access: accessOf(configuration.zookeeper),
+    namespaces: ownNamespaces(),
     logger,
   });
 }
@@ -45,6 +47,7 @@ export class SessionRecorder implements AsyncDisposable {
   readonly #file: SessionFile;
   readonly #quorum: string;
   readonly #access: AccessSettings | undefined;
+  readonly #namespaces: string | undefined;
   readonly #logger: Logger;
   #credentials: SessionCredentials | undefined;
   #workload: Workload | undefined;
@@ -57,6 +60,7 @@ export class SessionRecorder implements AsyncDisposable {
       path: string;
       quorum: string;
       access?: AccessSettings;
+      namespaces?: string;
       unfinished?: Unfinished;
       logger: Logger;
     },
@@ -67,6 +71,7 @@ export class SessionRecorder implements AsyncDisposable {
     this.#workload = options.unfinished?.workload;
     this.#quorum = options.quorum;
     this.#access = options.access;
+    this.#namespaces = options.namespaces;
     this.#logger = options.logger;
   }
 
@@ -127,6 +132,7 @@ export class SessionRecorder implements AsyncDisposable {
     await this.#file.write({
       quorum: this.#quorum,
       access: this.#access,
+      namespaces: this.#namespaces,
       sessions: [this.#credentials, ...this.#commandSessions],
       workloads: this.#workload ? [this.#workload] : [],
       virtualIps: this.#virtualIps,

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { readTimeouts } from "../../../src/hosts/daemons/settings.ts";
 import { unitNeeds } from "../../../src/hosts/units/needs.ts";
-import { type UnitSetup, unitText } from "../../../src/hosts/units/unit_file.ts";
+import { releaseUnitText, type UnitSetup, unitText } from "../../../src/hosts/units/unit_file.ts";
 import { run } from "../../shell/installation.ts";
 import { sourceIn, withConfDir } from "../../unit/config/conf_dir.ts";
 
@@ -24,7 +24,8 @@ masterd.jobmanager.virtual-ip: 203.0.113.9/24
 Deno.test("each local daemon gets a valid unit with what the configuration needs", () =>
   withConfDir(FILES, async (confDir) => {
     const homeDir = '/srv/a "100%" $HOME';
-    const setup: UnitSetup = {
+    const setup: UnitSetup & { unit: string } = {
+      unit: "masterd-a-jobmanager-8081.service",
       homeDir,
       confDir,
       pidDir: "/run/masterd",
@@ -67,7 +68,16 @@ Deno.test("each local daemon gets a valid unit with what the configuration needs
       () => unitText(needs[1]!, { ...setup, homeDir: "/a\nUser=root" }),
       /control character/,
     );
-    for (const text of texts) {
+    assert.match(master, /^Wants=masterd-a-release-8081\.service$/m);
+    assert.doesNotMatch(worker, /-release-/);
+    const release = releaseUnitText(needs[1]!, setup);
+    assert.match(
+      release,
+      / release --wait --session-file %t\/masterd-a-jobmanager-8081\/session$/m,
+    );
+    assert.match(release, /^AmbientCapabilities=CAP_NET_ADMIN /m);
+    assert.match(release, /^ReadWritePaths=-%t\/masterd-a-jobmanager-8081$/m);
+    for (const text of [...texts, release]) {
       const path = `${confDir}/test.service`;
       await Deno.writeTextFile(path, text);
       const { code, errors } = await run("systemd-analyze", [

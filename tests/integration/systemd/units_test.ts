@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { UNIT_NAMES } from "../../unit/systemd/unit_file.ts";
 
 const DIRECTORY = new URL("../../../conf/systemd/", import.meta.url);
 
@@ -10,9 +9,11 @@ const DIRECTORY = new URL("../../../conf/systemd/", import.meta.url);
 const MAX_EXPOSURE = {
   "masterd-forward@.service": 20,
   "masterd-jobmanager@.service": 20,
+  "masterd-release@.service": 20,
   "masterd-taskmanager.service": 20,
   "masterd-zookeeper@.service": 16,
 } as const;
+const UNIT_NAMES = Object.keys(MAX_EXPOSURE) as (keyof typeof MAX_EXPOSURE)[];
 
 /** The installed units, with an existing directory. */
 async function installedUnits() {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { HELP, JSON_OUTPUT, text } from "../../common_options.ts";
+import { flag, HELP, JSON_OUTPUT, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const RELEASE: Declaration = {
@@ -15,11 +15,12 @@ export const RELEASE: Declaration = {
     "  65  not a session file, or other users can write to it",
     "  69  ZooKeeper cannot be reached",
     "  71  the daemon's command may be alive, its after-stop hook fails, or its virtual IP address remains",
-    "  75  the daemon is running; nothing was changed",
+    "  75  the daemon is running, or --wait leaves the session to its unit; nothing was changed",
   ],
   options: {
     "session-file": text("FILE", "Session file of the daemon (MASTERD_SESSION_FILE)", "file"),
     "workload": text("ID", "First kill the processes of the command with this MASTERD_WORKLOAD_ID"),
+    "wait": flag("Wait until the daemon exits; for the unit that runs beside that of a master"),
     ...JSON_OUTPUT,
     ...HELP,
   },

@@ -1,10 +1,11 @@
 import { resolve } from "node:path";
 import {
+  prepareRelease,
   type ReleaseOutcome,
   releaseSession,
 } from "../../../supervisor/release/release_session.ts";
 import { DaemonLog } from "../../../base/log/daemon_log.ts";
-import { createLogger, describeError } from "../../../base/log/logger.ts";
+import { createLogger, describeError, type Logger } from "../../../base/log/logger.ts";
 import { isWorkloadId, killWorkload } from "../../../supervisor/workload/workload.ts";
 import type { CommandContext } from "../../command_context.ts";
 import {
@@ -21,6 +22,8 @@ import { UsageError } from "../../errors.ts";
  * within about 2 s. If ZooKeeper needs longer than this, the new daemon closes the session.
  */
 const BEFORE_RESTART_MS = 300;
+/** ExecStopPost= needs about this long to start, and then the lock. */
+const BEFORE_STOP_POST_MS = 200;
 
 /** Closes the session of a dead daemon and prints the result in one line. */
 export async function release(context: CommandContext): Promise<number> {
@@ -35,16 +38,34 @@ export async function release(context: CommandContext): Promise<number> {
   if (file === undefined) throw new UsageError("--session-file FILE is missing");
   // A blocked standard error must not delay the failover.
   await using log = new DaemonLog();
-  const outcome = await releaseSession(resolve(context.workingDirectory, file), {
-    logger: createLogger("release", { write: log.write }),
-    signal: new AbortController().signal,
-    closeLimitMs: delaysRestart(context) ? BEFORE_RESTART_MS : undefined,
-  });
+  const logger = createLogger("release", { write: log.write });
+  const path = resolve(context.workingDirectory, file);
+  const outcome = options.flag("wait")
+    ? await releaseAtExit(path, logger)
+    : await releaseSession(path, {
+      logger,
+      signal: new AbortController().signal,
+      closeLimitMs: delaysRestart(context) ? BEFORE_RESTART_MS : undefined,
+    });
   await log.flush();
   const [code, message] = resultOf(outcome);
   const json = () => JSON.stringify({ outcome: outcome.kind, message });
   context.print(options.flag("json") ? json() : `${outcome.kind}: ${message}`);
   return code;
+}
+
+/** systemd kills the guard together with the daemon, and ExecStopPost= has yet to start. This process is ready. */
+async function releaseAtExit(path: string, logger: Logger): Promise<ReleaseOutcome> {
+  const finished = new AbortController();
+  const { signal } = finished;
+  const preparing = prepareRelease(path, signal);
+  try {
+    const limits = { lockLimitMs: Infinity, closeLimitMs: BEFORE_STOP_POST_MS };
+    return await releaseSession(path, { ...limits, isOutsideUnit: true, logger, signal });
+  } finally {
+    finished.abort();
+    await preparing;
+  }
 }
 
 /** Whether this is ExecStopPost= of one of masterd's units after a crash. No restart follows a stop that timed out. */
@@ -66,6 +87,8 @@ function resultOf(outcome: ReleaseOutcome): [exitCode: number, message: string] 
       const fact = "the daemon is running and holds the lock on the session file";
       return [EXIT_STILL_HELD, `${fact}; nothing was changed`];
     }
+    case "left-to-unit":
+      return [EXIT_STILL_HELD, `nothing was changed, because ${outcome.reason}`];
     case "processes-left":
     case "hook-failed":
     case "untracked": {

@@ -6,6 +6,7 @@ import {
 } from "../../../../src/supervisor/release/release_session.ts";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
+import { ownNamespaces } from "../../../../src/os/processes.ts";
 import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../zookeeper/client/fake_server.ts";
 import { connectResponseFrame } from "../../zookeeper/client/frames.ts";
@@ -250,3 +251,38 @@ Deno.test("releaseSession() rejects when its signal aborts, at any step", async 
   await assert.rejects(crash.release({ signal: abort.signal }), reason);
   assert.deepEqual(await crash.left(), ["a.session"]);
 });
+
+const CONTAINED = { id: "first", cgroup: "/sys/fs/cgroup/masterd-first" };
+const HOOK = { argv: ["true"], timeoutMs: 1000, environment: {}, cwd: "/" } as const;
+
+for (
+  const [name, change] of Object.entries({
+    "a command without a cgroup": { workloads: [CONTAINED, { id: "second" }] },
+    "an after-stop hook": { workloads: [{ ...CONTAINED, afterStop: HOOK }] },
+    "a daemon in other namespaces": { namespaces: "net:[1] pid:[2] cgroup:[3]" },
+    "the record of an earlier version": { namespaces: undefined },
+  })
+) {
+  Deno.test(`releaseSession() outside the daemon's unit leaves ${name} to that unit`, async () => {
+    await using crash = await Crash.create();
+    await Deno.writeFile(crash.path, encodeRecord({ ...containedRecord(crash), ...change }));
+    assert.equal((await crash.release({ isOutsideUnit: true })).kind, "left-to-unit");
+    assert.deepEqual([crash.killed, crash.server.acceptedCount], [[], 0]);
+    assert.deepEqual(await crash.left(), ["a.session"]);
+  });
+}
+
+Deno.test("releaseSession() without a limit for the lock uses the last record of the daemon", async () => {
+  await using crash = await Crash.create(new Uint8Array());
+  const daemon = await Deno.open(crash.path, { write: true });
+  await daemon.lock(true);
+  const outcome = crash.release({ isOutsideUnit: true, lockLimitMs: Infinity });
+  await Deno.writeFile(crash.path, encodeRecord(containedRecord(crash)));
+  daemon.close();
+  await (await crash.server.establish(GRANTED)).answer("closeSession");
+  assert.deepEqual([await outcome, crash.killed], [{ kind: "released" }, ["first"]]);
+});
+
+function containedRecord({ server: { address: quorum } }: Crash) {
+  return { quorum, sessions: [SESSION], workloads: [CONTAINED], namespaces: ownNamespaces() };
+}
