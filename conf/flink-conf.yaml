@@ -175,6 +175,13 @@ rest.bind-address: localhost
 # masterd.jobmanager.health-timeout: 5 s
 # masterd.jobmanager.health-failures: 3
 
+# Host check, which all masters run all the time, also without a command. A leader that fails it switches over to a
+# standby that passes: see docs/host-check.md. Default: no host check.
+# masterd.jobmanager.check: https://localhost/health
+# masterd.jobmanager.check-ca-file: conf/app-ca.pem
+# masterd.jobmanager.check-interval: 1 s
+# masterd.jobmanager.check-failures: 3
+
 # With hot, the command starts on every master, and must wait for its activation: see docs/program.md.
 # masterd.jobmanager.standby: cold
 

@@ -577,6 +577,13 @@ components:
         priority: { type: integer, description: Absent if it is 0 }
         maintenance: { $ref: "#/components/schemas/Maintenance" }
         isStandbyStarting: { const: true, description: The hot standby has no process yet }
+        hostCheck:
+          type: object
+          description: Absent without `masterd.jobmanager.check`
+          required: [kind]
+          properties:
+            kind: { enum: [passing, recovering, failing] }
+            error: { type: string, description: Why the latest check has failed }
         failback:
           type: object
           description: This leader has a standby with a higher priority, and failback is on

@@ -4,6 +4,7 @@ import type { Maintenance } from "../election/maintenance.ts";
 import type { FailbackStatus } from "../election/switchover/failback.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
+import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
@@ -63,6 +64,8 @@ export interface NodeStatus {
   /** True while the process of a hot standby is being started or restarted; otherwise absent. */
   isStandbyStarting?: boolean;
   failback?: FailbackStatus;
+  /** Absent without masterd.jobmanager.check. */
+  hostCheck?: HostCheckStatus;
 }
 
 export interface VirtualIpConflict {

@@ -2,6 +2,7 @@ import { resolveTokens } from "./sections/access.ts";
 import { resolveCommands } from "./sections/commands.ts";
 import { resolveEnv } from "./sections/env.ts";
 import { resolveHighAvailability } from "./sections/high_availability.ts";
+import { resolveHostCheck } from "./sections/host_check.ts";
 import { resolveHttp } from "./sections/http.ts";
 import { resolveKerberos } from "./sections/kerberos.ts";
 import { resolveRest, resolveRpc } from "./sections/masters.ts";
@@ -51,5 +52,10 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     env: resolveEnv(resolver),
   };
   const files = resolveFiles(resolver, sections);
-  return { ...sections, state: { ...sections.state, ...(files && { files }) } };
+  const hostCheck = resolveHostCheck(resolver, { ...sections.service, ...sections.jobmanager });
+  return {
+    ...sections,
+    ...(hostCheck && { hostCheck }),
+    state: { ...sections.state, ...(files && { files }) },
+  };
 }

@@ -3,6 +3,7 @@ import { KEYS as ACCESS_KEYS } from "./sections/access.ts";
 import { KEYS as COMMANDS_KEYS } from "./sections/commands.ts";
 import { KEYS as ENV_KEYS } from "./sections/env.ts";
 import { KEYS as HIGH_AVAILABILITY_KEYS } from "./sections/high_availability.ts";
+import { KEYS as HOST_CHECK_KEYS } from "./sections/host_check.ts";
 import { KEYS as HTTP_KEYS } from "./sections/http.ts";
 import { KEYS as KERBEROS_KEYS } from "./sections/kerberos.ts";
 import { KEYS as LEADER_KEYS } from "./sections/leader_command.ts";
@@ -27,6 +28,7 @@ export const KEYS = {
   ...ENV_KEYS,
   ...ACCESS_KEYS,
   ...LEADER_KEYS,
+  ...HOST_CHECK_KEYS,
   ...WORKER_KEYS,
   ...COMMANDS_KEYS,
   ...OPERATIONS_KEYS,

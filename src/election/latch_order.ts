@@ -4,21 +4,32 @@ const MARK = "latch-";
 // digits.
 const CANDIDATE = /latch-(?:\d{10}|-\d{9,10})$/;
 
-/** The rank of a master that cannot lead at the moment. Other ranks are priorities. */
-export const UNFIT = -1;
+/** The rank of a master that passes its host check, but has failed it recently. Higher ranks are priorities. */
+export const RECOVERING = -1;
+/** It fails its host check, but could run the command. */
+export const FAILING = -2;
+/** It cannot lead at the moment. */
+export const UNFIT = -3;
+
+/** Older versions know only the last label, and find it in the others, too. */
+const LABELS = new Map([
+  [RECOVERING, "recovering-unfit-"],
+  [FAILING, "failing-unfit-"],
+  [UNFIT, "unfit-"],
+]);
 
 /**
  * The prefix of a candidate's node name, as created by Curator's protection mode. The rank is a part of the name,
  * because older versions compare the data, and so that the list of children shows it.
  */
 export function candidatePrefix(id: string, rank = 0): string {
-  const label = rank === UNFIT ? "unfit-" : rank > 0 ? `priority${rank}-` : "";
+  const label = LABELS.get(rank) ?? (rank > 0 ? `priority${rank}-` : "");
   return `_c_${id}-${label}${MARK}`;
 }
 
 /** The rank with which a candidate has joined; 0 for older versions and other programs. */
 export function rankOf(name: string): number {
-  if (name.includes(`-unfit-${MARK}`)) return UNFIT;
+  for (const [rank, label] of LABELS) if (name.includes(`-${label}${MARK}`)) return rank;
   return Number(/-priority(\d{1,9})-latch-/.exec(name)?.[1] ?? 0);
 }
 

@@ -2,16 +2,22 @@ import { ChangeListener, isFinal, type Watcher, type ZooKeeper } from "zookeeper
 import { delay, sleep } from "../base/async/delay.ts";
 import { readChildren } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";
-import { latchQueue, rankOf } from "./latch_order.ts";
+import { FAILING, latchQueue, rankOf, RECOVERING } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "./maintenance.ts";
 
 /** What decides whether and where a master stands in the queue. */
 export interface Eligibility {
-  /** Its current priority, or `UNFIT`. */
+  /** Its current priority, or a lower rank of latch_order.ts. */
   rank: () => number;
   /** Called before it joins the queue, and while it stays out. */
   onMaintenance: (own: Maintenance | undefined) => void;
+}
+
+/** The rank of a master that could run the command. */
+export function rankWith(priority: number, hostCheck: { kind: string } | undefined): number {
+  if (hostCheck?.kind === "failing") return FAILING;
+  return hostCheck?.kind === "recovering" ? RECOVERING : priority;
 }
 
 export type LeaveReason = "maintenance" | "priority";

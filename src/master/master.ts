@@ -338,7 +338,9 @@ class Master {
       virtualIpProblem: this.#components?.virtualIps?.problem,
       virtualIpConflicts: this.#components?.virtualIps?.conflicts,
       cannotLead,
-      cannotLeadAdvice: cannotLead === this.#obstacle?.reason ? this.#obstacle?.advice : undefined,
+      cannotLeadAdvice: [this.#obstacle, this.standing.checkFailure].find((one) =>
+        one?.reason === cannotLead
+      )?.advice,
       hostProblems: this.#host.problems,
       droppedLogLines: this.#options.log?.dropped,
       unconfirmedLeader: this.#options.member?.unconfirmedLeader,
@@ -424,7 +426,7 @@ class Master {
     const { services, command } = this.#components ?? {};
     return this.standing.problem ?? this.#obstacle?.reason ?? this.#electionProblem ??
       command?.problem ?? services?.leaseProblem ?? this.#options.member?.problem ??
-      this.#hostProblem();
+      this.#hostProblem() ?? this.standing.checkFailure?.reason;
   }
 
   /** Why the command could not run here after an election. */

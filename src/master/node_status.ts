@@ -47,7 +47,7 @@ export interface NodeFacts extends LeaderAddress {
   hostProblems?: NodeStatus["hostProblems"];
   droppedLogLines?: number;
   unconfirmedLeader?: NodeStatus["unconfirmedLeader"];
-  standing?: Pick<NodeStatus, "priority" | "maintenance" | "failback">;
+  standing?: Pick<NodeStatus, "priority" | "maintenance" | "failback" | "hostCheck">;
   hasHotStandby?: boolean;
 }
 

@@ -1,18 +1,23 @@
 import type { NodeStatus } from "../api/status.ts";
-import { aborted } from "../base/async/abortable.ts";
+import { runTogether } from "../base/async/run_together.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { switchoverTimeoutMs } from "../config/sections/leader_command.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { ConfiguredMaster } from "../diagnosis/collect/configured_cluster.ts";
+import { HOST_CHECK_ADVICE } from "../diagnosis/rules/host_check_rules.ts";
 import { describePause, isSameName } from "../diagnosis/text.ts";
 import { UNFIT } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import type { Maintenance } from "../election/maintenance.ts";
-import type { Eligibility } from "../election/queue_place.ts";
+import { type Eligibility, rankWith } from "../election/queue_place.ts";
 import { nodeAcl } from "../election/services/zookeeper_access.ts";
+import { Evacuation } from "../election/switchover/evacuation.ts";
 import { Failback, type FailbackOptions } from "../election/switchover/failback.ts";
+import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
+import type { Confinement } from "../supervisor/launch/confinement.ts";
+import type { Obstacle } from "./program_watch.ts";
 import type { MasterRole } from "./role.ts";
 
 export interface StandingOptions {
@@ -22,26 +27,32 @@ export interface StandingOptions {
   settings: () => { configuration: Configuration; masters: readonly ConfiguredMaster[] };
   /** Whether this host could run the command. */
   isFit: () => boolean;
+  /** That of the command, which also applies to a host check. */
+  confinement: Confinement;
   logger: Logger;
 }
 
-/** The priority and the maintenance of this master, and the failback from it to a preferred one. */
+/** The priority, host check and maintenance of this master, and the switchovers from it to a better one. */
 export class Standing implements Eligibility {
   readonly #options: StandingOptions;
+  readonly #check: HostCheck;
   #failback: Failback | undefined;
   #maintenance: Maintenance | undefined;
 
   constructor(options: StandingOptions) {
     this.#options = options;
+    this.#check = new HostCheck({ settings: () => this.#checkSettings, logger: options.logger });
   }
 
-  get status(): Pick<NodeStatus, "priority" | "maintenance" | "failback"> {
+  get status(): Pick<NodeStatus, "priority" | "maintenance" | "failback" | "hostCheck"> {
     const [priority, maintenance, failback] = [
       this.#priority,
       this.#maintenance,
       this.#failback?.status,
     ];
+    const hostCheck = this.#check.status.value;
     return {
+      ...(hostCheck && { hostCheck }),
       ...(priority > 0 && { priority }),
       ...(maintenance && { maintenance }),
       ...(failback && { failback }),
@@ -53,7 +64,15 @@ export class Standing implements Eligibility {
     return this.#maintenance && `it is in maintenance ${describePause(this.#maintenance)}`;
   }
 
-  readonly rank = (): number => this.#options.isFit() ? this.#priority : UNFIT;
+  /** Why this master goes last. */
+  get checkFailure(): Obstacle | undefined {
+    const { kind, error } = this.#check.status.value ?? {};
+    if (kind !== "failing") return undefined;
+    return { reason: `it fails its host check (${error})`, advice: HOST_CHECK_ADVICE };
+  }
+
+  readonly rank = (): number =>
+    this.#options.isFit() ? rankWith(this.#priority, this.#check.status.value) : UNFIT;
 
   readonly onMaintenance = (own: Maintenance | undefined): void => {
     if (own?.since !== this.#maintenance?.since) {
@@ -65,24 +84,40 @@ export class Standing implements Eligibility {
     this.#maintenance = own;
   };
 
-  /** Fails back when it is due, until the signal aborts. */
+  /** Checks the host, and switches over when that is due, until the signal aborts. */
   run(signal: AbortSignal): Promise<void> {
     const { address: { host, webuiPort: port }, role, settings, logger } = this.#options;
     const { highAvailability: { mode }, zookeeper } = settings().configuration;
-    if (mode.kind !== "zookeeper") return aborted(signal);
-    this.#failback = new Failback({
+    if (mode.kind !== "zookeeper") return this.#check.run(signal);
+    const leader = {
       layout: electionLayout(zookeeper.namespace),
+      leadership: () => role.state.kind === "leading" ? role.state.leadership : undefined,
+      logger,
+    };
+    const evacuation = new Evacuation({
+      ...leader,
+      check: this.#check,
+      switchOver: this.#switchOverBy("host check"),
+    });
+    this.#failback = new Failback({
+      ...leader,
       acl: nodeAcl(zookeeper),
       participant: formatHostPort({ host, port }),
-      leadership: () => role.state.kind === "leading" ? role.state.leadership : undefined,
       settings: () => ({
         priority: this.#priority,
         delayMs: settings().configuration.highAvailability.failbackDelayMs,
       }),
-      switchOver: this.#switchOver,
-      logger,
+      switchOver: this.#switchOverBy("failback"),
     });
-    return this.#failback.run(signal);
+    const services = [this.#check, evacuation, this.#failback];
+    return runTogether(services.map((service) => (signal) => service.run(signal)), signal);
+  }
+
+  get #checkSettings(): HostCheckSettings | undefined {
+    const { settings, confinement } = this.#options;
+    const { hostCheck } = settings().configuration;
+    if (hostCheck?.target.kind !== "command") return hostCheck;
+    return { ...hostCheck, target: { ...hostCheck.target, confinement } };
   }
 
   /** With a range of ports, no line has the port that is in use. */
@@ -93,7 +128,7 @@ export class Standing implements Eligibility {
       0;
   }
 
-  readonly #switchOver: FailbackOptions["switchOver"] = async (to, options) => {
+  readonly #switchOverBy = (by: string): FailbackOptions["switchOver"] => async (to, options) => {
     const { address, settings, logger } = this.#options;
     const { configuration } = settings();
     const { planAndSwitchOver } = await import(
@@ -101,8 +136,8 @@ export class Standing implements Eligibility {
     );
     const { switchoverText } = await import("../election/switchover/operation/switchover_text.ts");
     const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
-    const actor = { by: "failback", from: address.host };
-    const request = { ...options, to, timeoutMs, isFailback: true, actor, logger };
+    const actor = { by, from: address.host };
+    const request = { ...options, to, timeoutMs, isAutomatic: true, actor, logger };
     return switchoverText(await planAndSwitchOver(configuration, request), timeoutMs);
   };
 }

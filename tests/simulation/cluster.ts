@@ -27,6 +27,7 @@ export interface Settings extends LeaseTerms {
   priorities?: Readonly<Record<string, number>>;
   failbackDelayMs?: number;
   hasFiles?: boolean;
+  hasHostCheck?: boolean;
 }
 
 export const HOSTS: readonly string[] = ["a", "b", "c", "d", "e", "f"];
@@ -232,18 +233,26 @@ export class Cluster {
   }
 
   /** Runs in the process of the leader, with a session of its own. */
+  async switchOverFrom(
+    { actor }: Master,
+    to: string,
+    options: { onPlan: () => Promise<unknown>; signal: AbortSignal },
+  ): Promise<string> {
+    await using zk = await this.#connect(actor, options.signal);
+    return await this.#switchOver(zk, to, options);
+  }
+
   async failBack(
-    { actor, isLeading }: Master,
+    master: Master,
     to: string,
     { onPlan, signal }: { onPlan: () => Promise<void>; signal: AbortSignal },
   ): Promise<string> {
     const ledMs = this.world.now - this.#commandStartedAt;
-    if (isLeading && ledMs < this.settings.failbackDelayMs! * (1 - MAX_DRIFT)) {
+    if (master.isLeading && ledMs < this.settings.failbackDelayMs! * (1 - MAX_DRIFT)) {
       this.world.violate(`leadership flaps: a failback after ${ledMs} ms`);
     }
-    await using zk = await this.#connect(actor, signal);
     const counted = () => onPlan().then(() => this.failbacks.push(to));
-    return await this.#switchOver(zk, to, { onPlan: counted, signal });
+    return await this.switchOverFrom(master, to, { onPlan: counted, signal });
   }
 
   maintenanceOn(name: string, { isForced = false, isConcurrent = false } = {}): void {

@@ -1,6 +1,7 @@
 /** Masters whose command fails, and what their cool-downs must not cause. */
 import type { Fault } from "./bad_days.ts";
 import type { Cluster } from "./cluster.ts";
+import { failChecksEverywhere } from "./host_checks.ts";
 import type { Master } from "./master.ts";
 import { expectLeader, expectRecovery, RECOVERY_LIMIT } from "./recovery.ts";
 import { type Defect, RESTART } from "./restarts.ts";
@@ -53,11 +54,12 @@ export async function tryLastingDefects(cluster: Cluster): Promise<void> {
     failExceptOnOne,
     failWithUnfitStandbys,
     failDuringPause,
+    ...cluster.settings.hasHostCheck ? [failChecksEverywhere] : [],
   ]);
   world.actor.log(`fault for good: ${defect.name}`);
   await defect(cluster, [leader, ...standbys.filter((one) => one !== undefined)]);
   for (const host of cluster.hosts) {
-    host.defect = undefined;
+    host.defect = host.checkFailure = undefined;
     delete cluster.unfitUntil[host.name];
   }
   await expectRecovery(cluster);

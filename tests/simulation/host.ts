@@ -9,6 +9,7 @@ export class Host {
   /** Its latest process. */
   master: Master | undefined;
   defect: Defect | undefined;
+  checkFailure: { until: number; hangs: boolean } | undefined;
   isDiskFull = false;
   #memory: MemberMemory = {};
 

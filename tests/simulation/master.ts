@@ -8,6 +8,8 @@ import type { Leadership, LeadershipEnd } from "../../src/election/leadership.ts
 import type { HighAvailabilityServices } from "../../src/election/services/services.ts";
 import { openZooKeeperServices } from "../../src/election/services/zookeeper.ts";
 import { createLogger, type Logger } from "../../src/base/log/logger.ts";
+import { rankWith } from "../../src/election/queue_place.ts";
+import { Evacuation } from "../../src/election/switchover/evacuation.ts";
 import { Failback } from "../../src/election/switchover/failback.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
@@ -18,11 +20,13 @@ import {
   type GuardState,
   nextGuardState,
 } from "../../src/supervisor/guard/guard_state.ts";
+import type { HostCheck } from "../../src/supervisor/health/host_check.ts";
 import { isStateError } from "../../src/state/errors.ts";
 import { StateStore } from "../../src/state/state_store.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import type { Host } from "./host.ts";
+import { openHostCheck } from "./host_checks.ts";
 import { Restarts } from "./restarts.ts";
 import { Actor, type Clock } from "./world.ts";
 import { LatestValue } from "../../src/base/async/latest_value.ts";
@@ -74,6 +78,7 @@ export class Master {
   leadership: Leadership | undefined;
   command: Command | undefined;
   failback: Failback | undefined;
+  check: HostCheck | undefined;
   readonly restarts: Restarts;
   readonly #role = new MasterRole(() => {});
   readonly #stopping = new AbortController();
@@ -145,6 +150,12 @@ export class Master {
       this.failback = this.#openFailback();
       this.failback.run(signal).catch((error) => signal.aborted || this.#failed(error));
     }
+    if (!this.isOld && this.cluster.settings.hasHostCheck) {
+      this.check = openHostCheck(this, this.#logger);
+      for (const service of [this.check, this.#openEvacuation(this.check)]) {
+        service.run(signal).catch((error) => signal.aborted || this.#failed(error));
+      }
+    }
     const state = this.cluster.files?.open(this, this.#logger);
     await takePartInElections({
       services,
@@ -182,6 +193,21 @@ export class Master {
     });
   }
 
+  #openEvacuation(check: HostCheck): Evacuation {
+    return new Evacuation({
+      layout: electionLayout(NAMESPACE),
+      leadership: () => this.#role.state.kind === "leading" ? this.leadership : undefined,
+      check,
+      switchOver: (to, options) => this.cluster.switchOverFrom(this, to, options),
+      logger: this.#logger,
+    });
+  }
+
+  #rank(): number {
+    const rank = this.cluster.rankOf(this.name);
+    return Math.min(rank, rankWith(rank, this.check?.status.value));
+  }
+
   #openServices(): HighAvailabilityServices {
     const { settings, ensemble } = this.cluster;
     const zookeeper: Configuration["zookeeper"] = {
@@ -211,9 +237,7 @@ export class Master {
       startedAt: new Date(0),
       openSocket: ensemble.socketsFor(this.actor),
       onSession: ({ id }) => this.#sessionId = id,
-      eligibility: this.isOld
-        ? undefined
-        : { rank: () => this.cluster.rankOf(this.name), onMaintenance() {} },
+      eligibility: this.isOld ? undefined : { rank: () => this.#rank(), onMaintenance() {} },
       master: member && { member, masterCount: this.#masterCount },
     });
   }

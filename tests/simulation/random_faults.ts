@@ -4,6 +4,7 @@ import { BAD_DAYS, type Fault, restarting } from "./bad_days.ts";
 import { SERVERS } from "./ensemble.ts";
 import { FILES_FAULTS } from "./files_faults.ts";
 import { FAILING_COMMANDS, tryLastingDefects } from "./failing_commands.ts";
+import { expectPassingChecks, FAILING_CHECKS } from "./host_checks.ts";
 import { expectRecovery, RECOVERY_LIMIT, tidyUp } from "./recovery.ts";
 import { World } from "./world.ts";
 
@@ -74,6 +75,7 @@ const OUTAGES: Readonly<Record<string, Fault>> = {
 const FAULTS: Readonly<Record<string, Fault>> = {
   ...OUTAGES,
   ...FAILING_COMMANDS,
+  ...FAILING_CHECKS,
   "HOST is killed": restarting("kill"),
   "HOST loses power": restarting("powerOff"),
   "HOST is stopped": restarting("stop"),
@@ -121,6 +123,7 @@ export async function simulate(seed: number): Promise<Run> {
     masterCount: world.pick([1, 2, 2, 3, 3, 3, 5]),
     priorities: Object.fromEntries(HOSTS.map((host) => [host, world.pick(PRIORITIES)])),
     failbackDelayMs: world.pick([undefined, 1000, 2 * sessionTimeoutMs]),
+    hasHostCheck: seed % 3 !== 0,
     // They are slow.
     hasFiles: seed % 8 === 0,
   };
@@ -137,6 +140,7 @@ export async function simulate(seed: number): Promise<Run> {
     for (let episode = 0; episode < EPISODES; episode++) {
       await injectFaults(cluster, settings.hasFiles ? FILES_FAULTS : hasBadDays ? BAD_DAYS : {});
       await expectRecovery(cluster);
+      await expectPassingChecks(cluster);
       await expectOrder(cluster);
       await tidyUp(cluster);
       await tryLastingDefects(cluster);

@@ -27,6 +27,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     failsafePeriods: 0,
     rejoins: 0,
     failbacks: 0,
+    evacuations: 0,
     maintenances: 0,
     attestations: 0,
     evictions: 0,
@@ -49,6 +50,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     totals.failsafePeriods += count("failsafe mode is active");
     totals.rejoins += count("again in failsafe mode");
     totals.failbacks += count("failing back");
+    totals.evacuations += count("because the host check fails");
     totals.maintenances += count(": entered");
     totals.attestations += count("attested that");
     totals.evictions += count("evicted a leader");

@@ -180,6 +180,7 @@ const Status = v.object({
   priority: orAbsent(Amount),
   isStandbyStarting: orAbsent(v.boolean()),
   failback: orAbsent(v.object({ to: Printable, inMs: v.nullable(Amount) })),
+  hostCheck: orAbsent(v.object({ kind: Printable, error: orAbsent(Problem) })),
   failsafe: orAbsent(Failsafe),
 });
 

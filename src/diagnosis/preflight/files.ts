@@ -89,11 +89,18 @@ function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] 
     addProgram(KEYS.jobmanagerCommand, command.argv);
     if (command.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
   }
-  if (command?.ready?.kind === "http" && command.ready.caFile !== undefined) {
-    const { caFile } = command.ready;
+  const check = configuration.hostCheck?.target;
+  if (check?.kind === "command") addProgram(KEYS.hostCheck, check.argv);
+  const checks = [[KEYS.jobmanagerReadyCaFile, command?.ready], [
+    KEYS.hostCheckCaFile,
+    check,
+  ]] as const;
+  for (const [key, target] of checks) {
+    const caFile = target?.kind === "http" ? target.caFile : undefined;
+    if (caFile === undefined) continue;
     const problem = Promise.try(() => void readCredentials({ caFile }))
       .catch((error: Error) => error.message);
-    needs.push({ key: KEYS.jobmanagerReadyCaFile, value: caFile, problem });
+    needs.push({ key, value: caFile, problem });
   }
   if (command?.user !== undefined) {
     const problem = findUser(command.user).then(() => undefined, (error: Error) => error.message);

@@ -4,6 +4,7 @@ import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
 import { FAILSAFE_ACTIVE, FAILSAFE_OFF, FAILSAFE_UNCONFIRMED } from "./failsafe_rules.ts";
 import type { Finding, Rule, Severity } from "./finding.ts";
+import { HOST_CHECK_FAILING } from "./host_check_rules.ts";
 import { HOST_PROBLEM_RULES, NAME_SERVICE, ZOOKEEPER_DISK } from "./host_problem_rules.ts";
 import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
 import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
@@ -27,6 +28,7 @@ export const RULES: readonly Rule[] = [
   FAILSAFE_UNCONFIRMED,
   ...ELECTION_RULES,
   ...LEADER_RULES,
+  HOST_CHECK_FAILING,
   ...HOST_PROBLEM_RULES,
   ...HOST_RULES,
   ...FILES_RULES,

@@ -1,4 +1,4 @@
-import { ADD_COMMAND } from "../preflight/missing_command.ts";
+import { ADD_COMMAND, lacksCommand } from "../preflight/missing_command.ts";
 import {
   answering,
   type ClusterSnapshot,
@@ -161,5 +161,5 @@ function hasLeader(_: unknown, snapshot: ClusterSnapshot): boolean {
 
 function runsNoCommand(snapshot: ClusterSnapshot): boolean {
   const leader = leaderName(snapshot);
-  return answering(snapshot).some(({ name, status }) => name === leader && status.command === null);
+  return answering(snapshot).some(({ name, status }) => name === leader && lacksCommand(status));
 }

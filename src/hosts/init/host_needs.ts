@@ -38,6 +38,7 @@ export async function hostNeeds(
   const files = requiredFiles(configuration, homeDir)
     .filter(({ kind, provision }) => kind !== "program" && provision === undefined)
     .flatMap(({ path }) => unlessDeployed(resolve(homeDir, path), homeDir));
+  const check = configuration.hostCheck?.target;
   const isEnsemble = servers.length > 1;
   const serverPorts = [
     {
@@ -57,6 +58,7 @@ export async function hostNeeds(
       : undefined;
     const commands = [
       masters.some(isHere) ? jobmanager.command : undefined,
+      masters.some(isHere) && check?.kind === "command" ? check : undefined,
       workers.some(isHere) ? taskmanager.command : undefined,
     ];
     const programs = commands.flatMap((command) =>

@@ -6,6 +6,7 @@ import {
   type Role,
   type StateStatus,
 } from "../../api/status.ts";
+import { HOST_CHECK_KINDS } from "../../supervisor/health/host_check.ts";
 import type { Reading } from "./gauges.ts";
 
 const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];
@@ -46,6 +47,12 @@ export const STATUS_GAUGES: readonly Reading<MeasuredFacts>[] = [
     name: "masterd_ready",
     help: "Whether this master leads, or can take over now.",
     value: ({ status }) => isReady(status) ? 1 : 0,
+  },
+  {
+    name: "masterd_host_check_state",
+    help: "State of the host check of this master; absent if none is configured.",
+    states: HOST_CHECK_KINDS,
+    current: ({ status }) => status.hostCheck?.kind,
   },
   {
     name: "masterd_workers",

@@ -22,6 +22,8 @@ export interface ProbeOptions extends NetworkProbeOptions {
   /** The environment of the checked command; a check command gets it, too. */
   environment: Readonly<Record<string, string>>;
   timeoutMs: number;
+  /** Called with the exit of a check command that has survived SIGKILL. */
+  onSurvivor?: (exit: Promise<unknown>) => void;
 }
 
 /** Checks once: rejects with the problem, after the timeout, or with the signal's reason. */
@@ -66,7 +68,7 @@ const KILL_LIMIT_MS = 1000;
 /** Succeeds if the command exits with code 0. When the signal aborts, its process group is killed. */
 async function probeCommand(
   argv: Argv,
-  options: { environment: Readonly<Record<string, string>>; signal: AbortSignal },
+  options: ProbeOptions,
 ): Promise<void> {
   const { environment, signal } = options;
   signal.throwIfAborted();
@@ -84,7 +86,7 @@ async function probeCommand(
   try {
     requireSuccess(await abortable(child.status, signal));
   } catch (error) {
-    if (signal.aborted) await kill(child);
+    if (signal.aborted) await kill(child, options);
     const text = await output.end();
     throw text === "" ? error : new Error(`${describeError(error as Error)}; its output: ${text}`);
   }
@@ -95,11 +97,12 @@ function requireSuccess({ code, signal }: Deno.CommandStatus): void {
   if (code !== 0) throw new Error(`Its exit code is ${code}`);
 }
 
-async function kill(child: Deno.ChildProcess): Promise<void> {
+async function kill(child: Deno.ChildProcess, { onSurvivor }: ProbeOptions): Promise<void> {
   try {
     Deno.kill(-child.pid, "SIGKILL");
     await withLimit(() => child.status, { act: "Killing it", timeoutMs: KILL_LIMIT_MS });
   } catch {
-    return; // It has exited or cannot be killed. The check has ended in either case.
+    // It has exited or cannot be killed. The check has ended in either case.
+    onSurvivor?.(child.status);
   }
 }

@@ -34,6 +34,7 @@ export interface Reported {
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
   failback?: MasterStatus["failback"];
+  hostCheck?: MasterStatus["hostCheck"];
   rejectedWorkers?: number;
   version?: string;
   pid?: number;
@@ -87,6 +88,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.hostProblems && { hostProblems: more.hostProblems }),
     ...(more.virtualIpConflicts && { virtualIpConflicts: more.virtualIpConflicts }),
     ...(more.failback && { failback: more.failback }),
+    ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),

@@ -1,5 +1,12 @@
 import assert from "node:assert/strict";
-import { candidatePrefix, latchQueue, rankOf, UNFIT } from "../../../src/election/latch_order.ts";
+import {
+  candidatePrefix,
+  FAILING,
+  latchQueue,
+  rankOf,
+  RECOVERING,
+  UNFIT,
+} from "../../../src/election/latch_order.ts";
 import { randomSource } from "./random_source.ts";
 
 /** Returns a candidate's node name like Curator. */
@@ -90,11 +97,21 @@ Deno.test("latchQueue() returns an empty queue without children, and does not ch
 });
 
 Deno.test("the rank in a name does not change the order of the queue", () => {
-  const names = [UNFIT, 1000, 0].map((rank, at) => `${candidatePrefix("id", rank)}000000000${at}`);
+  const names = [UNFIT, FAILING, RECOVERING, 1000, 0].map((rank, at) =>
+    `${candidatePrefix("id", rank)}000000000${at}`
+  );
   assert.deepEqual(names, [
     "_c_id-unfit-latch-0000000000",
-    "_c_id-priority1000-latch-0000000001",
-    "_c_id-latch-0000000002",
+    "_c_id-failing-unfit-latch-0000000001",
+    "_c_id-recovering-unfit-latch-0000000002",
+    "_c_id-priority1000-latch-0000000003",
+    "_c_id-latch-0000000004",
   ]);
-  assert.deepEqual(latchQueue(names.toReversed()).candidates.map(rankOf), [UNFIT, 1000, 0]);
+  assert.deepEqual(latchQueue(names.toReversed()).candidates.map(rankOf), [
+    UNFIT,
+    FAILING,
+    RECOVERING,
+    1000,
+    0,
+  ]);
 });

@@ -18,6 +18,7 @@ export const INIT: Declaration = {
   options: {
     "command": text("COMMAND", "Command that runs only on the leader"),
     "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),
+    "check": text("CHECK", "Host check on all masters; without a command, there are no workers"),
     "before-start": text("COMMAND", "Runs before each start of that command"),
     "after-stop": text("COMMAND", "Runs after that command has exited"),
     "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24"),
@@ -44,6 +45,10 @@ export const INIT: Declaration = {
   examples: [
     ["init", "Configure a cluster on this host"],
     ["init host1 host2 host3 --command /opt/app/master --ready 7000", "Configure three hosts"],
+    [
+      "init host1 host2 --witness host3 --virtual-ip 10.0.0.9/24 --check 80",
+      "Keep an address on a host that serves port 80",
+    ],
   ],
   permissions: HOST_ACCESS,
   load: async () => (await import("./init.ts")).init,

@@ -54,6 +54,7 @@ import type { Host } from "../../../hosts/host.ts";
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
   "ready": KEYS.jobmanagerReady,
+  "check": KEYS.hostCheck,
   "before-start": KEYS.jobmanagerBeforeStart,
   "after-stop": KEYS.jobmanagerAfterStop,
   "virtual-ip": KEYS.virtualIp,
@@ -107,7 +108,7 @@ export async function init(context: CommandContext): Promise<number> {
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
     reportServers(needs, request, context);
-    if (!options.flag("no-workers")) context.print(workersNote(configuration));
+    if (!request.omitsWorkers) context.print(workersNote(configuration));
     // start-cluster.sh copies the configuration only to hosts without an installation.
     const installed = inspected?.filter(({ isInstalled }) => isInstalled || context.package) ??
       needs;
@@ -150,7 +151,10 @@ function requestFrom(options: Options): ClusterRequest {
     ],
   };
   checkWitness(request);
-  return request;
+  const has = (key: { name: string }) => hasSetting(request.settings, key);
+  const onlyChecks = has(KEYS.hostCheck) && request.workers.length === 0 &&
+    ![KEYS.jobmanagerCommand, KEYS.taskmanagerCommand, KEYS.taskmanagerForward].some(has);
+  return onlyChecks ? { ...request, omitsWorkers: true } : request;
 }
 
 function checkWitness({ witness, masters, workers, settings }: ClusterRequest): void {

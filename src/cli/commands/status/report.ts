@@ -19,7 +19,7 @@ import {
 } from "../../../diagnosis/snapshot.ts";
 import type { WorkerCount } from "../../../diagnosis/collect/worker_count.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
-import { ADD_COMMAND } from "../../../diagnosis/preflight/missing_command.ts";
+import { ADD_COMMAND, lacksCommand } from "../../../diagnosis/preflight/missing_command.ts";
 import type { FilesStatus } from "../../../api/status.ts";
 import {
   type Cell,
@@ -144,7 +144,7 @@ export function problemLines({ findings }: ClusterStatus): string[] {
 /** Facts that operators should know, although they are not problems. */
 export function notesOf(snapshot: ClusterSnapshot): string[] {
   const { workers } = snapshot;
-  const idle = actingLeader(snapshot)?.status.command === null
+  const idle = lacksCommand(actingLeader(snapshot)?.status)
     ? [`the leader runs no command. ${ADD_COMMAND}`]
     : [];
   const assumptions = (workers?.hosts ?? []).filter(({ assumed }) => assumed.length > 0).map(
@@ -200,6 +200,9 @@ function remark(
   if (findMaintenance(election.maintenance, name)) remarks.push("in maintenance");
   if (answer.kind === "master" && answer.status.priority) {
     remarks.push(`priority ${answer.status.priority}`);
+  }
+  if (answer.kind === "master" && answer.status.hostCheck) {
+    remarks.push(`host check ${answer.status.hostCheck.kind}`);
   }
   if (answer.kind === "foreign") remarks.push(answer.fact);
   if (answer.kind === "unreachable") remarks.push(answer.cause);
@@ -304,6 +307,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     startedAt,
     rpcPort,
     priority: answer.status.priority,
+    hostCheck: answer.status.hostCheck,
     connection: connection.kind,
     command: command?.kind ?? null,
     protection: command?.protection,

@@ -22,7 +22,7 @@ export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | 
   /** Accepts the loss of files that are not saved, and a target that seems unable to lead. */
   isForced?: boolean;
   /** The leader itself asks for it, not an operator. */
-  isFailback?: boolean;
+  isAutomatic?: boolean;
   /** Called before anything is changed. */
   onPlan: (plan: SwitchoverPlan) => void | Promise<void>;
   /** Called once if the target is not ready yet. */
@@ -47,18 +47,22 @@ export async function planAndSwitchOver(
   configuration: Configuration,
   options: PlannedSwitchoverOptions,
 ): Promise<PlannedSwitchover> {
-  const { to, timeoutMs, isForced, isFailback, onPlan, actor, logger, signal } = options;
+  const { to, timeoutMs, isForced, isAutomatic, onPlan, actor, logger, signal } = options;
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") {
     throw new StartError("A switchover requires high-availability: zookeeper in the configuration");
   }
   const layout = electionLayout(zookeeper.namespace);
   await using zk = await openZooKeeper(zookeeper, { signal });
-  await recordAction(zk, "switchover", { zookeeper, detail: to, actor, logger, signal });
+  const record = () =>
+    recordAction(zk, "switchover", { zookeeper, detail: to, actor, logger, signal });
+  // A leader repeats refused requests, which would displace all other records.
+  if (!isAutomatic) await record();
   const planning = await checkSwitchover(zk, configuration, options);
   if (planning.kind !== "plan") return planning;
   const { plan } = planning;
   await onPlan(plan);
+  if (isAutomatic) await record();
   const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
   const failureTimeouts = failureTimeoutsOf(configuration);
   try {
@@ -81,7 +85,7 @@ export async function planAndSwitchOver(
     if (outcome.kind === "refused") return outcome;
     // The switchover has succeeded, even if these requests fail.
     const history = await withLimit(async (signal) => {
-      if (!isFailback) await resetFailback(zk, { layout, signal });
+      if (!isAutomatic) await resetFailback(zk, { layout, signal });
       return await readNewestHistory(zk, layout.history, { signal });
     }, limit).catch(() => []);
     const { wasKilled } = history.find(({ epoch }) => epoch === String(plan.from.czxid)) ?? {};

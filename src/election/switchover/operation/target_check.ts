@@ -8,7 +8,7 @@ import type { MasterStatus } from "../../../diagnosis/collect/master_status.ts";
 import { filesProblem } from "../../../diagnosis/rules/files_rules.ts";
 import { describePause } from "../../../diagnosis/text.ts";
 import { monotonicNow } from "../../../os/clock.ts";
-import { rankOf, UNFIT } from "../../latch_order.ts";
+import { rankOf, RECOVERING } from "../../latch_order.ts";
 import { electionLayout } from "../../layout.ts";
 import { findMaintenance, readMaintenance } from "../../maintenance.ts";
 import type { SwitchoverCheck, SwitchoverPlan } from "../plan.ts";
@@ -46,15 +46,25 @@ export async function checkSwitchover(
     ]);
     if (problem !== undefined) return { kind: "refused", refusal: { kind: "files", problem } };
     if (status?.cannotLead) return unable(participant, status.cannotLead);
-    const isUnfit = rankOf(name) === UNFIT;
+    const isUnfit = rankOf(name) < RECOVERING;
     if (status === undefined) return isUnfit ? unable(participant, "its own checks fail") : check;
-    // A master that has recovered is about to replace its latch node.
-    if (!status.isStandbyStarting && !isUnfit) return check;
-    const reason = status.isStandbyStarting ? "its hot standby is starting" : "it is recovering";
+    const reason = reasonToWait(status, { isUnfit });
+    if (reason === undefined) return check;
     if (monotonicNow() >= deadline) return unable(participant, reason);
     if (round === 0) onWait?.(`waiting for ${participant}: ${reason}`);
     await delay(INTERVAL_MS, { signal });
   }
+}
+
+function reasonToWait(
+  { isStandbyStarting, hostCheck }: MasterStatus,
+  { isUnfit }: { isUnfit: boolean },
+): string | undefined {
+  if (isStandbyStarting) return "its hot standby is starting";
+  // It may be about to fail for the same reason as the leader.
+  if (hostCheck?.error !== undefined) return "its latest host check has failed";
+  // A master that has recovered is about to replace its latch node.
+  return isUnfit ? "it is recovering" : undefined;
 }
 
 /** Masters that cannot be asked still protect their files themselves. */

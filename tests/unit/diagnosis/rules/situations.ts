@@ -297,6 +297,16 @@ export const SITUATIONS: readonly [
     /^No master takes part in the election: a is in maintenance/,
   ],
   [
+    "host-check-failing",
+    {
+      masters: [
+        leading("a:8081", { hostCheck: { kind: "failing", error: "Refused" } }),
+        master("b:8081"),
+      ],
+    },
+    /^The leader a:8081 fails its host check \(Refused\), and has not switched over yet/,
+  ],
+  [
     "failback-suspended",
     { masters: [leading("a:8081", { failback: { to: "b:8081", inMs: null } }), master("b:8081")] },
     /^There is no more failback to b:8081: 3 attempts did not last$/,

@@ -1,0 +1,29 @@
+import { answering, type ClusterSnapshot, reportedLeaders, standbys } from "../snapshot.ts";
+import { type Rule, rule } from "./finding.ts";
+
+/** What to do about a master that fails its host check. */
+export const HOST_CHECK_ADVICE =
+  "Repair what masterd.jobmanager.check tests on that host; its master notices that by itself";
+
+/** A standby that fails the check is reported as one that cannot lead. */
+export const HOST_CHECK_FAILING: Rule = rule({
+  name: "host-check-failing",
+  severity: "critical",
+  isTransient: true,
+  when: (snapshot) =>
+    reportedLeaders(snapshot).find(({ status }) => status.hostCheck?.kind === "failing"),
+  sentence: ({ name, status }, snapshot) =>
+    `The leader ${name} fails its host check (${status.hostCheck?.error}), ${outlook(snapshot)}`,
+  advice: () => HOST_CHECK_ADVICE,
+});
+
+function outlook(snapshot: ClusterSnapshot): string {
+  const { election, mode } = snapshot;
+  if (election.kind === "unreachable") return "and cannot switch over without ZooKeeper";
+  if (election.pause) return "and stays because failovers are paused";
+  const unable = answering(snapshot).filter(({ status }) => status.cannotLead !== undefined);
+  const able = standbys(snapshot).filter((name) => !unable.some((one) => one.name === name));
+  return able.length === 0 || mode !== "zookeeper"
+    ? "and stays because no standby is able to take over"
+    : "and has not switched over yet; its log has the attempts";
+}

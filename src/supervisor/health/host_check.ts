@@ -1,0 +1,125 @@
+import { sleep } from "../../base/async/delay.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import { CoolDown } from "../cool_down.ts";
+import { probe, type ProbeTarget } from "./probe.ts";
+
+export interface HostCheckSettings {
+  readonly target: ProbeTarget;
+  /** From the start of one check to that of the next, and also its timeout. */
+  readonly intervalMs: number;
+  /** The host fails after this many failed checks in a row. */
+  readonly failures: number;
+}
+
+/** `recovering`: it passes again, but not yet for long enough. */
+export const HOST_CHECK_KINDS = ["passing", "recovering", "failing"] as const;
+
+export interface HostCheckStatus {
+  kind: typeof HOST_CHECK_KINDS[number];
+  /** Why the latest check has failed; absent if it has passed. */
+  error?: string;
+}
+
+export interface HostCheckOptions {
+  /** As last loaded; undefined without a check. */
+  settings: () => HostCheckSettings | undefined;
+  probe?: typeof probe;
+  logger: Logger;
+}
+
+/** Doubles with each relapse, like a cool-down. */
+export const RECOVERY_MS = 10_000;
+/** After this time without a failure, relapses are forgotten. */
+const STABLE_MS = 600_000;
+const RELOAD_INTERVAL_MS = 1000;
+const UNCHECKED: HostCheckStatus = { kind: "failing", error: "Its first run has not finished" };
+
+/** Checks all the time whether this host should lead. */
+export class HostCheck {
+  /** Set after each check; undefined while none is configured. */
+  readonly status: LatestValue<HostCheckStatus | undefined>;
+  readonly #options: HostCheckOptions;
+  readonly #damping = new CoolDown(RECOVERY_MS);
+  #failures = 0;
+  #failedAt = -Infinity;
+  #recoveryMs = 0;
+  #hurry = new AbortController();
+  #isStuck = false;
+
+  constructor(options: HostCheckOptions) {
+    this.#options = options;
+    // A host that has just booted must not attract leadership before its service is up.
+    this.status = new LatestValue(options.settings() && UNCHECKED);
+  }
+
+  /** Whether the check still fails: runs it now, unless it is running. */
+  async failsAgain(signal: AbortSignal): Promise<boolean> {
+    const before = this.status.value;
+    if (before?.kind !== "failing") return false;
+    this.#hurry.abort();
+    return (await this.status.until((now) => now !== before, { signal }))?.kind === "failing";
+  }
+
+  /** Rejects only with the signal's reason. */
+  async run(signal: AbortSignal): Promise<never> {
+    while (true) {
+      const settings = this.#options.settings();
+      const nextAt = monotonicNow() + (settings?.intervalMs ?? RELOAD_INTERVAL_MS);
+      const error = settings && await this.#findError(settings, signal);
+      signal.throwIfAborted();
+      this.#hurry = new AbortController();
+      this.#report(settings && this.#judge(error, settings));
+      using either = new AnySignal([signal, this.#hurry.signal]);
+      await sleep(Math.max(0, nextAt - monotonicNow()), either.signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  async #findError(
+    { target, intervalMs: timeoutMs }: HostCheckSettings,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    // Otherwise a dead disk would collect one more process with each check.
+    if (this.#isStuck) return "An earlier run hangs, and has survived SIGKILL";
+    const onSurvivor = (exit: Promise<unknown>) => {
+      this.#isStuck = true;
+      exit.then(() => this.#isStuck = false);
+    };
+    try {
+      const options = { environment: {}, timeoutMs, onSurvivor, signal };
+      await (this.#options.probe ?? probe)(target, options);
+    } catch (error) {
+      // The error itself names the target, whose arguments or URL can contain passwords.
+      return describeError((error as Error)?.cause ?? error);
+    }
+  }
+
+  #judge(error: string | undefined, { failures }: HostCheckSettings): HostCheckStatus {
+    const before = this.status.value;
+    const { kind = "passing" } = before ?? {};
+    const passedMs = monotonicNow() - this.#failedAt;
+    if (error !== undefined) {
+      this.#failedAt = monotonicNow();
+      return { kind: ++this.#failures >= failures ? "failing" : kind, error };
+    }
+    this.#failures = 0;
+    if (passedMs >= STABLE_MS) this.#damping.reset();
+    if (kind === "passing" || before === UNCHECKED) return { kind: "passing" };
+    if (kind === "failing") this.#recoveryMs = this.#damping.giveUp();
+    return { kind: passedMs >= this.#recoveryMs ? "passing" : "recovering" };
+  }
+
+  #report(status: HostCheckStatus | undefined): void {
+    const { logger } = this.#options;
+    const before = this.status.value;
+    this.status.set(status);
+    if (status === undefined) this.#failures = 0;
+    if (status === undefined || status.kind === before?.kind && before !== UNCHECKED) return;
+    if (status.kind === "failing") logger.warn("the host check fails", { error: status.error });
+    else if (status.kind === "passing") logger.info("the host check passes");
+    else logger.info("the host check passes again", { recoveryMs: this.#recoveryMs });
+  }
+}
