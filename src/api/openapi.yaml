@@ -651,6 +651,9 @@ components:
                 enum: [full, almost-full, read-only, hung, failing, stale]
                 description: "stale: a lookup is slow or fails, and earlier addresses are used"
               detail: { type: string }
+        notifyProblem:
+          type: string
+          description: Why the last run of masterd.notify on this master failed; absent if it succeeded
         droppedLogLines:
           type: integer
           description: Lines of its log that this master could not write; absent if there are none

@@ -52,6 +52,8 @@ export interface NodeStatus {
   cannotLeadAdvice?: string;
   /** What is wrong with the disks, the log or the name service of this host; absent if nothing is. */
   hostProblems?: readonly HostProblem[];
+  /** Why the last run of masterd.notify on this master failed; absent if it succeeded. */
+  notifyProblem?: string;
   /** How many lines of its log this master has dropped; absent if none. */
   droppedLogLines?: number;
   /** Present if this master does not lead until an operator confirms that the former leader is stopped. */

@@ -6,6 +6,7 @@ import { resolveHostCheck } from "./sections/host_check.ts";
 import { resolveHttp } from "./sections/http.ts";
 import { resolveKerberos } from "./sections/kerberos.ts";
 import { resolveRest, resolveRpc } from "./sections/masters.ts";
+import { resolveNotify } from "./sections/notify.ts";
 import { resolveOperations } from "./sections/operations.ts";
 import { resolveService } from "./sections/service.ts";
 import { resolveFiles, resolveState } from "./sections/state.ts";
@@ -49,6 +50,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     state: resolveState(resolver, highAvailability),
     ...resolveTokens(resolver),
     ...resolveOperations(resolver),
+    notify: resolveNotify(resolver),
     env: resolveEnv(resolver),
   };
   const files = resolveFiles(resolver, sections);

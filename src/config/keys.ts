@@ -8,6 +8,7 @@ import { KEYS as HTTP_KEYS } from "./sections/http.ts";
 import { KEYS as KERBEROS_KEYS } from "./sections/kerberos.ts";
 import { KEYS as LEADER_KEYS } from "./sections/leader_command.ts";
 import { KEYS as MASTERS_KEYS } from "./sections/masters.ts";
+import { KEYS as NOTIFY_KEYS } from "./sections/notify.ts";
 import { KEYS as OPERATIONS_KEYS } from "./sections/operations.ts";
 import { KEYS as S3_KEYS } from "./sections/s3.ts";
 import { KEYS as SERVICE_KEYS } from "./sections/service.ts";
@@ -32,6 +33,7 @@ export const KEYS = {
   ...WORKER_KEYS,
   ...COMMANDS_KEYS,
   ...OPERATIONS_KEYS,
+  ...NOTIFY_KEYS,
   ...KERBEROS_KEYS,
   ...HTTP_KEYS,
   ...SERVICE_KEYS,

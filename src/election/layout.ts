@@ -33,6 +33,8 @@ export function electionLayout(namespace: string) {
     failsafe: joinPath(own, "failsafe"),
     /** The last leaderships as JSON; persistent. */
     history: joinPath(own, "history"),
+    /** What notifications have announced; persistent. Each master with a notify command has an ephemeral child. */
+    notify: joinPath(own, "notify"),
     /** The parent of the records of what operators have requested; persistent. */
     audit: joinPath(own, "audit"),
   };

@@ -40,6 +40,7 @@ import type { MasterMetrics } from "./metrics/master_metrics.ts";
 import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import { describeNode, StartTime } from "./node_status.ts";
+import { Notifications } from "./notify/notifications.ts";
 import { type Obstacle, watchProgram } from "./program_watch.ts";
 import { MasterRole } from "./role.ts";
 import {
@@ -109,7 +110,13 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     own: () => master.measure({ maxWorkers: MAX_WORKERS }),
     role: () => master.role.name,
   });
-  const observer = observeTogether([metrics, watch.observer], logger);
+  const notifications = new Notifications({
+    applied,
+    status: () => master.status({ maxWorkers: 0 }),
+    snapshot: watch.snapshot,
+    logger: logger.named("notify"),
+  });
+  const observer = observeTogether([metrics, watch.observer, notifications], logger);
   const workers = openWorkerRegistry(options, observer);
   const state = () => master.components?.state;
   const access = new AccessControl({
@@ -165,6 +172,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     confinement,
     settings: () => applied.value,
     commandMemory: metrics.commandMemory,
+    notifications,
   });
   logger.info("master bound", { ...address });
   using _ = master.role.stopWith(signal);
@@ -185,6 +193,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const { command } = components;
   const commandOf = (configuration: Configuration) => effectiveCommand(configuration, confinement)!;
   if (command) checks.push((next, signal) => command.tryHealthCheck(commandOf(next), signal));
+  checks.push(() => Promise.resolve(notifications.reloaded()));
   const reconfigure = ({ configuration, masters }: typeof applied.value) => {
     masterCount.set(masters.length);
     command?.reconfigure(commandOf(configuration));
@@ -280,6 +289,7 @@ interface MasterParts extends MasterOptions, Pick<StandingOptions, "settings"> {
   confinement: Confinement;
   /** Measures the memory of the leader's command. */
   commandMemory: Pick<CommandMemory, "of">;
+  notifications: Pick<Notifications, "problem">;
 }
 
 /** A master whose ports are bound. */
@@ -343,6 +353,7 @@ class Master {
       )?.advice,
       hostProblems: this.#host.problems,
       droppedLogLines: this.#options.log?.dropped,
+      notifyProblem: this.#options.notifications.problem,
       unconfirmedLeader: this.#options.member?.unconfirmedLeader,
       standing: this.standing.status,
       hasHotStandby: configuration.jobmanager.command?.standby === "hot",

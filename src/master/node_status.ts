@@ -46,6 +46,7 @@ export interface NodeFacts extends LeaderAddress {
   cannotLeadAdvice?: string;
   hostProblems?: NodeStatus["hostProblems"];
   droppedLogLines?: number;
+  notifyProblem?: string;
   unconfirmedLeader?: NodeStatus["unconfirmedLeader"];
   standing?: Pick<NodeStatus, "priority" | "maintenance" | "failback" | "hostCheck">;
   hasHotStandby?: boolean;
@@ -86,6 +87,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.cannotLeadAdvice && { cannotLeadAdvice: facts.cannotLeadAdvice }),
     ...(facts.hostProblems?.length ? { hostProblems: facts.hostProblems } : {}),
     ...(facts.droppedLogLines ? { droppedLogLines: facts.droppedLogLines } : {}),
+    ...(facts.notifyProblem && { notifyProblem: facts.notifyProblem }),
     ...(facts.unconfirmedLeader && { unconfirmedLeader: facts.unconfirmedLeader }),
     ...(facts.startsAtBoot !== undefined && { startsAtBoot: facts.startsAtBoot }),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),

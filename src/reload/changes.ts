@@ -9,6 +9,8 @@ const RELOADABLE = new Set([
   KEYS.logLevel,
   KEYS.failbackDelay,
   KEYS.shutdownTimeout,
+  KEYS.notify,
+  KEYS.notifyTimeout,
   KEYS.jobmanagerReady,
   KEYS.jobmanagerReadyCaFile,
   KEYS.jobmanagerReadyTimeout,
@@ -40,7 +42,13 @@ const ONLY_FOR_CLI = [KEYS.sshOpts.name, KEYS.managed.name, KEYS.drillAllowed.na
 /** Prefixes of the keys that a daemon does not use. */
 const UNUSED: Readonly<Record<DaemonRole, readonly string[]>> = {
   master: [...ONLY_FOR_CLI, "masterd.taskmanager.", "taskmanager."],
-  worker: [...ONLY_FOR_CLI, "masterd.jobmanager.", "masterd.state.", KEYS.failbackDelay.name],
+  worker: [
+    ...ONLY_FOR_CLI,
+    "masterd.jobmanager.",
+    "masterd.state.",
+    KEYS.notify.name,
+    KEYS.failbackDelay.name,
+  ],
 };
 
 export interface Changes {

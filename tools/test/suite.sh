@@ -16,7 +16,7 @@ needed_tools() {
   local status=0
   "${tools}/apt.sh" shellcheck=shellcheck ssh=openssh-client setsid=util-linux ps=procps \
     node=nodejs perl=perl-base strace=strace openssl=openssl systemd-analyze=systemd git=git \
-    /usr/sbin/sshd=openssh-server ip=iproute2 script=bsdutils zsh=zsh fish=fish \
+    /usr/sbin/sshd=openssh-server ip=iproute2 script=bsdutils jq=jq zsh=zsh fish=fish \
     groff=groff-base /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1=libfaketime \
     /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus redis-server=redis-server \
     /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \

@@ -17,6 +17,7 @@ export * from "./jobmanager/command.ts";
 export * from "./leader/command.ts";
 export * from "./logs/command.ts";
 export * from "./maintenance/command.ts";
+export * from "./notify/command.ts";
 export * from "./pause/command.ts";
 export * from "./quorum_status/command.ts";
 export * from "./release/command.ts";

@@ -82,6 +82,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "history": { refusal: NO_RECORD },
   "events": { refusal: NO_RECORD },
   "maintenance": { refusal: OWN_ELECTION },
+  "notify": { refusal: "only masterd's own masters send notifications; use the metrics" },
   "pause": { refusal: OWN_ELECTION },
   "resume": { refusal: OWN_ELECTION },
   "reset-failsafe": { refusal: OWN_ELECTION },

@@ -171,6 +171,7 @@ const Status = v.object({
   cannotLead: orAbsent(Problem),
   cannotLeadAdvice: orAbsent(Problem),
   hostProblems: orAbsent(validItems(HostProblem, MAX_DETAILS)),
+  notifyProblem: orAbsent(Problem),
   droppedLogLines: orAbsent(Amount),
   unconfirmedLeader: orAbsent(
     v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),

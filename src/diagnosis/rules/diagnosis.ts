@@ -10,6 +10,7 @@ import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
 import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
+import { NOTIFY_FAILING } from "./notify_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
@@ -37,6 +38,7 @@ export const RULES: readonly Rule[] = [
   FAILSAFE_OFF,
   ...WORKER_RULES,
   ...CLOCK_RULES,
+  NOTIFY_FAILING,
   ...LAST_RULES,
 ];
 

@@ -3,6 +3,7 @@ import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { diagnose, type Finding } from "../../diagnosis/rules/diagnosis.ts";
+import type { ClusterSnapshot } from "../../diagnosis/snapshot.ts";
 import type { WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
@@ -81,6 +82,12 @@ export class ClusterFeed implements MasterObserver {
     this.#options.viewers.asked();
     await this.#untilComplete(FIRST_EVENT_MS);
     return this.#isComplete.value ? this.#snapshot().findings() : this.#lastFindings;
+  }
+
+  /** The current snapshot, without waiting. Undefined until all nodes were asked. */
+  snapshot(): ClusterSnapshot | undefined {
+    this.#options.viewers.asked();
+    return this.#isComplete.value ? this.#snapshot().snapshot : undefined;
   }
 
   /** Something may have changed. */
@@ -237,6 +244,7 @@ export class ClusterFeed implements MasterObserver {
     const ticks = monotonicNow();
     const options = { own, now: new Date(), ticks, acceptsSwitchovers, web: this.#options.web };
     return {
+      snapshot,
       ticks,
       document: () => clusterDocument(snapshot, options),
       findings: () => diagnose(snapshot),

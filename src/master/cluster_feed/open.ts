@@ -30,6 +30,7 @@ export interface ClusterWatch extends AsyncDisposable {
   readonly calls: ClusterCalls;
   readonly audit: AuditLog;
   readonly findings: ClusterFeed["findings"];
+  readonly snapshot: ClusterFeed["snapshot"];
   /** Makes the readers of events connect again. */
   readonly endStreams: () => void;
   /** The health of the stored state has changed. */
@@ -69,6 +70,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
     calls: { document: () => feed.document(), events: hub },
     audit,
     findings: () => feed.findings(),
+    snapshot: () => feed.snapshot(),
     endStreams: () => hub.endStreams(),
     stateChanged: (state) => journalWriter.stateChanged(state),
     async [Symbol.asyncDispose]() {

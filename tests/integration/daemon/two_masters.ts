@@ -92,6 +92,7 @@ export async function twoMasters({ sessionTimeout = "8 s" } = {}) {
     );
   return Object.assign(stack.move(), {
     shared,
+    zk,
     bothQueued,
     masters: masters as [TestMaster, TestMaster],
   });

@@ -33,6 +33,7 @@ export interface Reported {
   virtualIpConflicts?: MasterStatus["virtualIpConflicts"];
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
+  notifyProblem?: string;
   failback?: MasterStatus["failback"];
   hostCheck?: MasterStatus["hostCheck"];
   rejectedWorkers?: number;
@@ -90,6 +91,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.failback && { failback: more.failback }),
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
+    ...(more.notifyProblem && { notifyProblem: more.notifyProblem }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),
   };

@@ -8,7 +8,7 @@ export const LEADER: Declaration = {
   summary: "Prints the address of the leader",
   notes: [
     "--watch prints one line immediately and one after each change: the address, or none if there is no",
-    "leader.",
+    "leader. While ZooKeeper is unreachable, the last leader counts as long as its /leader answers 200.",
     "",
     "--exec runs a command immediately and after each change, without a shell. Runs do not overlap; if the",
     "leader changes several times during a run, the next run gets only the last change. The command gets",

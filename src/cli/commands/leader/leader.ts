@@ -10,7 +10,7 @@ import { Interruption } from "../../interruption.ts";
 import { MAX_SECONDS, type Options } from "../../options.ts";
 import { leaderJson, noLeaderText } from "./leader_text.ts";
 import { ExecCommand } from "./exec_command.ts";
-import { firstKnown, leaderChanges } from "./leader_changes.ts";
+import { firstKnown, leaderChanges, watchedChanges } from "./leader_changes.ts";
 import { watch } from "./watch.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { UsageError } from "../../errors.ts";
@@ -30,10 +30,13 @@ export async function leader(context: CommandContext): Promise<number> {
   if (execCommand !== undefined || options.flag("watch")) {
     using interruption = new Interruption();
     const { signal } = interruption;
-    await using services = await openHighAvailabilityServices(configuration, { logger, signal });
+    // Without a connection, the leader itself is asked.
+    const zookeeper = { ...configuration.zookeeper, tolerateSuspendedConnections: true };
+    const tolerant = { ...configuration, zookeeper };
+    await using services = await openHighAvailabilityServices(tolerant, { logger, signal });
     await watch({
       services,
-      leaderChanges: (signal) => leaderChanges(services, { configuration, signal }),
+      leaderChanges: (signal) => watchedChanges(services, { configuration, signal }),
       waitMs,
       show: async (leader) =>
         !options.flag("watch") || await writeLine(context.output, formatLeader(leader, options)),

@@ -1,9 +1,11 @@
+import { withLimit } from "../../../base/async/abortable.ts";
 import { sleep } from "../../../base/async/delay.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
 import type { HighAvailabilityServices } from "../../../election/services/services.ts";
-import { WebClient } from "../../../api/client/web_client.ts";
+import { HiddenMasterError, WebClient } from "../../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
+import { confirmedChanges, type LeaderProbe } from "./confirmed_changes.ts";
 
 const PROBE_INTERVAL_MS = 100;
 const PROBE_TIMEOUT_MS = 2000;
@@ -22,6 +24,20 @@ export async function* leaderChanges(
   for await (const leader of published) {
     if (leader !== undefined) return yield* probed(leader, new WebClient(configuration), signal);
   }
+}
+
+/** Like `leaderChanges()`, but also notices the loss of the leader while ZooKeeper is away. */
+export function watchedChanges(
+  services: HighAvailabilityServices,
+  { configuration, signal }: { configuration: Configuration; signal: AbortSignal },
+): AsyncIterable<LeaderInformation | undefined> {
+  const published = (signal: AbortSignal) => leaderChanges(services, { configuration, signal });
+  if (services.zookeeper === undefined) return published(signal);
+  const web = new WebClient(configuration);
+  // Only masterd has that route.
+  const probe = async (leader: LeaderInformation, signal: AbortSignal) =>
+    leader.details === undefined ? "unknown" : await probeLeader(leader, web, signal);
+  return confirmedChanges({ published, connection: services.connection, probe, signal });
 }
 
 /** The first leader that `changes` yields; undefined if their signal aborts first. */
@@ -44,16 +60,25 @@ async function* probed(
 ): AsyncGenerator<LeaderInformation | undefined, void, void> {
   let wasLeading: boolean | undefined;
   while (!signal.aborted) {
-    const isLeading = await leads(leader, web);
+    const isLeading = await probeLeader(leader, web, signal) === "leads";
     if (isLeading !== wasLeading && !signal.aborted) yield isLeading ? leader : undefined;
     wasLeading = isLeading;
     await sleep(PROBE_INTERVAL_MS, signal);
   }
 }
 
-async function leads({ address }: LeaderInformation, web: WebClient): Promise<boolean> {
-  const signal = AbortSignal.timeout(PROBE_TIMEOUT_MS);
-  const master = parseHostPort(address.split("//")[1]!);
-  const response = await web.get(master, "/leader", { signal }).catch(() => undefined);
-  return response?.status === 200;
+/** Never rejects. */
+async function probeLeader(
+  { address }: LeaderInformation,
+  web: WebClient,
+  signal: AbortSignal,
+): Promise<LeaderProbe> {
+  const ask = (signal: AbortSignal) =>
+    web.get(parseHostPort(address.split("//")[1]!), "/leader", { signal });
+  try {
+    const limit = { act: "Asking the leader", timeoutMs: PROBE_TIMEOUT_MS, signal };
+    return (await withLimit(ask, limit)).status === 200 ? "leads" : "denies";
+  } catch (error) {
+    return error instanceof HiddenMasterError ? "unknown" : "silent";
+  }
 }

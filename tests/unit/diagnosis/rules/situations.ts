@@ -610,6 +610,11 @@ export const SITUATIONS: readonly [
     /^Masters of different versions are running: 0\.1\.0 on a:8081 and 0\.2\.0 on b:8081$/,
   ],
   [
+    "notify-failing",
+    withStandby({ notifyProblem: "its exit code is 7" }),
+    /^Notifications may be lost: masterd\.notify failed on b:8081 \(its exit code is 7\)$/,
+  ],
+  [
     "clock-jump",
     { clocks: [{ of: "master a:8081", stepMs: -3_600_000 * 3 }, { of: "b", stepMs: 400 }] },
     /^Clocks were set: the clock of master a:8081 back by 3\.0 h$/,

@@ -213,6 +213,7 @@ export function testConfiguration(
     isReadProtected: false,
     isManaged: false,
     isDrillAllowed: false,
+    notify: undefined,
     flinkTimeoutMs: 30_000,
     env: {
       pidDir: PID_DIR,

@@ -1,0 +1,167 @@
+import * as v from "valibot";
+import { Flag, orNull, Printable } from "../../base/schema.ts";
+import type { Finding } from "../../diagnosis/rules/finding.ts";
+import type { NotifyEvent } from "./event.ts";
+
+const SEVERITIES = ["ok", "warning", "critical"] as const;
+
+export type Leader = v.InferOutput<typeof Leader>;
+const Leader = v.object({ sessionId: Printable, name: Printable, epoch: orNull(Printable) });
+
+/** What the events so far have said. An event is due when the cluster differs from it. */
+export type Announced = v.InferOutput<typeof Announced>;
+export const Announced = v.object({
+  /** The last leader, also while there is none. */
+  leader: orNull(Leader),
+  isLeaderless: Flag,
+  verdict: v.object({ name: Printable, severity: v.picklist(SEVERITIES) }),
+});
+
+export const NOTHING_ANNOUNCED: Announced = {
+  leader: null,
+  isLeaderless: false,
+  verdict: { name: "well", severity: "ok" },
+};
+
+/** What a master knows at one moment. */
+export interface Observation {
+  /** `own`: this master leads. `unconfirmed`: the published leader has not answered. */
+  leadership:
+    | { kind: "own" | "other" | "unconfirmed"; leader: Leader }
+    | { kind: "none" | "unknown"; leader?: undefined };
+  /** The first is the verdict. Undefined while they are not collected. */
+  findings: readonly Finding[] | undefined;
+  /** Whether this master reports changes of the verdict. Masters can disagree, so normally only one does. */
+  reportsVerdict: boolean;
+}
+
+export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
+
+/** How long a condition must last. Failovers and restarts of a master pass through shorter ones. */
+export const SETTLE_MS = 5000;
+/** The time for a new leader to report itself. It may have an older version, or no notify command. */
+const OTHER_LEADER_MS = 2000;
+/** A problem that comes and goes is reported if it exists for more than a fifth of the time. */
+const RECOVERY_WEIGHT = 0.25;
+/** Limits the weight of one observation, for example after a freeze. */
+const MAX_STEP_MS = 1000;
+/** The end of a problem that was reported this often must last longer. */
+const FLAPPING = { count: 3, withinMs: 600_000, settleMs: 60_000 };
+const RATE = { burst: 20, intervalMs: 30_000 };
+
+/** Decides when an event is due. A change that has to wait is not lost: the next event describes the state by then. */
+export class ChangeDetector {
+  #observedAt: number | undefined;
+  #leaderChange: { key: string; since: number } | undefined;
+  /** For how long the verdict has been another one that is not better. */
+  #worseMs = 0;
+  #betterMs = 0;
+  #recentVerdicts: { name: string; at: number }[] = [];
+  /** When the whole burst of the rate limit is available again. */
+  #restedAt = -Infinity;
+
+  /** For how long the leader, or the lack of one, has differed from what was announced. */
+  leaderChangeAgeMs(now: number): number {
+    return now - (this.#leaderChange?.since ?? now);
+  }
+
+  /** Call it at short intervals, with the time of a monotonic clock. */
+  observe(observation: Observation, announced: Announced, now: number): ChangeKind | undefined {
+    const stepMs = Math.min(now - (this.#observedAt ?? now), MAX_STEP_MS);
+    this.#observedAt = now;
+    const ofLeader = this.#observeLeader(observation, announced, now);
+    const isVerdictDue = this.#observeVerdict(observation, announced, { now, stepMs });
+    if (this.#restedAt - now > (RATE.burst - 1) * RATE.intervalMs) return undefined;
+    return ofLeader ?? (isVerdictDue ? "verdict" : undefined);
+  }
+
+  /** Records that this master has created an event. */
+  reported(kind: ChangeKind, { verdict: { name } }: Announced, now: number): void {
+    this.#restedAt = Math.max(this.#restedAt, now) + RATE.intervalMs;
+    if (kind === "leader") return;
+    this.#worseMs = this.#betterMs = 0;
+    const recent = this.#recentVerdicts.filter(({ at }) => now - at < FLAPPING.withinMs);
+    this.#recentVerdicts = [...recent, { name, at: now }];
+  }
+
+  #observeLeader(
+    { leadership: { kind, leader } }: Observation,
+    announced: Announced,
+    now: number,
+  ): ChangeKind | undefined {
+    const key = leader?.sessionId ?? "";
+    if (kind === "unknown" || key === (announced.isLeaderless ? "" : announced.leader?.sessionId)) {
+      return this.#leaderChange = undefined;
+    }
+    if (this.#leaderChange?.key !== key) this.#leaderChange = { key, since: now };
+    const ageMs = this.leaderChangeAgeMs(now);
+    if (kind === "none") return ageMs >= SETTLE_MS ? "no-leader" : undefined;
+    return kind === "own" || kind === "other" && ageMs >= OTHER_LEADER_MS ? "leader" : undefined;
+  }
+
+  #observeVerdict(
+    { findings, reportsVerdict }: Observation,
+    { verdict: before, isLeaderless }: Announced,
+    { now, stepMs }: { now: number; stepMs: number },
+  ): boolean {
+    if (!reportsVerdict) this.#worseMs = this.#betterMs = 0;
+    const verdict = findings?.[0];
+    if (!reportsVerdict || verdict === undefined) return false;
+    const rise = SEVERITIES.indexOf(verdict.severity) - SEVERITIES.indexOf(before.severity);
+    const isWorse = rise > 0 || rise === 0 && verdict.name !== before.name;
+    this.#worseMs = isWorse
+      ? Math.min(SETTLE_MS, this.#worseMs + stepMs)
+      : Math.max(0, this.#worseMs - stepMs * RECOVERY_WEIGHT);
+    this.#betterMs = rise < 0 ? this.#betterMs + stepMs : 0;
+    // The event no-leader says this.
+    if ((verdict.kind ?? verdict.name) === "no-leader" && !isLeaderless) return false;
+    // A crash of the command is certain, and its restart would hide it.
+    if (isWorse) return this.#worseMs >= SETTLE_MS || verdict.name === "command-failing";
+    const repeats = this.#recentVerdicts
+      .filter(({ name, at }) => name === before.name && now - at < FLAPPING.withinMs);
+    return this.#betterMs >= (repeats.length >= FLAPPING.count ? FLAPPING.settleMs : SETTLE_MS);
+  }
+}
+
+/** The content of an event, and what is announced after it. `subject` is the same on all masters that notice it. */
+export function describeChange(
+  kind: ChangeKind,
+  { leadership: { leader }, findings = [] }: Observation,
+  before: Announced,
+) {
+  const previousLeader = kind === "verdict" ? undefined : before.leader?.name;
+  const common = { event: kind, leader: leader?.name, epoch: leader?.epoch, previousLeader };
+  if (kind === "leader") {
+    const { name, epoch } = leader!;
+    const history = previousLeader === name
+      ? " again"
+      : previousLeader && `, after ${previousLeader}`;
+    const message = `${name} is the leader${history ?? ""}`;
+    return {
+      subject: `leader-${epoch ?? 0}`,
+      facts: { ...common, severity: "info" as const, message },
+      announced: { ...before, leader: leader!, isLeaderless: false },
+    };
+  }
+  const problems = kind === "verdict" ? findings : findings.filter((one) => one.severity !== "ok");
+  const { name = "no-leader", severity = "critical", advice } = problems[0] ?? {};
+  const sentences = problems.map(({ sentence }) => sentence);
+  if (kind === "no-leader" && !sentences[0]?.startsWith(NO_LEADER)) sentences.unshift(NO_LEADER);
+  return {
+    subject: kind === "verdict" ? `${severity}-${name}` : kind,
+    facts: {
+      ...common,
+      severity: kind === "verdict" ? severity : "critical",
+      message: sentences.join(". "),
+      finding: name,
+      advice,
+    },
+    announced: {
+      ...before,
+      isLeaderless: before.isLeaderless || kind === "no-leader",
+      verdict: { name, severity },
+    },
+  };
+}
+
+const NO_LEADER = "There is no leader";

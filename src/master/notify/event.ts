@@ -1,0 +1,71 @@
+import * as v from "valibot";
+import { Flag, orNull, Printable } from "../../base/schema.ts";
+import { shortText } from "../../base/text/printable.ts";
+
+const MAX_MESSAGE = 2000;
+const Sentences = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_MESSAGE)));
+
+/** What the notify command is told. Events pass through ZooKeeper, so parsing makes each text one printable line. */
+export type NotifyEvent = v.InferOutput<typeof NotifyEvent>;
+export const NotifyEvent = v.object({
+  /** The same in all runs for one event. */
+  id: v.pipe(v.string(), v.regex(/^[\w.-]{1,200}$/)),
+  event: v.picklist(["leader", "no-leader", "verdict", "test"]),
+  /** For display only. */
+  at: Printable,
+  clusterId: Printable,
+  severity: v.picklist(["info", "ok", "warning", "critical"]),
+  message: Sentences,
+  /** The name of the most important finding. */
+  finding: orNull(Printable),
+  advice: orNull(Sentences),
+  /** `host:port`. */
+  leader: orNull(Printable),
+  epoch: orNull(Printable),
+  previousLeader: orNull(Printable),
+  /** The master that has noticed the event. */
+  reportedBy: Printable,
+  /** Whether another run may have delivered this event, too. */
+  mayBeDuplicate: Flag,
+});
+
+/** Completes an event; fields that do not apply are null. */
+export function createEvent(
+  facts:
+    & Pick<NotifyEvent, "id" | "event" | "clusterId" | "severity" | "message" | "reportedBy">
+    & Partial<NotifyEvent>,
+): NotifyEvent {
+  const absent = { finding: null, advice: null, leader: null, epoch: null, previousLeader: null };
+  const at = new Date().toISOString();
+  return v.parse(NotifyEvent, { ...absent, at, mayBeDuplicate: false, ...facts });
+}
+
+export function testEvent(source: Pick<NotifyEvent, "clusterId" | "reportedBy">): NotifyEvent {
+  const message = `This is a test of masterd.notify from ${source.reportedBy}`;
+  const id = `${randomToken()}-test`;
+  return createEvent({ ...source, id, event: "test", severity: "info", message });
+}
+
+/** The start of an ID. */
+export function randomToken(): string {
+  return crypto.randomUUID().slice(-12);
+}
+
+/** The event as environment variables; those that do not apply are empty. */
+export function eventEnvironment(event: NotifyEvent): Record<string, string> {
+  return {
+    MASTERD_EVENT: event.event,
+    MASTERD_EVENT_ID: event.id,
+    MASTERD_EVENT_AT: event.at,
+    MASTERD_CLUSTER_ID: event.clusterId,
+    MASTERD_SEVERITY: event.severity,
+    MASTERD_MESSAGE: event.message,
+    MASTERD_FINDING: event.finding ?? "",
+    MASTERD_ADVICE: event.advice ?? "",
+    MASTERD_LEADER: event.leader ?? "",
+    MASTERD_EPOCH: event.epoch ?? "",
+    MASTERD_PREVIOUS_LEADER: event.previousLeader ?? "",
+    MASTERD_REPORTED_BY: event.reportedBy,
+    MASTERD_MAY_BE_DUPLICATE: String(event.mayBeDuplicate),
+  };
+}

@@ -1,0 +1,243 @@
+import { aborted } from "../../base/async/abortable.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import type { LeaderStatus, NodeStatus } from "../../api/status.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { isLeader } from "../../diagnosis/collect/master_snapshot.ts";
+import { applyRules, RULES } from "../../diagnosis/rules/diagnosis.ts";
+import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
+import { actingLeader, type ClusterSnapshot, masterName } from "../../diagnosis/snapshot.ts";
+import { electionLayout } from "../../election/layout.ts";
+import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import { Alarm } from "../cluster_feed/cluster_feed.ts";
+import type { FollowedValues } from "../master_observer.ts";
+import {
+  type Announced,
+  ChangeDetector,
+  describeChange,
+  type Leader,
+  type Observation,
+  SETTLE_MS,
+} from "./changes.ts";
+import { createEvent, randomToken, testEvent } from "./event.ts";
+import { runNotifyCommand } from "./notify_command.ts";
+import { Outbox } from "./outbox.ts";
+import {
+  masterOf,
+  newRecord,
+  type NotifyRecord,
+  type RecordView,
+  SharedRecord,
+} from "./shared_record.ts";
+
+export interface NotifierOptions {
+  /** As last loaded. */
+  configuration: () => Configuration;
+  status: () => NodeStatus;
+  /** Starts collecting, or continues it for a while. Undefined until all nodes were asked. */
+  snapshot: () => ClusterSnapshot | undefined;
+  logger: Logger;
+}
+
+const INTERVAL_MS = 500;
+/** Asking all nodes would compete with a failover, which is normally over by then. */
+const QUIET_MS = 1000;
+/** The failure of a notification must not cause another. */
+const VERDICT_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING);
+
+/**
+ * Compares the cluster with what was announced, and runs the notify command for the difference. With ZooKeeper, a master
+ * first adds the event to the shared record, and removes it afterwards; if it dies in between, another one repeats the
+ * event. Without ZooKeeper, each master reports alone.
+ */
+export class Notifier {
+  readonly #options: NotifierOptions;
+  readonly #values: FollowedValues;
+  readonly #source: { clusterId: string; reportedBy: string };
+  readonly #alarm = new Alarm();
+  readonly #detector = new ChangeDetector();
+  readonly #outbox: Outbox;
+  readonly #shared: SharedRecord | undefined;
+  /** The record as last read. */
+  #record: NotifyRecord | undefined;
+  #sharedAt = monotonicNow();
+  #hasWriteFailed = false;
+  /** What this master has announced since it lost the record, and how often each subject. */
+  #alone: { token: string; announced: Announced; counts: Map<string, number> } | undefined;
+  #isTestDue = false;
+
+  constructor(options: NotifierOptions, values: FollowedValues) {
+    const { configuration, status, logger } = options;
+    const { clusterId, node } = status();
+    this.#options = options;
+    this.#values = values;
+    this.#source = { clusterId, reportedBy: masterName(node) };
+    this.#outbox = new Outbox({
+      send: (event, signal) => runNotifyCommand(configuration().notify!, event, signal),
+      onFinished: () => this.#alarm.ring(),
+      logger,
+    });
+    const { zookeeper } = configuration();
+    this.#shared = values.zookeeper && new SharedRecord({
+      source: values.zookeeper,
+      path: electionLayout(zookeeper.namespace).notify,
+      acl: nodeAcl(zookeeper),
+      master: masterName(node),
+      logger,
+    });
+  }
+
+  /** Why the last run of the command failed. */
+  get problem(): string | undefined {
+    return this.#outbox.problem;
+  }
+
+  /** Sends a test event if the last run failed, so that the finding can end without waiting for an incident. */
+  retest(): void {
+    this.#isTestDue = this.problem !== undefined;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { leader, command } = this.#values;
+    const ring = () => this.#alarm.ring();
+    await runTogether([
+      (signal) => this.#shared?.follow(signal) ?? aborted(signal),
+      (signal) => this.#outbox.run(signal),
+      (signal) => leader.follow(ring, signal),
+      (signal) => command?.follow(ring, signal) ?? aborted(signal),
+      async (signal) => {
+        while (true) {
+          await this.#alarm.next(INTERVAL_MS, signal);
+          await this.#step(signal);
+        }
+      },
+    ], signal);
+    if (this.#options.configuration().notify === undefined) await this.#shared?.leave();
+  }
+
+  async #step(signal: AbortSignal): Promise<void> {
+    if (this.#isTestDue) this.#outbox.add(testEvent(this.#source));
+    this.#isTestDue = false;
+    const view = await this.#synchronize(signal);
+    const now = monotonicNow();
+    const { token, announced: before } = view?.record ?? this.#alone ?? this.#record ?? newRecord();
+    const observation = this.#observe(view, now);
+    const kind = this.#detector.observe(observation, before, now);
+    // A short interruption, such as an election among the servers, is not worth duplicates.
+    const isInterrupted = this.#shared && view === undefined && now - this.#sharedAt < SETTLE_MS;
+    if (kind === undefined || isInterrupted) return;
+    const { subject, facts, announced } = describeChange(kind, observation, before);
+    const event = createEvent({ ...this.#source, ...facts, id: `${token}-${subject}` });
+    if (view !== undefined) {
+      const pending = [...view.record.pending, { member: view.own, event }];
+      if (!await this.#write(view, { token: randomToken(), announced, pending }, signal)) return;
+      this.#outbox.add(event);
+    } else {
+      const counts = this.#alone?.counts ?? new Map<string, number>();
+      const count = (counts.get(subject) ?? 0) + 1;
+      this.#alone = { token, announced, counts: counts.set(subject, count) };
+      const mayBeDuplicate = this.#options.configuration().highAvailability.mode.kind !== "none";
+      const id = count === 1 ? event.id : `${event.id}.${count}`;
+      this.#outbox.add({ ...event, id, mayBeDuplicate });
+    }
+    this.#detector.reported(kind, announced, now);
+  }
+
+  /** Updates the shared record, and delivers the events that it assigns to this master. Undefined if it is unusable. */
+  async #synchronize(signal: AbortSignal): Promise<RecordView | undefined> {
+    const read = this.#shared?.view;
+    if (read === undefined) return undefined;
+    const merged = this.#withOwnAnnouncements(read.record);
+    const pending = this.#unfinished(read);
+    const isCurrent = merged === read.record && pending.length === merged.pending.length &&
+      pending.every((entry, index) => entry === merged.pending[index]);
+    const needsWrite = !isCurrent || this.#hasWriteFailed;
+    const isDone = !needsWrite || await this.#write(read, { ...merged, pending }, signal);
+    const view = this.#shared?.view;
+    if (view === undefined || this.#hasWriteFailed) return undefined;
+    this.#sharedAt = monotonicNow();
+    if (isDone) [this.#record, this.#alone] = [view.record, undefined];
+    // This includes an event whose write has succeeded without a reply.
+    for (const { member, event } of view.record.pending) {
+      if (member === view.own) this.#outbox.add(event);
+    }
+    return view;
+  }
+
+  /** Adds what this master has announced alone, so that the recovery is reported, too. */
+  #withOwnAnnouncements(record: NotifyRecord): NotifyRecord {
+    if (this.#alone === undefined) return record;
+    const { token, announced } = this.#alone;
+    if (token === record.token) return { ...record, token: randomToken(), announced };
+    // The others have announced something since.
+    if (this.#record !== undefined) return record;
+    // This master has started without ZooKeeper, and does not know which leader was announced.
+    const { verdict } = announced;
+    return { ...record, token: randomToken(), announced: { ...record.announced, verdict } };
+  }
+
+  /** Takes over the events of members that have left. Their command may have succeeded. */
+  #unfinished({ record, members, own }: RecordView): NotifyRecord["pending"] {
+    return record.pending.filter(({ event }) => !this.#outbox.isFinished(event.id)).map((entry) =>
+      members.includes(entry.member)
+        ? entry
+        : { member: own, event: { ...entry.event, mayBeDuplicate: true } }
+    );
+  }
+
+  async #write(view: RecordView, record: NotifyRecord, signal: AbortSignal): Promise<boolean> {
+    try {
+      const isWritten = await this.#shared!.write(view, record, signal);
+      this.#hasWriteFailed = false;
+      if (isWritten) this.#record = record;
+      return isWritten;
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!this.#hasWriteFailed) {
+        this.#options.logger.warn("cannot record a notification", { error: error as Error });
+      }
+      this.#hasWriteFailed = true;
+      return false;
+    }
+  }
+
+  #observe(view: RecordView | undefined, now: number): Observation {
+    const status = this.#options.status();
+    const leader = status.leader && toLeader(status.leader);
+    const masters = view?.members.map(masterOf).sort() ?? [];
+    const reporter = masters.find((name) => name === leader?.name) ?? masters[0];
+    const ageMs = this.#detector.leaderChangeAgeMs(now);
+    const isFailover = leader === null && ageMs < QUIET_MS && !view?.record.announced.isLeaderless;
+    const reportsVerdict = view === undefined ||
+      reporter === this.#source.reportedBy && !isFailover;
+    const snapshot = reportsVerdict || ageMs >= QUIET_MS ? this.#options.snapshot() : undefined;
+    return {
+      leadership: leadershipOf(status, snapshot),
+      findings: snapshot && applyRules(snapshot, VERDICT_RULES).findings,
+      reportsVerdict,
+    };
+  }
+}
+
+/** Without ZooKeeper, the last publication means nothing: only a master that says so leads. */
+function leadershipOf(
+  { leader, connection }: NodeStatus,
+  snapshot: ClusterSnapshot | undefined,
+): Observation["leadership"] {
+  if (leader?.own) return { kind: "own", leader: toLeader(leader) };
+  const acting = snapshot && actingLeader(snapshot)?.status.leader;
+  const published = snapshot?.masters.find((master) => isLeader(master, snapshot.election));
+  // It is not masterd, or listens only on its loopback interface.
+  const cannotBeAsked = published?.answer.kind === "unasked";
+  if (connection.kind === "connected") {
+    if (leader === null) return { kind: "none" };
+    return { kind: acting || cannotBeAsked ? "other" : "unconfirmed", leader: toLeader(leader) };
+  }
+  if (acting) return { kind: "other", leader: toLeader(acting) };
+  return { kind: snapshot === undefined || cannotBeAsked ? "unknown" : "none" };
+}
+
+function toLeader({ leaderSessionId, address, epoch }: LeaderStatus): Leader {
+  return { sessionId: leaderSessionId, name: address.replace(/^https?:\/\//, ""), epoch };
+}

@@ -1,0 +1,95 @@
+import assert from "node:assert/strict";
+import type { NotifyEvent } from "../../../src/master/notify/event.ts";
+import { until } from "../../support/until.ts";
+import { twoMasters } from "./two_masters.ts";
+
+/** Two masters whose notify command records each event, and then runs the file `after`. */
+async function start() {
+  const cluster = await twoMasters();
+  const { shared, masters } = cluster;
+  const setAfter = (script: string) => Deno.writeTextFile(`${shared}/after`, script);
+  await setAfter("");
+  for (const master of masters) await master.configure("masterd.jobmanager.command: sleep 999");
+  const notify = `masterd.notify: sh -c 'cd ${shared}; cat >>events; . ./after'\n` +
+    "masterd.notify-timeout: 10 min";
+  const events = async (kind: string): Promise<NotifyEvent[]> =>
+    (await Deno.readTextFile(`${shared}/events`)).trim().split("\n")
+      .map((line) => JSON.parse(line)).filter(({ event }) => event === kind);
+  const sees = (kind: string, count: number) =>
+    until(() => events(kind), ({ length }) => length >= count);
+  const hasVerdict = (test: (event: NotifyEvent) => boolean) =>
+    until(() => events("verdict"), (all) => all.length > 0 && test(all.at(-1)!));
+  return Object.assign(cluster, { notify, setAfter, events, sees, hasVerdict });
+}
+
+Deno.test("a standby notifies for a leader without the key, and for the lack of one without ZooKeeper", async () => {
+  await using cluster = await start();
+  const { masters: [a, b], sees, events, hasVerdict } = cluster;
+  await b.configure(cluster.notify);
+  a.start();
+  await a.becomes("leader");
+  b.start();
+  const [first] = await sees("leader", 1);
+  assert.deepEqual(
+    [first!.leader, first!.reportedBy, first!.mayBeDuplicate],
+    [`localhost:${a.port}`, `localhost:${b.port}`, false],
+  );
+
+  await a.configure(cluster.notify);
+  Deno.kill(a.process.pid, "SIGHUP");
+  await until(
+    () => cluster.zk.getChildren("/flink/test/masterd/notify"),
+    (node) => node.children.length === 2,
+  );
+  for (const { link } of [a, b]) await link.setMode("drop");
+  const [one, other] = await sees("no-leader", 2);
+  assert.deepEqual([one!.id, one!.mayBeDuplicate, one!.severity], [other!.id, true, "critical"]);
+  assert.notEqual(one!.reportedBy, other!.reportedBy);
+
+  for (const { link } of [a, b]) await link.setMode("pass");
+  await hasVerdict(({ severity }) => severity === "ok");
+  const leaders = await events("leader");
+  assert.ok(leaders.length > 1);
+  assert.equal(new Set(leaders.map(({ epoch }) => epoch)).size, leaders.length);
+});
+
+Deno.test("a crash is one event, an unfinished event is repeated, and a failure is a finding", async () => {
+  await using cluster = await start();
+  const { masters: [a, b], sees, events, hasVerdict } = cluster;
+  for (const master of [a, b]) await master.configure(cluster.notify);
+  await cluster.setAfter("echo $$ >hanging; exec sleep 999");
+  a.start();
+  const [unfinished] = await sees("leader", 1);
+  const pid = await until(
+    async () => +await Deno.readTextFile(`${cluster.shared}/hanging`),
+    Boolean,
+  );
+  await cluster.setAfter("");
+  b.start();
+  await b.becomes("standby");
+  await cluster.bothQueued();
+  Deno.kill(a.process.pid, "SIGKILL");
+  await b.becomes("leader");
+  // It is not a process of the leader's command, so the failover has neither killed nor awaited it.
+  Deno.kill(pid, "SIGKILL");
+  await hasVerdict(({ finding, leader }) =>
+    finding === "masters-missing" && leader === `localhost:${b.port}`
+  );
+  const [, ...later] = await events("leader");
+  assert.deepEqual(
+    later.map(({ id, leader, mayBeDuplicate }) => [id === unfinished!.id, leader, mayBeDuplicate])
+      .sort(),
+    [[false, `localhost:${b.port}`, false], [true, `localhost:${a.port}`, true]],
+  );
+
+  await cluster.setAfter("echo no route; exit 7");
+  Deno.kill((await b.status()).command!.pid as number, "SIGKILL");
+  await hasVerdict(({ finding }) => finding === "command-failing");
+  const { notifyProblem } = await until(() => b.status(), (status) => "notifyProblem" in status);
+  assert.equal(notifyProblem, "its exit code is 7; its output: no route");
+  Deno.kill(b.process.pid, "SIGHUP");
+  await b.says("configuration reloaded");
+  await cluster.setAfter("");
+  await sees("test", 1);
+  await until(() => b.status(), (status) => !("notifyProblem" in status));
+});

@@ -1,0 +1,92 @@
+import assert from "node:assert/strict";
+import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
+import {
+  ChangeDetector,
+  describeChange,
+  NOTHING_ANNOUNCED,
+  type Observation,
+} from "../../../../src/master/notify/changes.ts";
+
+const leader = (name: string) => ({ sessionId: name, name, epoch: "7" });
+const verdict = (name: string, severity: Severity): Partial<Observation> => ({
+  findings: [{ name, severity, sentence: name, advice: null } satisfies Finding],
+});
+const WELL = verdict("well", "ok");
+const MISSING = verdict("masters-missing", "warning");
+const NONE = { ...verdict("no-leader", "critical"), leadership: { kind: "none" } } as const;
+
+/** Returns a function that observes one state for some seconds, and returns the subjects of the events. */
+function observer(): (state: Partial<Observation>, seconds: number) => string[] {
+  const detector = new ChangeDetector();
+  let [announced, now] = [
+    { ...NOTHING_ANNOUNCED, leader: leader("a") } as typeof NOTHING_ANNOUNCED,
+    0,
+  ];
+  return (state, seconds) => {
+    const leadership = { kind: "own", leader: leader("a") } as const;
+    const observation = { leadership, findings: undefined, reportsVerdict: true, ...state };
+    const subjects = [];
+    for (const end = now + seconds * 1000; now < end; now += 500) {
+      const kind = detector.observe(observation, announced, now);
+      if (kind === undefined) continue;
+      const change = describeChange(kind, observation, announced);
+      announced = change.announced;
+      detector.reported(kind, announced, now);
+      subjects.push(change.subject);
+    }
+    return subjects;
+  };
+}
+
+Deno.test("a failover with a restarted master is one event", () => {
+  const see = observer();
+  const leadership = { kind: "own", leader: leader("b") } as const;
+  assert.deepEqual([see(WELL, 60), see(NONE, 2)], [[], []]);
+  assert.deepEqual(see({ ...MISSING, leadership }, 2), ["leader-7"]);
+  assert.deepEqual(see({ ...WELL, leadership }, 60), []);
+});
+
+Deno.test("the lack of a leader is one event, and its end is reported, also for the same leader", () => {
+  const see = observer();
+  assert.deepEqual(see(NONE, 60), ["no-leader"]);
+  assert.deepEqual(see(WELL, 60), ["leader-7", "ok-well"]);
+});
+
+Deno.test("a standby reports a leader that answers and has not reported itself", () => {
+  const see = observer();
+  assert.deepEqual(see({ leadership: { kind: "unconfirmed", leader: leader("b") } }, 60), []);
+  assert.deepEqual(see({ leadership: { kind: "unknown" } }, 60), []);
+  const other = { leadership: { kind: "other", leader: leader("b") } } as const;
+  assert.deepEqual([see(other, 1), see(other, 60)], [[], ["leader-7"]]);
+  assert.deepEqual(see({ ...other, ...MISSING, reportsVerdict: false }, 60), []);
+});
+
+Deno.test("a crash of the command is reported immediately", () => {
+  assert.deepEqual(observer()(verdict("command-failing", "critical"), 0.5), [
+    "critical-command-failing",
+  ]);
+});
+
+Deno.test("a verdict that flaps quickly is reported once", () => {
+  const see = observer();
+  const events = Array.from({ length: 50 }, () => [see(MISSING, 2), see(WELL, 3)]).flat(2);
+  assert.deepEqual(events, ["warning-masters-missing"]);
+  assert.deepEqual(see(WELL, 5), ["ok-well"]);
+});
+
+Deno.test("a verdict that flaps slowly is reported three times, and then its final end", () => {
+  const see = observer();
+  const events = Array.from({ length: 10 }, () => [see(MISSING, 10), see(WELL, 20)]).flat(2);
+  assert.equal(events.length, 5);
+  assert.deepEqual(see(verdict("no-quorum", "critical"), 6), ["critical-no-quorum"]);
+  assert.deepEqual(see(WELL, 6), ["ok-well"]);
+});
+
+Deno.test("the rate limit skips leaders, but not the last one", () => {
+  const see = observer();
+  const led = (
+    name: number,
+  ) => ({ leadership: { kind: "own", leader: leader(`${name}`) } } as const);
+  assert.equal(Array.from({ length: 40 }, (_, name) => see(led(name), 0.5)).flat().length, 20);
+  assert.deepEqual(see(led(39), 30), ["leader-7"]);
+});

@@ -1,0 +1,112 @@
+import assert from "node:assert/strict";
+import { SILENT_LOGGER } from "../../../../src/base/log/logger.ts";
+import { runTogether } from "../../../../src/base/async/run_together.ts";
+import { createEvent, type NotifyEvent, testEvent } from "../../../../src/master/notify/event.ts";
+import { runNotifyCommand } from "../../../../src/master/notify/notify_command.ts";
+import { MAX_WAITING, Outbox } from "../../../../src/master/notify/outbox.ts";
+import { decodeRecord, encodeRecord } from "../../../../src/master/notify/shared_record.ts";
+import { testTimeout } from "../../../support/test_timeout.ts";
+import { until } from "../../../support/until.ts";
+import { EXAMPLE, runWith } from "../../cli/installation.ts";
+
+const SOURCE = { clusterId: "/c", reportedBy: "a:8081" };
+const AWKWARD = '$(echo x) `echo y` "<!channel>" %s é\nBcc: x';
+const EVENT = createEvent({ ...testEvent(SOURCE), message: AWKWARD });
+const TEXT = AWKWARD.replace("\n", "?");
+const EXAMPLES = `${import.meta.dirname}/../../../../examples/notify`;
+
+async function temporaryDirectory() {
+  const path = await Deno.makeTempDir();
+  const read = (name: string) => Deno.readTextFile(`${path}/${name}`);
+  return { path, read, [Symbol.asyncDispose]: () => Deno.remove(path, { recursive: true }) };
+}
+
+function run(script: string, { timeoutMs = 60_000, signal = testTimeout() } = {}) {
+  return runNotifyCommand({ argv: ["sh", "-c", script], timeoutMs }, EVENT, signal);
+}
+
+Deno.test("the command gets the event as JSON and in variables, each text on one line", async () => {
+  await using directory = await temporaryDirectory();
+  const script = `cd ${directory.path}; cat >json; printf %s "$MASTERD_MESSAGE" >text`;
+  assert.equal(await run(script), undefined);
+  assert.deepEqual(JSON.parse(await directory.read("json")), EVENT);
+  assert.equal(await directory.read("text"), TEXT);
+});
+
+Deno.test("a failure of the command has its exit code and output, also after a timeout", async () => {
+  assert.equal(await run("echo no route >&2; exit 7"), "its exit code is 7; its output: no route");
+  assert.equal(await run("sleep 999", { timeoutMs: 50 }), "it took longer than 50 ms");
+});
+
+Deno.test("a hanging command is killed with its children, also those in another session", async () => {
+  await using directory = await temporaryDirectory();
+  const stop = new AbortController();
+  const child = `sh -c 'echo $$ >>pids; exec sleep 999'`;
+  const running = run(`cd ${directory.path}; ${child} & setsid ${child} & wait`, stop);
+  const pids = await until(
+    async () => (await directory.read("pids")).trim().split("\n"),
+    ({ length }) => length === 2,
+  );
+  stop.abort();
+  await assert.rejects(running);
+  for (const pid of pids) {
+    const stat = () => Deno.readTextFile(`/proc/${pid}/stat`).catch(() => ") Z");
+    await until(stat, (text) => text.includes(") Z"));
+  }
+});
+
+Deno.test("the examples keep text from events as text", async () => {
+  await using directory = await temporaryDirectory();
+  const { path } = directory;
+  for (const name of ["sendmail", "curl"]) {
+    await Deno.writeTextFile(`${path}/${name}`, `#!/bin/sh\ncat >"$0.in"\n`, { mode: 0o755 });
+  }
+  assert.equal(await run(`PATH=${path}:$PATH ${EXAMPLES}/mail.sh ops@example.org`), undefined);
+  const [header, body] = (await directory.read("sendmail.in")).split("\n\n");
+  assert.match(header!, /^To: ops@example.org\nSubject: \[info\] masterd \/c: test\n/);
+  const bytes = Uint8Array.from(atob(body!), (character) => character.charCodeAt(0));
+  assert.ok(new TextDecoder().decode(bytes).startsWith(`${TEXT}\n`));
+  assert.equal(await run(`PATH=${path}:$PATH ${EXAMPLES}/webhook.sh url`), undefined);
+  const { text } = JSON.parse(await directory.read("curl.in"));
+  assert.equal(text, `[info] /c: ${TEXT.replace("<", "&lt;").replace(">", "&gt;")}`);
+});
+
+Deno.test("masterd notify --test follows the exit code of the command", async () => {
+  const test = (...words: string[]) => runWith(EXAMPLE, ["notify", ...words]);
+  assert.equal((await test("--test", "-Dmasterd.notify=grep -q test")).code, 0);
+  const { code, errors } = await test("--test", "-Dmasterd.notify=/no/such/program");
+  assert.equal(code, 1);
+  assert.match(errors[0]!, /failed: its exit code is 127; its output: .*\/no\/such\/program/);
+  assert.deepEqual([(await test("--test")).code, (await test()).code], [78, 64]);
+});
+
+Deno.test("Outbox repeats a failed event a few times, marks the repeats, and is bounded", async () => {
+  const sent: NotifyEvent[] = [];
+  const outbox = new Outbox({
+    send: (event) => Promise.resolve(sent.push(event) && event.id === "1" ? "down" : undefined),
+    onFinished: () => {},
+    logger: SILENT_LOGGER,
+    retryPausesMs: [1, 1],
+  });
+  for (let id = 0; id <= MAX_WAITING; id++) outbox.add({ ...EVENT, id: `${id}` });
+  outbox.add({ ...EVENT, id: "2" });
+  await runTogether([
+    (signal) => outbox.run(signal),
+    () => until(() => outbox.isFinished(`${MAX_WAITING}`), Boolean),
+  ], testTimeout());
+  const runs = sent.map(({ id, mayBeDuplicate }) => `${id} ${mayBeDuplicate}`);
+  assert.deepEqual(runs.slice(0, 4), ["1 false", "1 true", "1 true", "2 false"]);
+  assert.deepEqual([runs.length, outbox.problem], [MAX_WAITING + 2, undefined]);
+});
+
+Deno.test("the stored record keeps its format, and invalid data is replaced", () => {
+  const stored = '{"format":1,"token":"t","announced":{"leader":{"sessionId":"s","name":"a:1",' +
+    '"epoch":"7"},"isLeaderless":false,"verdict":{"name":"well","severity":"ok"}},"pending":' +
+    '[{"member":"a:1@1f","event":{"id":"s-leader-7","event":"leader","at":"now","clusterId":"/c",' +
+    '"severity":"info","message":"m","finding":null,"advice":null,"leader":"a:1","epoch":"7",' +
+    '"previousLeader":null,"reportedBy":"a:1","mayBeDuplicate":false}}]}';
+  const decode = (text: string) => decodeRecord(new TextEncoder().encode(text));
+  assert.equal(new TextDecoder().decode(encodeRecord(decode(stored))), stored);
+  assert.deepEqual(decode("[").pending, []);
+  assert.throws(() => decode('{"format":2}'), /another version/);
+});
