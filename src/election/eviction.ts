@@ -75,6 +75,8 @@ export interface EvictionOptions {
   leaseMsOf: (data: Uint8Array, holder: LeaseHolder) => number | undefined;
   /** Puts off an eviction that is due until the returned time of monotonicNow(), or until a watch fires. */
   notBefore?: (watching: Watching) => Promise<number | undefined>;
+  /** Is called after each eviction by this session; must not reject. */
+  onEvicted?: (holder: LeaseHolder) => Promise<void>;
   logger: Logger;
 }
 
@@ -179,6 +181,7 @@ class Evictor implements Disposable {
         leader: holder.name,
         leaseMs,
       });
+      await this.#options.onEvicted?.(holder);
     } catch (error) {
       // A heartbeat, another standby or the expiry was first.
       if (!isZkError(error, "BadVersion", "NoNode")) throw error;

@@ -3,13 +3,14 @@ import { withLimit } from "../base/async/abortable.ts";
 import { KEYS } from "../config/keys.ts";
 import { instanceName } from "../hosts/daemons/settings.ts";
 import { shortHash } from "../state/files/archive.ts";
-import type { Argv } from "../supervisor/command_options.ts";
+import type { Argv, RelayedEnsemble } from "../supervisor/command_options.ts";
 import { withoutComments } from "../supervisor/launch/shell.ts";
 import { type Application, applicationSettings, jobArguments } from "./application.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
 import { APPLICATION_DAEMON, FLINK_DAEMONS, SUPERVISED_IDENT } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import script from "./launch.sh" with { type: "text" };
+import { changesZooKeeperSettings, leaseMsOf, silenceLimitMs } from "./lease_terms.ts";
 import { addedSettings, bindsToNuma, javaProperty, usesRelay } from "./settings.ts";
 
 const REMOVE_TIMEOUT_MS = 10_000;
@@ -18,6 +19,8 @@ const RELAY_SETTINGS = [
   // Otherwise Curator reads the addresses of the servers from ZooKeeper, and bypasses the relay.
   "high-availability.zookeeper.client.ensemble-tracker=false",
 ];
+/** Each run reads Flink's configuration again, which may have changed since the supervisor has decided on a lease. */
+const LEASE_SETTING = `${KEYS.tolerateSuspendedConnections.name}=false`;
 const LAUNCHER = ["bash", "-c", withoutComments(script), "masterd-flink"] as const;
 
 /** How a daemon is started, so that it behaves as under Flink's scripts and leaves no files behind. */
@@ -25,11 +28,14 @@ export class Launch {
   /** Standard output and error, which the guard writes and rotates. */
   readonly outputFile: string;
   readonly usesRelay: boolean;
+  /** Only a JobManager can have a lease. */
+  readonly leaseMs: number | undefined;
   readonly environment: Readonly<Record<string, string>>;
   readonly #daemon: FlinkDaemon;
   readonly #flink: FlinkInstallation;
   readonly #ident: string;
   readonly #prefix: string;
+  readonly #silenceLimitMs: number | undefined;
 
   /** The lock on the session file proves that no other supervisor uses the same temporary directories. */
   constructor(
@@ -44,7 +50,9 @@ export class Launch {
     this.#ident = `${SUPERVISED_IDENT}-${instanceName(daemonName(daemon))}`;
     this.#prefix = `masterd-${kind}-${shortHash(`${hostname}\n${sessionFile}`)}-`;
     this.outputFile = join(logDir, `masterd-${kind}-${hostname}-${instance}-command.log`);
-    this.usesRelay = kind === "jobmanager" && usesRelay(flink);
+    this.leaseMs = kind === "jobmanager" ? leaseMsOf(flink) : undefined;
+    this.#silenceLimitMs = silenceLimitMs(kind, flink);
+    this.usesRelay = kind === "jobmanager" ? usesRelay(flink) : this.#silenceLimitMs !== undefined;
     this.environment = {
       FLINK_CONF_DIR: flink.confDir,
       FLINK_LOG_DIR: logDir,
@@ -62,6 +70,14 @@ export class Launch {
     return `${this.#filePrefix(application)}.log`;
   }
 
+  /** The relay of a new run. */
+  relay(application?: Application): RelayedEnsemble | undefined {
+    if (!this.usesRelay) return undefined;
+    const { quorum, tls } = this.#flink.configuration.zookeeper;
+    const isLeased = this.leaseMs !== undefined && !changesZooKeeperSettings(application);
+    return { quorum, tls, port: 0, isLeased, silenceLimitMs: this.#silenceLimitMs };
+  }
+
   /** The command of a new run. */
   argv(
     { application, resourceId }: { application?: Application; resourceId: string | null },
@@ -75,6 +91,8 @@ export class Launch {
       ...flink.properties,
       ...temporary.settings,
       ...added.map(({ key, value }) => `${key}=${value}`),
+      ...this.usesRelay ? RELAY_SETTINGS : [],
+      ...this.leaseMs === undefined ? [] : [LEASE_SETTING],
     ];
     const jvmOptions = [
       // In the foreground, Flink names log4j-console.properties under the older name of this property.
@@ -116,11 +134,7 @@ export class Launch {
 
   #jobManagerCommand(common: readonly string[], application?: Application): string[] {
     const { host, instance: port } = this.#daemon;
-    const settings = [
-      ...common,
-      ...this.usesRelay ? RELAY_SETTINGS : [],
-      `rest.bind-port=${port}`,
-    ];
+    const settings = [...common, `rest.bind-port=${port}`];
     if (application === undefined) {
       return this.#script("jobmanager", [host.name, `${port}`], settings);
     }

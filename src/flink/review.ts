@@ -2,6 +2,7 @@ import type { Problem } from "../config/config_error.ts";
 import { KEYS } from "../config/keys.ts";
 import type { TlsErrorKind } from "../net/tls/errors.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { whyNoLease } from "./lease_terms.ts";
 import {
   bindsToNuma,
   hasRestTls,
@@ -137,6 +138,10 @@ function* daemonWarnings(flink: FlinkInstallation): Generator<Problem> {
         : "with Kerberos, the JobManagers bypass the relay, so a failover waits for the session timeout; ") +
         SHARE_PRINCIPAL,
     };
+  }
+  const reason = flink.places.has(KEYS.flinkLease.name) && whyNoLease(flink);
+  if (reason && flink.configuration.flinkLeaseMs > 0) {
+    yield { key: KEYS.flinkLease.name, message: `has no effect, because ${reason}` };
   }
   if (bindsToNuma(flink)) {
     yield {

@@ -89,9 +89,12 @@ export function hasRestTls({ values, version: [major] }: FlinkInstallation): boo
 }
 
 /** Whether Java derives the Kerberos principal of each ZooKeeper server from its address. Reads the JAAS file. */
-export function needsServerNames(flink: FlinkInstallation): boolean {
+export function needsServerNames(
+  flink: FlinkInstallation,
+  kind: FlinkKind = "jobmanager",
+): boolean {
   const { sasl } = flink.configuration.zookeeper;
-  if (!sasl || javaProperty("zookeeper.server.principal", { kind: "jobmanager", flink })) {
+  if (!sasl || javaProperty("zookeeper.server.principal", { kind, flink })) {
     return false;
   }
   try {

@@ -3,7 +3,9 @@ import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { openZooKeeperServices } from "../election/services/zookeeper.ts";
+import { nodeAcl } from "../election/services/zookeeper_access.ts";
 import { ownProgram } from "../os/own_program.ts";
+import type { RunContext } from "../supervisor/command_options.ts";
 import type { CommandState, RunEnd } from "../supervisor/command_state.ts";
 import { CoolDown } from "../supervisor/cool_down.ts";
 import { takeOverSessionFile } from "../supervisor/release/release_session.ts";
@@ -18,7 +20,10 @@ import type { Application } from "./application.ts";
 import { type FlinkRun, followApplication } from "./application_supervision.ts";
 import { Crashes } from "./crashes.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
+import { FLINK_DAEMONS } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { evictLostLeaders } from "./jobmanager_eviction.ts";
+import { JobManagerLease } from "./jobmanager_lease.ts";
 import { watchJobManager } from "./jobmanager_watch.ts";
 import { Launch } from "./launch.ts";
 import { publishReport, type SupervisorReport } from "./supervisor_report.ts";
@@ -55,10 +60,19 @@ export async function superviseFlink(
   const { zookeeper } = configuration;
   await using file = await takeOverSessionFile(sessionFile, { logger, signal });
   await using process = new FlinkProcess(daemon, { ...options, file });
-  await using services = openZooKeeperServices(configuration, {
-    logger,
-    onSession: (session) => process.recordOwnSession(session),
-  });
+  const { lease } = process;
+  // One dead server must not use up the lease.
+  const connectionTimeoutMs = Math.min(
+    zookeeper.connectionTimeoutMs,
+    lease?.timing.answerLimitMs ?? Infinity,
+  );
+  await using services = openZooKeeperServices(
+    { zookeeper: { ...zookeeper, connectionTimeoutMs } },
+    {
+      logger,
+      onSession: (session) => process.recordOwnSession(session),
+    },
+  );
   const deletions = new LatestValue(0);
   await options.onStarted();
   await runTogether([
@@ -76,8 +90,17 @@ export async function superviseFlink(
         logger,
         signal,
       }),
+    ...lease ? [(signal: AbortSignal) => lease.keep(services.zookeeper!, signal)] : [],
     ...daemon.kind === "jobmanager"
       ? [
+        // Also without a lease of its own: a leader that has one gives up at its end.
+        (signal: AbortSignal) =>
+          evictLostLeaders({
+            sessions: services.zookeeper!,
+            namespace: zookeeper.namespace,
+            isOwn: (session) => process.report.value.sessions.includes(session),
+            logger,
+          }, signal),
         (signal: AbortSignal) =>
           watchJobManager(daemon, {
             ...options,
@@ -94,6 +117,7 @@ export async function superviseFlink(
 /** The runs of one Flink daemon, and their ZooKeeper sessions. */
 class FlinkProcess implements AsyncDisposable {
   readonly report: LatestValue<SupervisorReport>;
+  readonly lease: JobManagerLease | undefined;
   readonly #options: SupervisionOptions & { file: SessionFile };
   readonly #launch: Launch;
   readonly #crashes: Crashes;
@@ -108,7 +132,7 @@ class FlinkProcess implements AsyncDisposable {
   constructor(daemon: FlinkDaemon, options: SupervisionOptions & { file: SessionFile }) {
     const { flink: { homeDir, configuration: { env, zookeeper } }, sessionFile, logger } = options;
     const { kind } = daemon;
-    const { quorum, tls, sasl } = zookeeper;
+    const { namespace, sasl } = zookeeper;
     this.#options = options;
     this.report = new LatestValue<SupervisorReport>({
       kind,
@@ -121,9 +145,18 @@ class FlinkProcess implements AsyncDisposable {
       startsAtBoot: options.startsAtBoot,
     });
     const launch = this.#launch = new Launch(daemon, options);
+    const { leaseMs } = launch;
+    this.lease = leaseMs === undefined ? undefined : new JobManagerLease({
+      name: daemonName(daemon),
+      leaseMs,
+      namespace,
+      acl: nodeAcl(zookeeper),
+      logger,
+    });
     this.#crashes = new Crashes(this.report, options);
     const currentArgv = () =>
       launch.argv({ application: this.#application, resourceId: this.report.value.resourceId });
+    const currentRelay = () => launch.relay(this.#application);
     this.#supervisor = new Supervisor({
       guard: [...ownProgram(), "guard", "--session-file", sessionFile, ...sasl ? ["--sasl"] : []],
       command: {
@@ -134,7 +167,9 @@ class FlinkProcess implements AsyncDisposable {
         stopGraceMs: 0,
         stopTimeoutMs: STOP_TIMEOUT_MS,
         logMaxBytes: LOG_MAX_BYTES,
-        relay: launch.usesRelay ? { quorum, tls, port: 0 } : undefined,
+        get relay() {
+          return currentRelay();
+        },
       },
       logFile: launch.outputFile,
       logKept: env.logMax,
@@ -144,7 +179,10 @@ class FlinkProcess implements AsyncDisposable {
         const files = { logFile: launch.logFile(this.#application), outputFile: launch.outputFile };
         await this.#crashes.beforeStart(files, { signal });
       },
-      onSessions: (sessions) => this.#sessionsChanged(sessions),
+      onSessions: (sessions, isLeased) => {
+        this.#publishLease(isLeased ? sessions : []);
+        this.#sessionsChanged(sessions);
+      },
       onWorkload: (workload) => {
         const isNew = workload?.id !== this.#workload?.id;
         this.#workload = workload;
@@ -159,8 +197,19 @@ class FlinkProcess implements AsyncDisposable {
     this.#application = application;
     const { logger } = this.#options;
     const { environment } = this.#launch;
-    // Flink has its own election, so no lease limits the run.
-    const context = { environment, deadline: () => Infinity, onRenewal: () => () => {} };
+    const { lease } = this;
+    if (lease && !this.#launch.relay(application)?.isLeased) {
+      logger.warn(
+        "the JobManager has no lease, because the application has settings for ZooKeeper",
+      );
+    }
+    // Flink has its own election, so the lease limits only the relay.
+    const context: RunContext = {
+      environment,
+      deadline: () => Infinity,
+      relayDeadline: lease && (() => lease.deadline()),
+      onRenewal: (listener) => lease?.onRenewal(listener) ?? (() => {}),
+    };
     const restart = (signal: AbortSignal) =>
       runWithRestarts(this.#supervisor, context, {
         restart: () => RESTART,
@@ -220,16 +269,24 @@ class FlinkProcess implements AsyncDisposable {
   async #closeSessions(): Promise<void> {
     const { flink: { configuration: { zookeeper } }, logger } = this.#options;
     const { servers } = parseConnectString(zookeeper.quorum);
+    const { title } = FLINK_DAEMONS[this.report.value.kind];
     const { signal } = new AbortController();
     const options = { ...accessOptions(zookeeper), timeoutMs: CLOSE_TIMEOUT_MS, signal };
     await Promise.all(this.#sessions.map((session) =>
       closeSession(servers, session, options).then(
-        () => logger.info("closed the ZooKeeper session of the JobManager"),
+        () => logger.info(`closed the ZooKeeper session of the ${title}`),
         (error) =>
-          logger.warn("cannot close the session of the JobManager, it will expire", { error }),
+          logger.warn(`cannot close the session of the ${title}, it will expire`, { error }),
       )
     ));
+    this.#update({ leaseMs: undefined });
     this.#sessionsChanged([]);
+  }
+
+  /** The sessions of a dead run stay published until the next run has one, because closing them can fail. */
+  #publishLease(sessions: readonly SessionCredentials[]): void {
+    this.lease?.sessions.set(sessions.map(({ id }) => formatSessionId(id)));
+    this.#update({ leaseMs: sessions.length > 0 ? this.#launch.leaseMs : undefined });
   }
 
   #sessionsChanged(sessions: readonly SessionCredentials[]): void {

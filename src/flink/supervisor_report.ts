@@ -47,6 +47,8 @@ const SupervisorReport = v.object({
   statusProblem: orAbsent(Printable),
   /** The sessions that a JobManager has opened through the relay. */
   sessions: v.array(v.fallback(Printable, "")),
+  /** The length of the lease that is published for them. */
+  leaseMs: orAbsent(v.number()),
   /** The ID with which the current run of a TaskManager registers. */
   resourceId: orNull(Printable),
   /** Whether its unit was enabled when it started; absent under an unknown service manager. */

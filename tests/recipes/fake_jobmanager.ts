@@ -4,7 +4,7 @@
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, parentPath } from "zookeeper";
+import { connect, parentPath, retryOnConnectionLoss } from "zookeeper";
 import { latchQueue } from "../../src/election/latch_order.ts";
 import { electionLayout } from "../../src/election/layout.ts";
 import { encodeLeaderInformation } from "../../src/election/leader_format.ts";
@@ -41,9 +41,17 @@ const zk = await connect(setting("high-availability.zookeeper.quorum"), {
 });
 for (const path of [latch, parentPath(connectionInfo)]) await zk.createPath(path);
 await zk.create(`${latch}/${Deno.pid}-latch-`, new Uint8Array(), { mode: "ephemeralSequential" });
+// Flink gives up leadership at this moment.
+zk.onStateChange(({ kind }) =>
+  kind === "suspended" && appendFileSync("roles", `${port} suspended\n`)
+);
+const readQueue = () => zk.getChildren(latch);
+const { signal } = new AbortController();
 while (
-  !latchQueue((await zk.getChildren(latch)).children).candidates[0]!.startsWith(`${Deno.pid}-`)
+  !latchQueue((await retryOnConnectionLoss(readQueue, { signal })).children).candidates[0]!
+    .startsWith(`${Deno.pid}-`)
 ) await sleep(100);
+appendFileSync("roles", `${port} leads\n`);
 if (existsSync(`unable-${port}`)) Deno.exit(2);
 const leader = { address: `http://127.0.0.1:${port}`, leaderSessionId: crypto.randomUUID() };
 await zk.create(connectionInfo, encodeLeaderInformation(leader), { mode: "ephemeral" });

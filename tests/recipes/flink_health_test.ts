@@ -23,7 +23,8 @@ Deno.test("check-config shows only what applies to Flink", async () => {
     /^high-availability.storageDir: gs:\/\/only\/for\/flink +# conf\/config.yaml:3$/m,
   );
   assert.match(text, /^heartbeat.interval: \d+ +# masterd/m);
-  assert.doesNotMatch(text, /lease|masterd.jobmanager|failsafe|no effect|warning/);
+  assert.match(text, /^masterd.flink.lease: 8 s +# default; no lease, because conf\/masters has/m);
+  assert.doesNotMatch(text, /^# .*lease|masterd.jobmanager|failsafe|no effect|warning/m);
 });
 
 Deno.test("the status port of Flink's supervisors", async (test) => {

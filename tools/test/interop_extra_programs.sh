@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Measures the failover of real programs that elect their own leader in ZooKeeper, with and without `masterd run`:
 # `interop_extra_programs.sh [ROUNDS [TEST...]]`. With MASTERD_BIN, it tests that binary instead of building one.
-# FLINK_VERSIONS selects the versions for flink_health, flink_secure, flink_files and flink_taskmanager.
+# FLINK_VERSIONS selects the versions for flink_health, flink_secure, flink_files, flink_taskmanager and flink_lease.
 #
 # Needs a JDK 17, Python 3 with venv, 900 MB from PyPI, Maven, and 40 MB from Maven Central. The programs are stored in
 # .cache/interop-extra. As root, Patroni runs as the user nobody, who must be able to read that directory.
@@ -110,7 +110,7 @@ main() {
   fi
   local name version names=("${@:2}")
   ((${#names[@]} > 0)) || names=(kafka spark patroni flink flink_failover flink2_failover
-    flink_{health,secure,files,taskmanager,example,restart,application,hosts})
+    flink_{health,secure,files,taskmanager,lease,example,restart,application,hosts})
   [[ -n "${MASTERD_BIN:-}" ]] || stage "binary" "${tools}/build/binary.sh"
   export MASTERD_TEST_ROUNDS="${1:-1}" MASTERD_BIN="${MASTERD_BIN:-${PWD}/dist/masterd}"
   stage "ZooKeeper" "${tools}/zookeeper.sh" ensure
@@ -122,7 +122,8 @@ main() {
         ;;
       flink_failover) run_test flink_failover "${FLINK_1}" ;;
       flink2_failover) run_test flink_failover "${FLINK_2}" ;;
-      flink_health | flink_secure | flink_files | flink_taskmanager | flink_example | flink_restart | flink_application)
+      flink_health | flink_secure | flink_files | flink_taskmanager | flink_lease | flink_example | flink_restart | \
+        flink_application)
         [[ ${name} != flink_taskmanager ]] ||
           stage "${BASELINE}" "${tools}/test/interop_extra_programs.sh" --needed-baseline
         for version in ${FLINK_VERSIONS:-${FLINK_1} ${FLINK_2}}; do run_test "${name}" "${version}"; done

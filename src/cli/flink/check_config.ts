@@ -1,10 +1,13 @@
 import { describeError } from "../../base/log/logger.ts";
+import { duration } from "../../base/text/phrases.ts";
 import { byPlace, formatPlace, formatProblem, type Problem } from "../../config/config_error.ts";
+import { KEYS } from "../../config/keys.ts";
 import type { Setting } from "../../config/setting_resolver.ts";
 import { checkZooKeeperAccess } from "../../diagnosis/preflight/zookeeper_access.ts";
 import { openZooKeeper } from "../../election/services/command_session.ts";
 import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { type FlinkInstallation, requireJava } from "../../flink/installation.ts";
+import { leaseTiming, whyNoLease } from "../../flink/lease_terms.ts";
 import { problemsOf, warningsOf } from "../../flink/review.ts";
 import { addedSettings, storage } from "../../flink/settings.ts";
 import type { CommandContext } from "../command_context.ts";
@@ -66,7 +69,21 @@ function settingsOf(flink: FlinkInstallation): Setting[] {
     ...addedSettings(flink).map(({ kind, key, value, reason }) => (
       { key, value, origin: `masterd, for each ${FLINK_DAEMONS[kind].title}, so that ${reason}` }
     )),
-  ].map((setting) => ({ ...setting, hasEffect: true }));
+  ].map((setting) => ({ ...setting, hasEffect: true }))
+    .map((setting) =>
+      setting.key === KEYS.flinkLease.name ? explainLease(setting, flink) : setting
+    );
+}
+
+function explainLease(setting: Setting, flink: FlinkInstallation): Setting {
+  const reason = whyNoLease(flink);
+  const { validMs, intervalMs } = leaseTiming(flink.configuration.flinkLeaseMs);
+  const effect = reason
+    ? `no lease, because ${reason}, so a lost host costs the session timeout`
+    : `a lost host is replaced after this time; jobs restart if ZooKeeper stalls for more than ${
+      duration(Math.floor((validMs - intervalMs) / 100) * 100)
+    }`;
+  return { ...setting, origin: `${setting.origin}; ${effect}`, hasEffect: reason === undefined };
 }
 
 function checkOnline(context: CommandContext): Promise<number> {

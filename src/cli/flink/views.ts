@@ -1,4 +1,5 @@
 import { delay } from "../../base/async/delay.ts";
+import { duration } from "../../base/text/phrases.ts";
 import { type Style, styleFor } from "../../base/text/style.ts";
 import { type Cell, styledTitles, table } from "../../base/text/table.ts";
 import { formatProblem } from "../../config/config_error.ts";
@@ -144,16 +145,25 @@ function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: 
     rows.length === 0 ? [] : [table(titles, rows, styledTitles(style))];
   const runs = (report?: SupervisorReport) => [report?.pid, report?.restarts, report?.lastExit];
   const hasPorts = jobManagers.some(({ supervisor }) => supervisor?.statusPort);
+  const hasLeases = jobManagers.some(({ supervisor }) => supervisor?.leaseMs);
   const runTitles = ["PID", "RESTARTS", "LAST EXIT"];
   return [
     ...section(
-      ["JOBMANAGER", "ROLE", "FAST FAILOVER", ...hasPorts ? ["STATUS PORT"] : [], ...runTitles],
+      [
+        "JOBMANAGER",
+        "ROLE",
+        "FAST FAILOVER",
+        ...hasLeases ? ["LEASE"] : [],
+        ...hasPorts ? ["STATUS PORT"] : [],
+        ...runTitles,
+      ],
       jobManagers.map((
         { name, role, hasFastFailover: isFast, supervisor },
       ) => [
         name,
         role,
         isFast === undefined ? undefined : isFast ? "yes" : "no",
+        ...hasLeases ? [supervisor?.leaseMs && duration(supervisor.leaseMs)] : [],
         ...hasPorts ? [supervisor?.statusPort] : [],
         ...runs(supervisor),
       ]),

@@ -1,6 +1,6 @@
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
-import { parsePositiveDuration } from "../values/duration.ts";
+import { parseDuration, parsePositiveDuration } from "../values/duration.ts";
 import { parseBoolean } from "../values/plain_values.ts";
 import { parsePortRange } from "../values/port_range.ts";
 
@@ -15,6 +15,11 @@ export const KEYS = {
     default: "30 s",
     description:
       "Time without an HTTP answer after which a JobManager of Apache Flink is killed and restarted.",
+  }),
+  flinkLease: defineKey("masterd.flink.lease", parseLease, {
+    default: "8 s",
+    description:
+      "Time without a heartbeat of its supervisor after which a leading JobManager of Apache Flink is replaced. At least 4 s; 0 turns this off.",
   }),
   flinkStatusPort: defineKey("masterd.flink.status-port", parsePortRange, {
     description:
@@ -31,6 +36,12 @@ export function resolveOperations(resolver: SettingResolver) {
     isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
     flinkTimeoutMs: resolver.get(KEYS.flinkTimeout),
+    flinkLeaseMs: resolver.get(KEYS.flinkLease),
     flinkStatusPort: resolver.get(KEYS.flinkStatusPort),
   };
+}
+
+/** A shorter lease would leave no time to find another ZooKeeper server. */
+function parseLease(text: string): number {
+  return parseDuration(text) === 0 ? 0 : parseDuration(text, { minMs: 4000 });
 }

@@ -215,6 +215,7 @@ export function testConfiguration(
     isDrillAllowed: false,
     notify: undefined,
     flinkTimeoutMs: 30_000,
+    flinkLeaseMs: 8000,
     env: {
       pidDir: PID_DIR,
       logDir: "/nowhere/log",

@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
+import type { Host } from "../cluster/host.ts";
+import { ENDLESS_RESTARTS, FlinkCluster, QUICK_JVMS } from "./flink_cluster.ts";
+
+const ROUNDS = Number(Deno.env.get("MASTERD_TEST_ROUNDS") ?? 1);
+/** Longer than the lease, and shorter than the session timeout. */
+const FAULT_MS = 20_000;
+/** ZooKeeper's client pauses for up to 2 s between its attempts, and the servers start in varying times. */
+const OUTAGE_SPREAD_MS = 5000;
+
+function median(times: readonly number[]): number {
+  const sorted = times.toSorted((one, other) => one - other);
+  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
+}
+
+// The lost host has the leading JobManager, a TaskManager, and one of three ZooKeeper servers.
+Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM nothing", async (test) => {
+  await using cluster = await FlinkCluster.prepare({ hosts: 3 });
+  await cluster.run("bin/zookeeper.sh stop");
+  await cluster.configure([...QUICK_JVMS, ...ENDLESS_RESTARTS]);
+  await cluster.configure((text) => text.replace("host1:2181", "host1:2181,host2:2181,host3:2181"));
+  await cluster.configure(["server.2=host2:2888:3888", "server.3=host3:2888:3888"], "zoo.cfg");
+  await cluster.configure(() => "host2:8081\nhost3:8081\n", "masters");
+  await cluster.configure(() => "host2\nhost3\n", "workers");
+  await cluster.run("bin/start-zookeeper-quorum.sh");
+  await cluster.masterd("quorum-status --wait 120");
+
+  const runOn = async (host: Host, command: string) => {
+    const { code, lines, errors } = await host.run(`cd /opt/flink && ${command}`);
+    assert.equal(code, 0, errors);
+    return lines.join("\n");
+  };
+  const startZooKeeper = (host: Host) => runOn(host, `bin/zookeeper.sh start ${host.name.at(-1)}`);
+  const leaderOf = ({ jobManagers }: FlinkSnapshot) =>
+    jobManagers.find(({ role }) => role === "leader")!;
+  const leadingHost = (status: FlinkSnapshot) =>
+    cluster.hosts.find(({ name }) => name === leaderOf(status).host)!;
+  const signalLeader = (status: FlinkSnapshot, signal: Deno.Signal) => {
+    const processes = leadingHost(status).processes();
+    Deno.kill(cluster.pids("jobmanager").find((pid) => processes.has(pid))!, signal);
+  };
+  const runs = () => Deno.readTextFileSync(`${cluster.shared}/runs`).trim().split("\n").length;
+  const pidsOf = ({ jobManagers }: FlinkSnapshot) =>
+    jobManagers.map(({ supervisor }) => supervisor!.pid);
+
+  const loseHosts = async (title: string, startDaemons: (host: Host) => Promise<unknown>) => {
+    const times: number[] = [];
+    while (times.length < ROUNDS) {
+      const host = leadingHost(await cluster.settled());
+      const answer = await runOn(
+        host,
+        "exec 3<>/dev/tcp/localhost/2181 && echo srvr >&3 && cat <&3",
+      );
+      times.push(await cluster.resumesAfter(() => host.kill()));
+      const mode = /Mode: (\w+)/.exec(answer)?.[1];
+      console.log(
+        `${title}: ${times.at(-1)} ms, with a ZooKeeper ${mode}; load ${Deno.loadavg()[0]}`,
+      );
+      await host.boot();
+      await cluster.hosts[0]!.reaches(host);
+      await startZooKeeper(host);
+      await startDaemons(host);
+    }
+    console.log(`${title}: median ${median(times)} ms of ${ROUNDS}`);
+    return median(times);
+  };
+  const loseQuorum = async (title: string) => {
+    const servers = cluster.hosts.slice(1);
+    let outageMs = 0;
+    const totalMs = await cluster.resumesAfter(async () => {
+      const startMs = Date.now();
+      await Promise.all(servers.map((host) => runOn(host, "bin/zookeeper.sh stop")));
+      await sleep(FAULT_MS);
+      await Promise.all(servers.map(startZooKeeper));
+      outageMs = Date.now() - startMs;
+    });
+    console.log(`${title}: ${totalMs - outageMs} ms after the start of the ZooKeeper servers`);
+    return totalMs - outageMs;
+  };
+
+  assert.match(await cluster.masterd("start-cluster"), /LEASE/);
+  await cluster.submit();
+  const lostMs = await loseHosts("with masterd", () => cluster.masterd("start-cluster"));
+
+  await test.step("a paused JVM keeps its leadership", async () => {
+    const [status, count] = [await cluster.settled(), runs()];
+    signalLeader(status, "SIGSTOP");
+    await sleep(FAULT_MS);
+    signalLeader(status, "SIGCONT");
+    assert.deepEqual([(await cluster.settled()).leader, runs()], [status.leader, count]);
+  });
+  await test.step("one that is also cut off returns as a standby, without disturbing the job", async () => {
+    const [status, count] = [await cluster.settled(), runs()];
+    const host = leadingHost(status);
+    await cluster.resumesAfter(async () => {
+      signalLeader(status, "SIGSTOP");
+      await host.isolate();
+    });
+    await host.plug();
+    await sleep(3000);
+    signalLeader(status, "SIGCONT");
+    const after = await cluster.settled();
+    assert.notEqual(leaderOf(after).name, leaderOf(status).name);
+    assert.deepEqual([pidsOf(after), runs()], [pidsOf(status), count + 1]);
+  });
+  let outageMs = 0;
+  await test.step("an outage of ZooKeeper changes neither the leader nor a process", async () => {
+    const before = await cluster.settled();
+    outageMs = await loseQuorum("with masterd");
+    const after = await cluster.settled();
+    assert.deepEqual([leaderOf(after).name, pidsOf(after)], [
+      leaderOf(before).name,
+      pidsOf(before),
+    ]);
+  });
+
+  await cluster.masterd("stop-cluster");
+  await cluster.run("bin/start-cluster.sh");
+  const plainOutageMs = await loseQuorum("without masterd");
+  const plainMs = await loseHosts(
+    "without masterd",
+    (host) => runOn(host, `bin/jobmanager.sh start ${host.name} 8081 && bin/taskmanager.sh start`),
+  );
+  assert.ok(lostMs <= plainMs / 3, `${lostMs} ms is more than a third of ${plainMs} ms`);
+  assert.ok(outageMs <= plainOutageMs + OUTAGE_SPREAD_MS);
+});
