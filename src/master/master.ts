@@ -25,7 +25,7 @@ import {
 import type { NodeStatus } from "../api/status.ts";
 import type { DaemonLog } from "../base/log/daemon_log.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { RESUME_CHECK_MS } from "../os/clock.ts";
+import { watchDeadline } from "../os/alarm.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
 import { AccessControl } from "./access/access_control.ts";
 import { type ClusterWatch, openClusterWatch } from "./cluster_feed/open.ts";
@@ -411,12 +411,10 @@ class Master {
 
   /** Reading the deadline ends an expired leadership. After a suspend of the host, its own timer is late. */
   async #watchDeadline(signal: AbortSignal): Promise<void> {
-    const timer = setInterval(() => {
+    await watchDeadline(() => {
       const { state } = this.role;
-      if (state.kind === "leading") state.leadership.deadline();
-    }, RESUME_CHECK_MS);
-    await aborted(signal);
-    clearInterval(timer);
+      return state.kind === "leading" ? state.leadership.deadline() : Infinity;
+    }, signal);
   }
 
   #watchProgram(signal: AbortSignal): Promise<void> {

@@ -2,7 +2,7 @@ import { libc } from "./libc.ts";
 
 const CLOCK_BOOTTIME = 7;
 
-/** Timers stop while the host is suspended. Code that enforces a deadline reads the clock at least this often. */
+/** Timers stop while the host is suspended. Code without an `Alarm` reads the clock this often. */
 export const RESUME_CHECK_MS = 100;
 
 const timespec = new BigInt64Array(new ArrayBuffer(16));
@@ -16,6 +16,10 @@ export function monotonicNow(): number {
 /** Makes `monotonicNow()` include the time for which the host is suspended, because ZooKeeper keeps counting. */
 export function countSuspendedTime(): void {
   originMs ??= sinceBootMs() - performance.now();
+}
+
+export function countsSuspendedTime(): boolean {
+  return originMs !== undefined;
 }
 
 function sinceBootMs(): number {

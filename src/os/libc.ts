@@ -30,6 +30,8 @@ const SYMBOLS = {
   sendto: { parameters: ["i32", "buffer", "usize", "i32", "buffer", "u32"], result: "i32" },
   setsockopt: { parameters: ["i32", "i32", "i32", "buffer", "u32"], result: "i32" },
   socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
+  timerfd_create: { parameters: ["i32", "i32"], result: "i32" },
+  timerfd_settime: { parameters: ["i32", "i32", "buffer", "buffer"], result: "i32" },
   waitpid: { parameters: ["i32", "buffer", "i32"], result: "i32" },
   write: { parameters: ["i32", "buffer", "usize"], result: "i32" },
   // These run on another thread, which has its own errno.
@@ -37,6 +39,7 @@ const SYMBOLS = {
   fsyncInBackground: inBackground("fsync", "i32"),
   ftruncateInBackground: inBackground("ftruncate", "i32", "i64"),
   openInBackground: inBackground("open", "buffer", "i32", "u32"),
+  readInBackground: inBackground("read", "i32", "buffer", "usize"),
   statvfsInBackground: inBackground("statvfs", "buffer", "buffer"),
   statxInBackground: inBackground("syscall", "i64", "i32", "buffer", "i32", "u32", "buffer"),
   writeInBackground: inBackground("write", "i32", "buffer", "usize"),

@@ -4,7 +4,7 @@ const MAX_LINE_LENGTH = 1024 * 1024;
 
 /** Yields the lines of a stream as they arrive; drops text after the last line break. */
 export async function* readLines(
-  stream: ReadableStream<Uint8Array>,
+  stream: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<string, void, void> {
   const decoder = new TextDecoder();
   let rest = "";
@@ -16,6 +16,14 @@ export async function* readLines(
     }
     yield* parts;
   }
+}
+
+/** Yields each chunk in the same buffer. A stream allocates 64 KiB for each, which keeps the garbage collector busy. */
+export async function* readChunks(
+  source: { read(into: Uint8Array): Promise<number | null> },
+): AsyncGenerator<Uint8Array, void, void> {
+  const buffer = new Uint8Array(4096);
+  for (let count; (count = await source.read(buffer)) !== null;) yield buffer.subarray(0, count);
 }
 
 /** Standard output or error. */

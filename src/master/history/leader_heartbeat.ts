@@ -2,6 +2,7 @@ import { joinPath, type SessionState, type Watcher, type ZooKeeper } from "zooke
 import { electionLayout } from "../../election/layout.ts";
 import { leaseBudget } from "../../election/lease.ts";
 import type { SessionSource } from "../../election/services/services.ts";
+import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
@@ -100,6 +101,8 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     const beat = isWatched ? { version, at: this.#now() } : undefined;
     const lapse = before && beat ? this.#lapse(before, beat, connection) : before?.lapse;
     this.#heartbeats = { leadership, path, version, witnessed: beat ?? before?.witnessed, lapse };
+    // A leader that followed each of its own heartbeats would double their cost.
+    if (session === zk.credentials.id) await delay(connection.negotiatedTimeoutMs / 4, options);
   }
 
   /** The end of the lease, if there were too few heartbeats since the last witnessed one to renew it. */

@@ -3,7 +3,8 @@ import { abortable } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { invariant, onViolation } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow, RESUME_CHECK_MS } from "../../os/clock.ts";
+import { Alarm } from "../../os/alarm.ts";
+import { monotonicNow } from "../../os/clock.ts";
 import { RelayLease } from "../../zookeeper/relay/relay_lease.ts";
 import { formatSession } from "../../zookeeper/relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../../zookeeper/relay/zookeeper_relay.ts";
@@ -39,7 +40,7 @@ import type { ReleaseCall } from "../workload/workload_killer.ts";
 
 export interface GuardOptions {
   /** The daemon's orders. When this stream ends, the daemon is dead. */
-  input: ReadableStream<Uint8Array>;
+  input: AsyncIterable<Uint8Array>;
   /** Receives the reports. */
   output: LineWriter;
   logger: Logger;
@@ -87,8 +88,8 @@ class Guard implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #relayLease = new RelayLease();
   readonly #daemonPid = Deno.ppid;
+  readonly #alarm = new Alarm(() => this.#handle({ kind: "time-passed" }));
   #state: GuardState = { kind: "idle" };
-  #timer: ReturnType<typeof setTimeout> | undefined;
   #output: Promise<void> = Promise.resolve();
   #log: LogQueue | undefined;
   #relay: ZooKeeperRelay | undefined;
@@ -123,7 +124,7 @@ class Guard implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    clearTimeout(this.#timer);
+    this.#alarm[Symbol.dispose]();
     this.#closing.abort();
     this.#relayLease[Symbol.dispose]();
     await this.#relay?.[Symbol.asyncDispose]();
@@ -133,7 +134,7 @@ class Guard implements AsyncDisposable {
     await this.#log?.flush();
   }
 
-  async #readOrders(input: ReadableStream<Uint8Array>): Promise<void> {
+  async #readOrders(input: AsyncIterable<Uint8Array>): Promise<void> {
     try {
       for await (const line of readLines(input)) this.#handleLine(line);
     } catch (error) {
@@ -247,11 +248,7 @@ class Guard implements AsyncDisposable {
     const isKill = this.#state.kind === "killing" && before.kind !== "killing";
     if (isKill && event.kind !== "exited") this.#details.wasKilled = true;
     if (this.#state.kind !== before.kind) this.#enter(this.#state);
-    clearTimeout(this.#timer);
-    const waitMs = changesAt(this.#state) - monotonicNow();
-    if (waitMs === Infinity) return;
-    const wake = () => this.#handle({ kind: "time-passed" });
-    this.#timer = setTimeout(wake, Math.min(Math.max(waitMs, 0), RESUME_CHECK_MS));
+    this.#alarm.set(changesAt(this.#state));
   }
 
   #enter(state: GuardState): void {

@@ -25,6 +25,7 @@ export class GuardLink {
   readonly #exited: Promise<void>;
   readonly #ready = Promise.withResolvers<Workload>();
   #clockRequestCount = 0;
+  #lastLine = "";
   #offsetMs = -Infinity;
   #onReport: (report: CommandReport) => void = () => {};
 
@@ -59,8 +60,12 @@ export class GuardLink {
 
   /** Never blocks: if the guard does not read, the order stays in the pipe. */
   send(order: GuardOrder): void {
+    const line = encodeLine(order);
+    // Of the two writes of a heartbeat, only one moves the deadline, and each order wakes the guard.
+    if (order.kind === "deadline" && line === this.#lastLine) return;
+    this.#lastLine = line;
     // A broken pipe means that the guard is dead, which `gone` reports.
-    this.#orders.write(new TextEncoder().encode(encodeLine(order))).catch(() => {});
+    this.#orders.write(new TextEncoder().encode(line)).catch(() => {});
   }
 
   /** Waits until the guard is ready to run a command; returns the workload of that command. */

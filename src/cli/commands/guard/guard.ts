@@ -2,7 +2,7 @@ import { ownProgram } from "../../../os/own_program.ts";
 import { prepareRelease, releaseSession } from "../../../supervisor/release/release_session.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { runGuard } from "../../../supervisor/guard/guard.ts";
-import { LineWriter } from "../../../base/text/lines.ts";
+import { LineWriter, readChunks } from "../../../base/text/lines.ts";
 import { DaemonLog } from "../../../base/log/daemon_log.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { EXIT_OK } from "../../exit_code.ts";
@@ -23,7 +23,7 @@ export async function guard(context: CommandContext): Promise<number> {
   const finished = new AbortController();
   const preparing = sessionFile && prepareRelease(sessionFile, finished.signal);
   await runGuard({
-    input: Deno.stdin.readable,
+    input: readChunks(Deno.stdin),
     output: new LineWriter(Deno.stdout),
     logger,
     confinement: {
