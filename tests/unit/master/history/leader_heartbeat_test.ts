@@ -10,6 +10,7 @@ const { connectionInfo, masters } = electionLayout(NAMESPACE);
 /** Ephemeral nodes with one-shot watches, as a connected session sees them. */
 class FakeNodes {
   state = { kind: "connected", negotiatedTimeoutMs: 10_000 };
+  readonly credentials = { id: 2n };
   readonly #nodes = new Map<string, Stat>();
   readonly #watchers = new Set<Watcher>();
 
