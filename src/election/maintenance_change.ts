@@ -99,19 +99,26 @@ export async function enterMaintenance(
   return { kind: state.queue.some(isAffected) ? "ignored" : "entered", state };
 }
 
-/** Removes the entries of a host and its masters, or that of one master, and waits briefly for them to join. */
+/**
+ * Removes the entries of a host and its masters, or that of one master, and waits briefly for them to join. `restored`
+ * are entries of that host to put in their place.
+ */
 export async function leaveMaintenance(
   zk: ZooKeeper,
   name: string,
-  options: MaintenanceOptions,
+  options: MaintenanceOptions & { restored?: readonly Maintenance[] },
 ): Promise<MaintenanceState> {
+  const { restored = [] } = options;
   while (true) {
     const { entries, version } = await readMaintenanceState(zk, options);
     const rest = without(entries, name);
-    if (rest.length === entries.length || await write(zk, rest, { ...options, version })) break;
+    if (rest.length === entries.length) break;
+    if (await write(zk, [...rest, ...restored], { ...options, version })) break;
   }
   const haveJoined = ({ masters, queue }: MaintenanceState) =>
-    masters.filter((master) => findMaintenance([{ name }], master))
+    masters.filter((master) =>
+      findMaintenance([{ name }], master) && !findMaintenance(restored, master)
+    )
       .every((master) => queue.some(({ participant }) => participant === master));
   return await waitFor(zk, haveJoined, { ...options, timeoutMs: JOIN_LIMIT_MS });
 }

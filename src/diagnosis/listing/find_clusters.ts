@@ -46,6 +46,12 @@ export async function findClusters(
   return walk.listing();
 }
 
+/** The path below the root. The root itself can also be a cluster. */
+export function clusterId(path: string, root: string): string {
+  if (path === root) return "/";
+  return root === "/" ? path : path.slice(root.length);
+}
+
 class ClusterWalk {
   readonly #newReads: () => BoundedReads;
   readonly #reads: BoundedReads;

@@ -66,9 +66,9 @@ Deno.test("two installations share a ZooKeeper, and stopping one does not affect
   assert.deepEqual({ code: both.code, errors: both.errors }, { code: 0, errors: [] });
   const cells = both.out.map((line) => line.split(/ {2,}/));
   assert.deepEqual(cells, [
-    ["CLUSTER-ID", "STATE", "LEADER", "MASTERS", "ENTRIES"],
-    ["/cluster_one", "alive", one.address, "1", "0", "(configured here)"],
-    ["/team/two", "alive", two.address, "1", "0"],
+    ["CLUSTER-ID", "STATE", "LEADER", "MASTERS", "ENTRIES", "PROGRAM", "ADDRESS", "VERDICT"],
+    ["/cluster_one", "alive", one.address, "1", "0", "-", "-", "ok", "(configured here)"],
+    ["/team/two", "alive", two.address, "1", "0", "-", "-", "ok"],
   ]);
 
   assert.equal((await two.process.stop()).code, 0);
@@ -114,7 +114,7 @@ Deno.test("clusters lists other nodes below the root, and finds clusters below a
   const { code, out, errors } = await clusters(`${server.address}/chroot`);
   assert.equal(code, 0);
   assert.deepEqual(errors, ["the configured cluster /cluster_one was not found"]);
-  assert.deepEqual(out.slice(1).map((line) => line.split(/ {2,}/)), [
+  assert.deepEqual(out.slice(1).map((line) => line.split(/ {2,}/).slice(0, 5)), [
     ["/a?b", "foreign", "-", "-", "-"],
     ["/flink", "flink", LEADER.address, "-", "-"],
     ["/garbage", "flink", "-", "-", "-"],
@@ -135,6 +135,11 @@ Deno.test("clusters reports nodes that it may not read, and reads them with auth
   const { code, out } = await clusters(server.address);
   assert.equal(code, 0);
   assert.deepEqual(states(out), [["/closed", "unreadable"], ["/open", "dead"]]);
+  const checked = await clusters(server.address, "--check", "-z", "open");
+  assert.deepEqual([checked.code, checked.errors], [2, [
+    "/closed: unknown: Its znodes cannot be read",
+    "/open: critical: No master is running",
+  ]]);
   const authorization = "-Dhigh-availability.zookeeper.client.authorization=digest:masterd:secret";
   const allowed = await clusters(server.address, authorization);
   assert.deepEqual(states(allowed.out), [["/closed", "dead"], ["/open", "dead"]]);

@@ -1,11 +1,11 @@
 import type { Declaration } from "../../command.ts";
-import { REPORTING, text } from "../../common_options.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const CLUSTERS: Declaration = {
   name: "clusters",
   task: "inspect",
-  summary: "Lists all clusters in ZooKeeper with their state",
+  summary: "Lists all clusters in ZooKeeper with their program, address and verdict",
   notes: [
     "STATE is one of:",
     "  alive       there is a published leader that holds the election lock",
@@ -15,19 +15,24 @@ export const CLUSTERS: Declaration = {
     "  foreign     znodes that do not belong to a cluster",
     "  unreadable  access denied, or too many child znodes",
     "",
+    "VERDICT is ok, warning or critical, as a master of that cluster reports it; unknown if none can be asked.",
+    "",
     "Exit codes:",
     "   0  success",
-    "   1  the list may be incomplete: there are too many other znodes",
+    "   1  the list may be incomplete: there are too many other znodes; with --check also a warning or unknown",
+    "   2  with --check: a cluster is critical or dead, or the configured one does not exist",
     "  69  ZooKeeper cannot be reached",
     "  75  timeout",
     "  78  invalid configuration",
   ],
   options: {
+    "check": flag("Prints the problems, and exits with the code of the worst verdict"),
     "timeout": text("SECONDS", "Timeout (default: 30)"),
     ...REPORTING,
   },
   examples: [
     ["clusters", "List the clusters below high-availability.zookeeper.path.root"],
+    ["clusters --check", "Check that all services are healthy"],
     ["clusters --json", "Print them as JSON"],
   ],
   permissions: ZOOKEEPER_ACCESS,

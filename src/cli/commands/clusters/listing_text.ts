@@ -1,43 +1,56 @@
 import type { ZooKeeperConfiguration } from "../../../config/configuration.ts";
-import type { ClusterListing, ListedNode } from "../../../diagnosis/listing/find_clusters.ts";
+import { clusterId } from "../../../diagnosis/listing/find_clusters.ts";
+import type { ListedService } from "../../../diagnosis/listing/service_report.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { PLAIN, type Style } from "../../../base/text/style.ts";
+
+export interface ServiceListing {
+  nodes: readonly ListedService[];
+  isComplete: boolean;
+}
 
 /** Longer than any valid name or address. */
 const MAX_SHOWN = 300;
 
 export function listingTable(
-  { nodes }: ClusterListing,
+  { nodes }: ServiceListing,
   zookeeper: ZooKeeperConfiguration,
   style: Style = PLAIN,
 ): string {
-  const titles = ["CLUSTER-ID", "STATE", "LEADER", "MASTERS", "ENTRIES", ""];
+  const titles = [
+    "CLUSTER-ID",
+    "STATE",
+    "LEADER",
+    "MASTERS",
+    "ENTRIES",
+    "PROGRAM",
+    "ADDRESS",
+    "VERDICT",
+    "",
+  ];
   const rows = nodes.map((node) => describe(node, zookeeper)).map((cluster) => [
     shortened(cluster.clusterId),
     cluster.state.replace("-", " "),
     shortened(cluster.leader ?? "-"),
     cluster.masters,
     cluster.entries,
+    cluster.program,
+    shortened(cluster.addresses.join()) || null,
+    cluster.verdict?.severity,
     cluster.isConfigured ? "(configured here)" : "",
   ]);
   return table(titles, rows, styledTitles(style));
 }
 
 export function listingJson(
-  { nodes, isComplete }: ClusterListing,
+  { nodes, isComplete }: ServiceListing,
   zookeeper: ZooKeeperConfiguration,
 ): string {
   const clusters = nodes.map((node) => describe(node, zookeeper));
   return inAscii(JSON.stringify({ root: zookeeper.root, clusters, isComplete }));
 }
 
-/** The path below the root. The root itself can also be a cluster. */
-export function clusterId(path: string, root: string): string {
-  if (path === root) return "/";
-  return root === "/" ? path : path.slice(root.length);
-}
-
-function describe(node: ListedNode, { root, namespace }: ZooKeeperConfiguration) {
+function describe(node: ListedService, { root, namespace }: ZooKeeperConfiguration) {
   return {
     clusterId: clusterId(node.path, root),
     path: node.path,
@@ -45,6 +58,9 @@ function describe(node: ListedNode, { root, namespace }: ZooKeeperConfiguration)
     leader: "leader" in node ? node.leader?.address ?? null : null,
     masters: "masters" in node ? node.masters : null,
     entries: "entries" in node ? node.entries : null,
+    program: node.report?.program ?? null,
+    addresses: node.report?.addresses ?? [],
+    verdict: node.report?.verdict ?? null,
     isConfigured: node.path === namespace,
   };
 }

@@ -10,6 +10,9 @@ export const MAINTENANCE: Declaration = {
     "HOST is a name in conf/masters or conf/workers; HOST:PORT is one of its masters. Its daemons keep running,",
     "and may be stopped or rebooted. Maintenance lasts until `masterd maintenance off`.",
     "",
+    "--all acts on each cluster of `masterd clusters` that uses the host. It checks all of them first. If one",
+    "fails nevertheless, it ends the maintenance of the others and moves their leaders back.",
+    "",
     "Exit codes:",
     "   0  done, possibly before the command",
     "   1  refused, for example for the last master that can lead; the host is not in maintenance",
@@ -19,6 +22,7 @@ export const MAINTENANCE: Declaration = {
   ],
   operands: { usage: "on|off HOST", min: 2, max: 2, values: [["on", "off"], "master"] },
   options: {
+    "all": flag("Acts on all services of the host, or on none"),
     "reason": text("TEXT", "Reason, shown by `masterd status`"),
     "force": flag(
       "Accepts the loss of unsaved files, and stops the service if no other master can lead",
@@ -28,6 +32,7 @@ export const MAINTENANCE: Declaration = {
   },
   examples: [
     ['maintenance on host2 --reason "new kernel"', "Prepare host2 for a reboot"],
+    ["maintenance on host2 --all", "Move all services away from host2"],
     ["maintenance off host2", "Let host2 lead again"],
   ],
   // Runs `id` for the audit log.

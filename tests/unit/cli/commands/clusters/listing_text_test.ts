@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import type { ZooKeeperConfiguration } from "../../../../../src/config/configuration.ts";
 import {
-  clusterId,
   listingJson,
   listingTable,
 } from "../../../../../src/cli/commands/clusters/listing_text.ts";
-import type { ListedNode } from "../../../../../src/diagnosis/listing/find_clusters.ts";
+import { clusterId, type ListedNode } from "../../../../../src/diagnosis/listing/find_clusters.ts";
 
 const LEADER = {
   address: "http://one:8081",
@@ -28,14 +27,14 @@ function configured(namespace: string, root = "/flink"): ZooKeeperConfiguration 
 Deno.test("listingTable() shows a line per cluster, and marks the configured one", () => {
   const listing = { nodes: NODES, isComplete: true };
   assert.deepEqual(listingTable(listing, configured("/flink/b/c")).split("\n"), [
-    "CLUSTER-ID  STATE       LEADER           MASTERS  ENTRIES",
-    "/a          alive       http://one:8081  2        31",
-    "/b/c        no leader   -                1        0        (configured here)",
-    "/dead       dead        -                0        1",
-    "/flink      flink       http://one:8081  -        -",
-    "/idle       flink       -                -        -",
-    "/other      foreign     -                -        -",
-    "/secret     unreadable  -                -        -",
+    "CLUSTER-ID  STATE       LEADER           MASTERS  ENTRIES  PROGRAM  ADDRESS  VERDICT",
+    "/a          alive       http://one:8081  2        31       -        -        -",
+    "/b/c        no leader   -                1        0        -        -        -        (configured here)",
+    "/dead       dead        -                0        1        -        -        -",
+    "/flink      flink       http://one:8081  -        -        -        -        -",
+    "/idle       flink       -                -        -        -        -        -",
+    "/other      foreign     -                -        -        -        -        -",
+    "/secret     unreadable  -                -        -        -        -        -",
   ]);
 });
 
@@ -67,6 +66,9 @@ Deno.test("listingJson() contains every field, in ASCII", () => {
         leader: "http://one:8081",
         masters: 2,
         entries: 31,
+        program: null,
+        addresses: [],
+        verdict: null,
         isConfigured: true,
       },
       {
@@ -76,6 +78,9 @@ Deno.test("listingJson() contains every field, in ASCII", () => {
         leader: null,
         masters: null,
         entries: null,
+        program: null,
+        addresses: [],
+        verdict: null,
         isConfigured: false,
       },
     ],

@@ -1,0 +1,261 @@
+import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { WebClient } from "../../../api/client/web_client.ts";
+import { withLimit } from "../../../base/async/abortable.ts";
+import { listed } from "../../../base/text/phrases.ts";
+import { printable } from "../../../base/text/printable.ts";
+import { formatHost } from "../../../config/values/host_port.ts";
+import { askMaster } from "../../../diagnosis/collect/ask_master.ts";
+import { parsePlaces } from "../../../diagnosis/collect/master_places.ts";
+import {
+  clusterId,
+  type ClusterListing,
+  findClusters,
+  type ListedNode,
+} from "../../../diagnosis/listing/find_clusters.ts";
+import { leaderOf, reportServices } from "../../../diagnosis/listing/service_report.ts";
+import { filesProblem } from "../../../diagnosis/rules/files_rules.ts";
+import { electionLayout } from "../../../election/layout.ts";
+import { findMaintenance } from "../../../election/maintenance.ts";
+import {
+  leaveMaintenance,
+  type MaintenanceState,
+  readMaintenanceState,
+} from "../../../election/maintenance_change.ts";
+import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
+import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+import { checkSwitchover } from "../../../election/switchover/operation/target_check.ts";
+import { bestOf } from "../../../election/switchover/plan.ts";
+import { errorMessage } from "../../errors.ts";
+import {
+  audit,
+  enter,
+  IGNORED,
+  leaderText,
+  nameProblem,
+  type Request,
+  type Result,
+  warnOfQuorum,
+} from "./one_service.ts";
+
+/** A cluster that uses the host. */
+interface Service extends Request {
+  id: string;
+  /** Before any change. */
+  before: MaintenanceState;
+}
+
+const LIST_LIMIT_MS = 30_000;
+const STATUS_LIMIT_MS = 3000;
+/** The configuration of other services is not known here, and their commands may be slow. */
+const OTHER_TIMEOUT_MS = 300_000;
+
+/** Empties a host of all services, or leaves all of them as they were. */
+export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result> {
+  const { name, context: { options, printError } } = request;
+  const { services, obstacles } = await findServices(zk, request);
+  if (services.length === 0 && obstacles.length === 0) return await unknownHost(zk, request);
+  if (options.flag("force")) {
+    for (const obstacle of obstacles) printError(printable(`warning: ${obstacle}`));
+  } else {
+    for (const service of services) {
+      const problem = await findObstacle(zk, service);
+      if (problem !== undefined) obstacles.push(`${service.id}: ${problem}`);
+    }
+    if (obstacles.length > 0) {
+      const message = `nothing was changed: ${obstacles.join("; ")}. With --force, ${name} stops ` +
+        "leading even if no other master takes over, and changes to files that are not saved are lost";
+      return { outcome: "refused", message };
+    }
+  }
+  const states: MaintenanceState[] = [];
+  for (const [index, service] of services.entries()) {
+    const entered = await enterOne(zk, service);
+    if (typeof entered === "string") {
+      return await undo(zk, services.slice(0, index + 1), `${service.id}: ${entered}`);
+    }
+    states.push(entered);
+  }
+  if (states[0] !== undefined) warnOfQuorum(states[0], request);
+  const leaders = services.map(({ id }, index) => `${id}: ${leaderText(states[index]!)}`);
+  return { outcome: "on", message: [`${name} is in maintenance`, ...leaders].join("; ") };
+}
+
+/** Ends the maintenance in each cluster that has one, also if its masters are stopped. */
+export async function leaveAll(zk: ZooKeeper, request: Request): Promise<Result> {
+  const { name } = request;
+  const { services, obstacles } = await findServices(zk, request);
+  if (services.length === 0 && obstacles.length === 0) return await unknownHost(zk, request);
+  const facts: string[] = [];
+  let hasFailed = false;
+  for (const service of services.filter((service) => ownEntries(service).length > 0)) {
+    try {
+      await audit(zk, "off", service);
+      const { queue } = await leaveMaintenance(zk, name, service);
+      const hasJoined = queue.some(({ participant }) => isOnHost(participant, request));
+      facts.push(
+        hasJoined ? service.id : `${service.id} (no master of it has joined the election)`,
+      );
+    } catch (error) {
+      if (!isZkError(error, "NoAuth")) throw error;
+      request.context.printError(printable(`masterd: ${service.id}: ${errorMessage(error)}`));
+      hasFailed = true;
+    }
+  }
+  const ended = `the maintenance of ${name} has ended for ${listed(facts) || "no service"}`;
+  if (hasFailed) return { outcome: "not-completed", message: `${ended}, but not for all` };
+  return { outcome: "off", message: facts.length > 0 ? ended : `${name} is not in maintenance` };
+}
+
+/** An operator who has emptied the host of one service may be about to reboot it. */
+export async function warnOfOtherLeaders(zk: ZooKeeper, request: Request): Promise<void> {
+  const { name, configuration: { zookeeper: { root, namespace } }, context, signal } = request;
+  try {
+    const host = { name: name.replace(/:\d+$/, "") };
+    const ids = (await list(zk, request)).nodes
+      .filter((node) => node.path !== namespace && leadsOn(node, host))
+      .map(({ path }) => clusterId(path, root));
+    if (ids.length === 0) return;
+    context.printError(printable(
+      `warning: ${host.name} still leads ${listed(ids)}; ` +
+        `to move all services, run \`masterd maintenance on ${host.name} --all\``,
+    ));
+  } catch (error) {
+    signal.throwIfAborted();
+    context.printError(`warning: other services may still lead there: ${errorMessage(error)}`);
+  }
+}
+
+function list(zk: ZooKeeper, { configuration, signal }: Request): Promise<ClusterListing> {
+  const { root } = configuration.zookeeper;
+  return withLimit(async (signal) => {
+    await retryOnConnectionLoss(() => zk.sync(root, { signal }), { signal });
+    return await findClusters(zk, { root, signal });
+  }, { act: "Listing the clusters", timeoutMs: LIST_LIMIT_MS, signal });
+}
+
+/** `obstacles` are the reasons for which the host may not be empty after a change of `services`. */
+async function findServices(
+  zk: ZooKeeper,
+  request: Request,
+): Promise<{ services: Service[]; obstacles: string[] }> {
+  const { configuration: local, context: { options }, signal } = request;
+  const { nodes, isComplete } = await list(zk, request);
+  const services: Service[] = [];
+  const obstacles = isComplete ? [] : ["there are too many znodes to find all services"];
+  for (const { report, ...node } of await reportServices(zk, nodes, { local, signal })) {
+    const id = clusterId(node.path, local.zookeeper.root);
+    if (node.kind === "unreadable") obstacles.push(`${id}: its znodes cannot be read`);
+    if (node.kind === "flink" && leadsOn(node, request)) {
+      obstacles.push(`${id}: Flink leads there; run \`masterd switchover\` in its directory`);
+    }
+    if (report === undefined) continue;
+    const { configuration, hosts } = report;
+    const isLocal = configuration === local;
+    const timeoutMs = isLocal || options.text("timeout") ? request.timeoutMs : OTHER_TIMEOUT_MS;
+    const own = { ...request, id, configuration, layout: electionLayout(node.path), timeoutMs };
+    const before = await readMaintenanceState(zk, own);
+    const names = [...before.masters, ...before.entries.map(({ name }) => name)];
+    const usesHost = [...names, ...hosts.map(formatHost)].some((name) => isOnHost(name, request)) ||
+      isLocal && await nameProblem(before, own) === undefined;
+    if (usesHost) services.push({ ...own, before });
+  }
+  return { services, obstacles };
+}
+
+async function unknownHost(zk: ZooKeeper, request: Request): Promise<Result> {
+  const problem = await nameProblem(await readMaintenanceState(zk, request), request);
+  const message = `no service uses ${request.name}${problem ? `: ${problem}` : ""}`;
+  return { outcome: "refused", message };
+}
+
+/** Why the host could not leave this service. Changes nothing. */
+async function findObstacle(zk: ZooKeeper, service: Service): Promise<string | undefined> {
+  const { name, configuration, layout, before: { entries, queue, leader }, timeoutMs, signal } =
+    service;
+  const isLeading = leader !== undefined && isOnHost(leader.participant, service);
+  if (!isLeading && findMaintenance(entries, name)) return undefined;
+  const others = queue.filter(({ isMaster, participant }) =>
+    isMaster && !findMaintenance([...entries, { name }], participant)
+  );
+  if (others.length === 0) return "no other master takes part in the election";
+  if (leader === undefined) return "it has no leader";
+  if (!isLeading) return undefined;
+  if (await zk.exists(layout.pause, { signal })) return "failovers are paused";
+  const to = bestOf(others)!.participant;
+  const check = await checkSwitchover(zk, configuration, { to, timeoutMs, signal });
+  if (check.kind === "refused") return switchoverText(check, timeoutMs);
+  return await findUnsavedFiles([leader.participant, to], service);
+}
+
+/** A switchover checks this only if the local configuration has saved files. */
+async function findUnsavedFiles(
+  masters: readonly string[],
+  { configuration, signal }: Service,
+): Promise<string | undefined> {
+  const web = await WebClient.withToken(configuration);
+  const { clusterId } = configuration.highAvailability;
+  const asking = { clusterId, web, resolve: resolveHost, limitMs: STATUS_LIMIT_MS, signal };
+  for (const place of parsePlaces(masters)) {
+    const answer = await askMaster(place, asking);
+    const problem = answer.kind === "master" && filesProblem({ name: place.host, ...answer });
+    if (problem) return problem;
+  }
+}
+
+/** Returns the new state, or the problem. */
+async function enterOne(zk: ZooKeeper, service: Service): Promise<MaintenanceState | string> {
+  try {
+    await audit(zk, "on", service);
+    const outcome = await enter(zk, service.before, service);
+    if (outcome.kind === "refused") return outcome.problem;
+    return outcome.kind === "ignored" ? `${service.name} ${IGNORED}` : outcome.state;
+  } catch (error) {
+    service.signal.throwIfAborted();
+    return errorMessage(error);
+  }
+}
+
+/** Restores the entries and the leaders, also of the service that has failed: its outcome may be unknown. */
+async function undo(zk: ZooKeeper, services: readonly Service[], cause: string): Promise<Result> {
+  const left: string[] = [];
+  for (const service of services.toReversed()) {
+    const problem = await undoOne(zk, service).catch((error) => {
+      service.signal.throwIfAborted();
+      return errorMessage(error);
+    });
+    if (problem !== undefined) left.push(`${service.id}: ${problem}`);
+  }
+  if (left.length === 0) {
+    return { outcome: "refused", message: `all changes were undone: ${cause}` };
+  }
+  const message = `${cause}. Not all changes could be undone: ${left.join("; ")}. ` +
+    "Check the services with `masterd clusters`";
+  return { outcome: "not-completed", message };
+}
+
+async function undoOne(zk: ZooKeeper, service: Service): Promise<string | undefined> {
+  const { name, configuration, before, context, timeoutMs, signal } = service;
+  await audit(zk, "off", service);
+  const { leader } = await leaveMaintenance(zk, name, {
+    ...service,
+    restored: ownEntries(service),
+  });
+  const to = before.leader?.participant;
+  if (to === undefined || !isOnHost(to, service) || leader?.participant === to) return undefined;
+  const onPlan = () => context.printError(printable(`switching back to ${to}`));
+  const result = await planAndSwitchOver(configuration, { to, timeoutMs, onPlan, signal });
+  const isBack = result.kind === "switched" || result.kind === "leads-already";
+  return isBack ? undefined : switchoverText(result, timeoutMs);
+}
+
+function ownEntries(service: Service): MaintenanceState["entries"] {
+  return service.before.entries.filter(({ name }) => isOnHost(name, service));
+}
+
+function leadsOn(node: ListedNode, host: { name: string }): boolean {
+  return isOnHost(leaderOf(node) ?? "", host);
+}
+
+function isOnHost(address: string, { name }: { name: string }): boolean {
+  return findMaintenance([{ name }], address) !== undefined;
+}

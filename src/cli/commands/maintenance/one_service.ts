@@ -1,0 +1,172 @@
+import type { ZooKeeper } from "zookeeper";
+import { recordAction } from "../../../api/access/audit_records.ts";
+import { nearest } from "../../../base/text/edit_distance.ts";
+import { listed } from "../../../base/text/phrases.ts";
+import { printable } from "../../../base/text/printable.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { currentUser } from "../../../config/local_host.ts";
+import { formatAddress, formatHost } from "../../../config/values/host_port.ts";
+import { loadConfiguredCluster } from "../../../diagnosis/collect/configured_cluster.ts";
+import { findMaintenance } from "../../../election/maintenance.ts";
+import {
+  enterMaintenance,
+  type EnterOutcome,
+  leaveMaintenance,
+  type MaintenanceOptions,
+  type MaintenanceState,
+  readMaintenanceState,
+} from "../../../election/maintenance_change.ts";
+import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
+import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+import type { CommandContext } from "../../command_context.ts";
+
+export interface Result {
+  outcome: "on" | "off" | "refused" | "not-completed";
+  message: string;
+}
+
+/** A change for one cluster. */
+export interface Request extends MaintenanceOptions {
+  /** `host` or `host:port`. */
+  name: string;
+  configuration: Configuration;
+  context: CommandContext;
+}
+
+export const IGNORED = "has not left the election: its master is frozen, or has an older version";
+
+/** Begins or ends the maintenance in the configured cluster. */
+export async function changeOne(
+  zk: ZooKeeper,
+  verb: "on" | "off",
+  request: Request,
+): Promise<Result> {
+  const state = await readMaintenanceState(zk, request);
+  const problem = await nameProblem(state, request);
+  if (problem !== undefined) return { outcome: "refused", message: problem };
+  await audit(zk, verb, request);
+  return await (verb === "on" ? turnOn : turnOff)(zk, state, request);
+}
+
+export async function audit(zk: ZooKeeper, verb: "on" | "off", request: Request): Promise<void> {
+  const { name, configuration: { zookeeper }, context, signal } = request;
+  const detail = [name, context.options.text("reason")].filter(Boolean).join(": ");
+  await recordAction(zk, `maintenance ${verb}`, { zookeeper, detail, signal });
+}
+
+/** With a mistyped name, the operator would go on to reboot the leader. */
+export async function nameProblem(
+  { entries, masters: running }: MaintenanceState,
+  { name, configuration }: Request,
+): Promise<string | undefined> {
+  const { masters, workerHosts } = await loadConfiguredCluster(configuration);
+  const known = [
+    ...masters.map(({ host, ports: [port] }) => formatAddress({ host, port })),
+    ...running,
+    ...workerHosts.map(formatHost),
+    ...configuration.zookeeper.servers.map(({ host }) => formatHost(host)),
+    ...entries.map((entry) => entry.name),
+  ];
+  if (known.some((address) => findMaintenance([{ name }], address))) return undefined;
+  const hosts = [...new Set(known.map((address) => address.replace(/:\d+$/, "")))];
+  const suggestion = nearest(name, [...hosts, ...known]);
+  const hint = suggestion ? `did you mean ${suggestion}?` : `its hosts are ${listed(hosts)}`;
+  return `${name} is not a part of this cluster; ${hint}`;
+}
+
+/** Moves leadership away, and writes the entry. */
+export async function enter(
+  zk: ZooKeeper,
+  state: MaintenanceState,
+  request: Request,
+): Promise<EnterOutcome> {
+  const { name, configuration, context: { options, printError }, timeoutMs, signal } = request;
+  const before = state.entries.find((entry) => entry.name.toLowerCase() === name.toLowerCase());
+  const entry = {
+    name,
+    since: new Date().toISOString(),
+    by: `${await currentUser() ?? "unknown"}@${Deno.hostname()}`,
+    ...before,
+    reason: options.text("reason") ?? before?.reason ?? null,
+  };
+  const isForced = options.flag("force");
+  return await enterMaintenance(zk, entry, {
+    ...request,
+    isForced,
+    async switchOver(to) {
+      const onPlan = () => printError(printable(`switching over to ${to}`));
+      const asked = { to, timeoutMs, isForced, onPlan, onWait: printError, signal };
+      const result = await planAndSwitchOver(configuration, asked);
+      if (result.kind === "refused" && result.refusal.kind === "files") {
+        return result.refusal.problem;
+      }
+      const text = switchoverText(result, timeoutMs);
+      if (result.kind !== "switched" && result.kind !== "leads-already") return text;
+      printError(printable(text));
+    },
+  });
+}
+
+async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request): Promise<Result> {
+  const { name, configuration } = request;
+  const outcome = await enter(zk, state, request);
+  if (outcome.kind === "refused") {
+    const loss = configuration.state.files
+      ? ", and changes to files that are not saved are lost"
+      : "";
+    const message = `${name} is not in maintenance: ${outcome.problem}. ` +
+      `With --force, it stops leading even if no other master takes over${loss}`;
+    return { outcome: "refused", message };
+  }
+  if (outcome.kind === "ignored") {
+    const message = `${name} is in maintenance, but ${IGNORED}. Stop that master`;
+    return { outcome: "not-completed", message };
+  }
+  warnOfQuorum(outcome.state, request);
+  return { outcome: "on", message: `${name} is in maintenance; ${leaderText(outcome.state)}` };
+}
+
+export function leaderText({ leader, queue }: MaintenanceState): string {
+  if (leader === undefined) return "there is no leader";
+  return `${leader.participant} leads${queue.length > 1 ? "" : ", without a standby"}`;
+}
+
+export function warnOfQuorum(
+  { entries }: MaintenanceState,
+  { configuration, context }: Request,
+): void {
+  const { servers } = configuration.zookeeper;
+  const hosts = servers.map(({ host }) => formatHost(host))
+    .filter((host) => findMaintenance(entries, host));
+  if (2 * hosts.length < servers.length) return;
+  context.printError(
+    `warning: ZooKeeper loses its quorum if you stop or reboot ${listed([...new Set(hosts)])}`,
+  );
+}
+
+async function turnOff(zk: ZooKeeper, state: MaintenanceState, request: Request): Promise<Result> {
+  const { name, configuration } = request;
+  const isPart = (address: string) => findMaintenance([{ name }], address) !== undefined;
+  const wider = findMaintenance(state.entries.filter((entry) => !isPart(entry.name)), name);
+  if (wider !== undefined) {
+    const message =
+      `the whole host is in maintenance: run \`masterd maintenance off ${wider.name}\``;
+    return { outcome: "refused", message };
+  }
+  if (!state.entries.some((entry) => isPart(entry.name))) {
+    return { outcome: "off", message: `${name} is not in maintenance` };
+  }
+  const { queue, masters: running } = await leaveMaintenance(zk, name, request);
+  const { masters } = await loadConfiguredCluster(configuration);
+  const hasMaster = masters.some(({ host, linePort: port }) =>
+    isPart(formatAddress({ host, port }))
+  );
+  const message = `the maintenance of ${name} has ended`;
+  if (!hasMaster || queue.some(({ participant }) => isPart(participant))) {
+    return { outcome: "off", message };
+  }
+  const advice = running.some(isPart)
+    ? "has not joined the election: run `masterd doctor`"
+    : "is not running: start it with `masterd start-cluster`";
+  return { outcome: "off", message: `${message}, but its master ${advice}` };
+}

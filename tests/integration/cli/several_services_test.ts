@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import { EmbeddedServer } from "../../support/embedded_server.ts";
+import { freePorts } from "../../support/ports.ts";
+import { until } from "../../support/until.ts";
+import { MasterdHome, PUBLISHED } from "../daemon/masterd_home.ts";
+
+// Two names of this machine stand for two hosts.
+const [A, B] = ["localhost", "127.0.0.1"];
+
+/** A service that A leads. Its command fails on B while the file `broken` exists. */
+async function startService(id: string, quorum: string, stack: AsyncDisposableStack) {
+  const [a, b] = freePorts(2);
+  const home = stack.use(
+    await MasterdHome.create({
+      "conf/flink-conf.yaml": `high-availability: zookeeper
+high-availability.zookeeper.quorum: ${quorum}
+high-availability.cluster-id: ${id}
+high-availability.storageDir: "zookeeper:"
+env.pid.dir: run
+masterd.failsafe: false
+masterd.jobmanager.command: sleep 999
+masterd.jobmanager.address: ${id}.example:7000
+masterd.jobmanager.before-start: sh -c '[ $MASTERD_WEBUI_PORT = ${a} -o ! -e broken ]'
+masterd.jobmanager.restart-attempts: 1
+masterd.jobmanager.restart-delay: 50 ms
+masterd.jobmanager.cool-down: 1 s
+`,
+      "conf/masters": `${A}:${a}\n${B}:${b}\n`,
+      "conf/workers": "",
+    }),
+  );
+  await home.start("jobmanager", "--host", A, "--webui-port", `${a}`).waitForLine(PUBLISHED);
+  return { home, standby: home.start("jobmanager", "--host", B, "--webui-port", `${b}`) };
+}
+
+Deno.test("several services on the same hosts", async (test) => {
+  await using stack = new AsyncDisposableStack();
+  const { address } = stack.use(await EmbeddedServer.start());
+  const one = await startService("one", address, stack);
+  const two = await startService("two", address, stack);
+  const masterd = async (expected: number, words: string, { home } = one) => {
+    const { code, text } = await home.run(...words.split(" "));
+    assert.equal(code, expected, text);
+    return text;
+  };
+  const untilCheck = (expected: number) =>
+    until(() => one.home.run("clusters", "--check"), ({ code }) => code === expected);
+  const leaders = async () =>
+    [...(await masterd(0, "clusters")).matchAll(/http:\/\/([^:]+)/g)].map(([, host]) => host);
+
+  await test.step("clusters shows program, address and verdict", async () => {
+    const { text } = await untilCheck(0);
+    assert.match(text, /^\/two +alive .* sleep +two\.example:7000 +ok$/m);
+  });
+
+  await test.step("--all changes nothing if one service cannot move", async () => {
+    await masterd(0, "pause", two);
+    assert.match((await untilCheck(1)).text, /^\/two: warning: Failovers are paused/m);
+    assert.match(
+      await masterd(1, `maintenance on ${A} --all`),
+      /^masterd: nothing was changed: \/two: failovers are paused/,
+    );
+    await masterd(0, "resume", two);
+    assert.match(await masterd(1, "maintenance on localhots --all"), /did you mean localhost/);
+    await masterd(64, `maintenance on ${A}:1 --all`);
+  });
+
+  await test.step("--all undoes its changes if a switchover fails", async () => {
+    await Deno.writeTextFile(`${two.home.homeDir}/broken`, "");
+    const text = await masterd(1, `maintenance on ${A} --all`);
+    assert.match(text, /switching back to localhost[^]*all changes were undone: \/two: /);
+    assert.deepEqual(await leaders(), [A, A]);
+    await Deno.remove(`${two.home.homeDir}/broken`);
+    await untilCheck(0);
+  });
+
+  await test.step("without --all, the other services are named; with it, all move", async () => {
+    assert.match(await masterd(0, `maintenance on ${A}`), /localhost still leads \/two;/);
+    await masterd(0, `maintenance on ${A} --all --reason disk`);
+    assert.deepEqual(await leaders(), [B, B]);
+    assert.match(
+      await masterd(1, `maintenance on ${B} --all`),
+      /\/one: no other .*\/two: no other/,
+    );
+    assert.match(await masterd(0, `maintenance off ${A} --all`), /has ended for \/one and \/two$/m);
+  });
+
+  await test.step("--check follows the worst service", async () => {
+    await masterd(0, "pause");
+    await masterd(0, `maintenance on ${A}`, two);
+    await two.standby.stop();
+    assert.match((await untilCheck(2)).text, /^\/one: warning: .*\n\/two: critical: /m);
+  });
+});
