@@ -220,6 +220,9 @@ rest.bind-address: localhost
 # Addresses that move to the leader's host. The masters need CAP_NET_ADMIN and CAP_NET_RAW.
 # masterd.jobmanager.virtual-ip: 10.0.0.9/24 on eth0, fd00::9/64 on eth0
 
+# With guard, they need only the last 0.1 s of a lease instead of 2.3 s: see docs/program.md.
+# masterd.jobmanager.virtual-ip-removal: kernel
+
 # Command that runs on each worker, and what happens to it when the leader changes: restart, signal (SIGHUP) or none.
 # masterd.taskmanager.command: bin/worker --threads 4
 # masterd.taskmanager.on-leader-change: restart

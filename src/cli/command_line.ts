@@ -4,7 +4,7 @@ import { StartError } from "../base/start_error.ts";
 import { ConfigError, formatProblem } from "../config/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { countSuspendedTime } from "../os/clock.ts";
-import { trimMemoryAfterStart } from "../os/libc.ts";
+import { libc, trimMemoryAfterStart } from "../os/libc.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";
 import { JSON_OUTPUT } from "./common_options.ts";
@@ -106,6 +106,8 @@ async function runCommand(
       countSuspendedTime();
       trimMemoryAfterStart();
     }
+    // The checks of a host need it, and it allows nothing that a program could not do.
+    if (command.permissions.run === true) libc();
     const limitTo = context.revoke && limitPermissions(command.permissions, context.revoke);
     const action = await command.load();
     return await action({ ...context, options, limitTo });

@@ -55,6 +55,8 @@ import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
 import { openStateService } from "../state/service/open_state.ts";
 import type { StateService } from "../state/service/state_service.ts";
 import { openSwitchoverService } from "../election/switchover/operation/switchover_service.ts";
+import { addressRemovalOf } from "../diagnosis/preflight/lease_check.ts";
+import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 
@@ -265,7 +267,15 @@ async function openComponents(options: MasterOptions, parts: ComponentParts): Pr
   });
   stack.use(command);
   const { virtualIps: ips } = configuration.service;
-  const virtualIps = ips && new VirtualIps({ ips, onHeld: recorder?.virtualIpsChanged, logger });
+  const virtualIps = ips && stack.use(
+    new VirtualIps({
+      ips,
+      removal: addressRemovalOf(configuration)!,
+      guard: [...ownProgram(), "guard", "--addresses"],
+      onHeld: recorder?.virtualIpsChanged,
+      logger,
+    }),
+  );
   const { zookeeper } = services;
   const state = zookeeper && await openStateService({
     configuration,

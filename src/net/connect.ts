@@ -1,5 +1,6 @@
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
+import { delay } from "../base/async/delay.ts";
 import { resolve } from "./name_lookup.ts";
 
 /**
@@ -58,4 +59,29 @@ export async function connectTcp(
     clearTimeout(timer);
     throw error;
   }
+}
+
+/** Linux repeats a lost SYN only after a second. */
+const REPEAT_AFTER_MS = [0, 250, 500, 750];
+
+/** Like `connectTcp`, but succeeds soon after the end of a network stall. The first attempt that ends decides. */
+export async function connectTcpEagerly(
+  { signal, ...address }: { hostname: string; port: number; signal: AbortSignal },
+): Promise<Deno.TcpConn> {
+  const decided = new AbortController();
+  using either = new AnySignal([signal, decided.signal]);
+  const attempts = REPEAT_AFTER_MS.map(async (ms) => {
+    if (ms > 0) await delay(ms, either);
+    return await connectTcp({ ...address, signal: either.signal });
+  });
+  const [first] = await Promise.allSettled([Promise.race(attempts)]);
+  decided.abort();
+  const winner = first.status === "fulfilled" ? first.value : undefined;
+  const closed = Promise.allSettled(
+    attempts.map((attempt) => attempt.then((tcp) => tcp === winner || tcp.close())),
+  );
+  // The others can take a while to give up, and a connection is urgent.
+  if (first.status === "fulfilled") return first.value;
+  await closed;
+  throw first.reason;
 }

@@ -22,7 +22,8 @@ export function countsSuspendedTime(): boolean {
   return originMs !== undefined;
 }
 
-function sinceBootMs(): number {
+/** A clock that all processes of this host share. */
+export function sinceBootMs(): number {
   libc().clock_gettime(CLOCK_BOOTTIME, timespec);
   return Number(timespec[0]) * 1000 + Number(timespec[1]) / 1e6;
 }

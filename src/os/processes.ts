@@ -152,7 +152,7 @@ export function trySignal(pid: number, signal: Deno.Signal): void {
 }
 
 /** Signals a child, unless it has exited. */
-export function signalChild(child: Deno.ChildProcess, signal: Deno.Signal): void {
+export function signalChild(child: Pick<Deno.ChildProcess, "kill">, signal: Deno.Signal): void {
   try {
     child.kill(signal);
   } catch {

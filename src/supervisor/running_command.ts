@@ -20,6 +20,8 @@ const NEVER_RAN: CommandEnd = {
   isGone: true,
 };
 
+const MIN_GRACE_MS = 1000;
+
 /** A command that runs under a guard. */
 export interface RunningCommand {
   /** Also the number of its process group. */
@@ -160,13 +162,21 @@ export class SupervisedCommand implements RunningCommand {
     await Promise.race([this.#activated.promise, this.ended]);
   }
 
+  /** A grace period that is short for the sake of the lease is too short for other stops. */
+  get #unplannedGraceMs(): number {
+    return Math.max(
+      this.#options.order.stopGraceMs,
+      Math.min(MIN_GRACE_MS, this.stopTimeoutMs ?? 0),
+    );
+  }
+
   signal(name: string): void {
     const send = () => this.#options.link.send({ kind: "signal", signal: name });
     // The guard can only signal a command that has started.
     this.#started.promise.then(send, () => {});
   }
 
-  async stop(graceMs: number = this.#options.order.stopGraceMs): Promise<CommandEnd> {
+  async stop(graceMs: number = this.#unplannedGraceMs): Promise<CommandEnd> {
     const { link, system, logger } = this.#options;
     const { killSlackMs, answerMs } = system.limits;
     if (this.#progress === "finished") return await this.ended;

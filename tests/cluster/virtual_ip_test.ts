@@ -25,13 +25,11 @@ masterd.jobmanager.ready: "exec: sh -c 'grep CapPrm /proc/self/status >>/opt/che
   "zoo.cfg": "tickTime=2000\nclientPort=2181\nclientPortAddress=10.77.0.3\n",
 };
 
-/** As on RHEL 8, with a full temporary directory. Its `ip` is slow on request, so that the daemon can die during a renewal. */
+/** As on RHEL 8, with a full temporary directory. It has no `ip`. */
 const OLD_PROGRAMS = {
   sh: 'BASH_COMPAT=44 TMPDIR=/opt/full exec bash --posix "$@"',
   setpriv: '[ "$1" != --pdeathsig ] && exec /usr/bin/setpriv "$@"',
-  ip: `commands=$(cat)
-case $commands in *replace*) if rm /opt/slow 2>/dev/null; then sleep 0.5; fi ;; esac
-echo "$commands" | PATH=/usr/sbin:/sbin:/bin ip "$@"`,
+  ip: "false",
 };
 
 function start(host: Host, ...words: string[]): TestProcess {
@@ -182,15 +180,10 @@ Deno.test({
     });
 
     await test.step("after kill -9, they are removed before the session is closed", async () => {
-      await two.run("touch /opt/slow; while [ -e /opt/slow ]; do sleep 0.01; done");
       signalDaemon(second, "SIGKILL");
       await assertMove(two, one);
       await logs(second, "session released");
       assert.doesNotMatch(second.text, /another machine has/);
-      await until(
-        () => two.processes().values().some((words) => words.includes("-batch")),
-        (runs) => !runs,
-      );
       assert.deepEqual(await heldBy(two), []);
     });
 
@@ -268,6 +261,76 @@ Deno.test({
         intervalMs: 3000,
       });
       assert.equal((await processes.use(start(one, "check-config", ...key)).ends()).code, 78);
+    });
+  },
+});
+
+/** What `init` writes, with a longer session for busy machines. */
+const GUARDED = {
+  ...CONF,
+  "flink-conf.yaml": `high-availability: zookeeper
+high-availability.zookeeper.quorum: 10.77.0.3:2181
+high-availability.zookeeper.client.session-timeout: 5 s
+high-availability.storageDir: state
+masterd.zookeeper.tick-time: 250 ms
+masterd.jobmanager.virtual-ip: ${IPS[0]}/24, ${IPS[1]}/64
+masterd.jobmanager.virtual-ip-removal: guard
+`,
+  "zoo.cfg": "tickTime=250\nclientPort=2181\nclientPortAddress=10.77.0.3\n",
+};
+
+Deno.test({
+  name: `a guard removes the virtual IP addresses, although there is no command${whyNot}`,
+  ignore: !rights,
+  async fn(test) {
+    await using processes = new AsyncDisposableStack();
+    await using network = await Network.start({ hosts: 3 });
+    for (const host of network.hosts) await install(host, HOME, { conf: GUARDED });
+    processes.use(start(network.hosts[2]!, "zookeeper"));
+    const startMaster = (host: Host, ...words: string[]) => {
+      const process = processes.use(start(host, "jobmanager", ...words));
+      const daemon = () => childrenWithArgument(process.pid, "jobmanager")[0]!;
+      const guard = () => childrenWithArgument(daemon(), "--addresses")[0];
+      return { host, process, daemon, guard };
+    };
+    let leader = startMaster(network.hosts[0]!);
+    await logs(leader.process, "leader address published");
+    // Its command always waits for a restart.
+    let standby = startMaster(
+      network.hosts[1]!,
+      ...["command=false", "restart-delay=30 s"].flatMap((
+        key,
+      ) => ["-D", `masterd.jobmanager.${key}`]),
+    );
+    await until(() => standby.process.text, (log) => log.includes("connected"));
+
+    for (const state of ["without a command", "between two runs of the command"]) {
+      await test.step(`a frozen daemon ${state} leaves no second holder, and restores nothing`, async () => {
+        const { host, process, daemon } = leader;
+        const logged = process.text.length;
+        signalProcess(daemon(), "SIGSTOP");
+        await assertMove(host, standby.host);
+        // nsenter stops itself when its child is stopped.
+        for (const pid of [daemon(), process.pid]) signalProcess(pid, "SIGCONT");
+        await until(() => process.text.slice(logged), (log) => log.includes("leadership released"));
+        assert.deepEqual(await heldBy(host), []);
+        [leader, standby] = [standby, leader];
+      });
+    }
+
+    for (const signal of ["SIGKILL", "SIGSTOP"] as const) {
+      await test.step(`a guard is replaced after ${signal}, without a failover`, async () => {
+        const [old, logged] = [leader.guard()!, leader.process.text.length];
+        signalProcess(old, signal);
+        await until(leader.guard, (pid) => pid !== undefined && pid !== old);
+        await until(() => heldBy(leader.host), (held) => held.length === IPS.length);
+        assert.doesNotMatch(leader.process.text.slice(logged), /leadership/);
+      });
+    }
+
+    await test.step("the guard of a killed daemon removes them", async () => {
+      signalProcess(leader.daemon(), "SIGKILL");
+      await assertMove(leader.host, standby.host);
     });
   },
 });

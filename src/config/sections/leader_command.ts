@@ -61,7 +61,7 @@ export const KEYS = {
   }),
   jobmanagerStopGrace: defineKey("masterd.jobmanager.stop-grace", parseDelay, {
     description:
-      "Time between the stop signal and SIGKILL if the lease is about to end or the leader's command has failed its checks. Default: a quarter of the session timeout.",
+      "Time between the stop signal and SIGKILL if the lease of the leader is about to end. After failed checks, it is at least 1 s, unless stop-timeout is shorter. Default: a quarter of the session timeout.",
   }),
   jobmanagerStopTimeout: defineKey("masterd.jobmanager.stop-timeout", parseDelay, {
     description:

@@ -5,6 +5,7 @@ import { parsePositiveDuration } from "../values/duration.ts";
 import { formatHostPort, type HostPort, parsePort, readHostPort } from "../values/host_port.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { isWildcard } from "../values/locality.ts";
+import { oneOf } from "../values/plain_values.ts";
 import { parseVirtualIps } from "../values/virtual_ip.ts";
 
 const OWN_HOST = "{host}";
@@ -19,6 +20,10 @@ export const KEYS = {
   virtualIp: defineKey("masterd.jobmanager.virtual-ip", parseVirtualIps, {
     description:
       "IPv4 or IPv6 addresses that only the leader's host has, such as 10.0.0.9/24 or 10.0.0.9/24 on eth0; up to 8, separated by commas. The default interface is the one in that subnet.",
+  }),
+  virtualIpRemoval: defineKey("masterd.jobmanager.virtual-ip-removal", oneOf("kernel", "guard"), {
+    description:
+      "What removes the addresses before a lease ends. kernel needs no process, but takes the last 2.3 s of the lease; guard takes 0.1 s. Default: kernel if the lease is long enough for it.",
   }),
   taskmanagerForward: defineKey("masterd.taskmanager.forward", parseForwardAddress, {
     description:
@@ -36,6 +41,7 @@ export function resolveService(resolver: SettingResolver) {
     /** Its host may contain `{host}`. */
     address: resolver.get(KEYS.serviceAddress),
     virtualIps: resolver.get(KEYS.virtualIp),
+    virtualIpRemoval: resolver.get(KEYS.virtualIpRemoval),
     forward: resolver.get(KEYS.taskmanagerForward),
     holdTimeoutMs: resolver.get(KEYS.forwardHoldTimeout),
   };

@@ -10,6 +10,9 @@ export interface VirtualIp {
   readonly device?: string;
 }
 
+/** Who guarantees that the addresses are gone when a lease ends: their lifetime in the kernel, or the address guard. */
+export type AddressRemoval = "kernel" | "guard";
+
 const MAX_ADDRESSES = 8;
 /** Unspecified, loopback, multicast and reserved addresses, as `normalHost()` writes them. */
 const NOT_UNICAST = /^(?:(?:0|127|22[4-9]|2[3-5]\d)\.|\[::|\[ff\w\w:)/;
@@ -30,7 +33,7 @@ export function formatVirtualIp({ address, prefixLength, device }: VirtualIp): s
   return `${address}/${prefixLength}${device ? ` on ${device}` : ""}`;
 }
 
-/** Other characters could have a meaning in the commands of `ip`. */
+/** Other characters could have a meaning in the commands that check a host. */
 export function isDeviceName(text: string): boolean {
   return /^\w[\w.-]{0,14}$/.test(text);
 }

@@ -6,10 +6,11 @@
 import type { Problem } from "../../config/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import { hostKey } from "../../config/values/locality.ts";
+import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
-import { UNUSABLE_LEASE_MS } from "../../supervisor/virtual_ip/addresses.ts";
-import { longestStopGrace, summarizeLease } from "./lease_check.ts";
+import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
+import { addressRemovalOf, longestStopGrace, summarizeLease } from "./lease_check.ts";
 import type { Installation } from "./installation.ts";
 
 /** The limits are numbers of ticks, as in zoo.cfg. */
@@ -24,7 +25,8 @@ export interface StopNeeds {
   /** A quarter of the session timeout by default. */
   readonly stopGraceMs?: number;
   readonly afterStopMs: number;
-  readonly hasVirtualIp: boolean;
+  /** Undefined without a virtual IP address. */
+  readonly addressRemoval?: AddressRemoval;
 }
 
 /** ZooKeeper's usual values: assumed for existing servers, and written by earlier versions of init. */
@@ -34,10 +36,11 @@ export const USUAL_TIMING: Timing = {
   initLimit: 10,
   syncLimit: 5,
 };
-export const MIN_FAILOVER_MS = 2000;
-const TICKS_MS = [2000, 1000, 500, 250, 125];
 /** Shorter ticks let a busy server lose its place in the ensemble, so only a short session gets them. */
 const ROBUST_TICK_MS = 250;
+const ROBUST_SESSION_MS = 3000;
+const SHORT_TICK_MS = 125;
+const TICKS_MS = [2000, 1000, 500, ROBUST_TICK_MS];
 const SYNC_LIMIT = 4;
 /** As with the usual ticks: the time to copy a snapshot, and the longest session of other clients. */
 const INIT_MS = 20_000;
@@ -93,19 +96,20 @@ export function zooCfgTiming(timing: Timing): string[] {
 
 /** Warns if the silent loss of the host of ZooKeeper's leader would stop the command on another host. */
 export function checkFailoverTiming({ loaded, masters, zooCfg }: Installation): Problem[] {
-  const { zookeeper, service, jobmanager: { command } } = loaded.configuration;
+  const { zookeeper, jobmanager: { command } } = loaded.configuration;
   const lease = summarizeLease(loaded, zooCfg);
   const serverHosts = new Set(zooCfg?.servers.map(({ host }) => hostKey(host)));
-  if (!command || !lease || !zooCfg || serverHosts.size < 3) return [];
+  if (!command && !lease?.virtualIpRemoval) return [];
+  if (!lease || !zooCfg || serverHosts.size < 3) return [];
   // Failsafe mode bridges the election, unless a master is lost, too.
   if (zookeeper.isFailsafe && !masters.some(({ host }) => serverHosts.has(hostKey(host)))) {
     return [];
   }
   const terms = { sessionTimeoutMs: lease.sessionTimeoutMs, tickTimeMs: zookeeper.tickTimeMs };
   const needs: StopNeeds = {
-    stopGraceMs: command.stopGraceMs,
-    afterStopMs: command.afterStop?.timeoutMs ?? 0,
-    hasVirtualIp: service.virtualIps !== undefined,
+    stopGraceMs: command?.stopGraceMs ?? 0,
+    afterStopMs: command?.afterStop?.timeoutMs ?? 0,
+    addressRemoval: addressRemovalOf(loaded.configuration),
   };
   const syncLimit = Number(zooCfg.settings.get("syncLimit") ?? USUAL_TIMING.syncLimit);
   const neededMs = Math.round(outageMs({ ...terms, tickTimeMs: zooCfg.tickTimeMs, syncLimit }));
@@ -136,24 +140,25 @@ function advice(terms: LeaseTerms, needs: StopNeeds, { tickTimeMs, settings }: Z
 
 function ticksFor(sessionTimeoutMs: number): number[] {
   const ticks = TICKS_MS.filter((tickMs) => SYNC_LIMIT * tickMs <= sessionTimeoutMs / 4);
-  return ticks.filter((tickMs, index) => index === 0 || tickMs >= ROBUST_TICK_MS);
+  if (ticks.length > 0) return ticks;
+  return sessionTimeoutMs < ROBUST_SESSION_MS ? [SHORT_TICK_MS] : [ROBUST_TICK_MS, SHORT_TICK_MS];
 }
 
 /**
  * Followers notice a silent leader after `syncLimit` ticks. While they elect another, a client may wait for the lost
  * server once, for a quarter of its session timeout.
  */
-function outageMs(timing: Omit<Timing, "initLimit">): number {
+export function outageMs(timing: Omit<Timing, "initLimit">): number {
   const { sessionTimeoutMs, tickTimeMs, syncLimit } = timing;
   return syncLimit * tickTimeMs + Math.max(ELECTION_MS, sessionTimeoutMs / 4) + RECONNECT_MS;
 }
 
 /** How long a leader serves without ZooKeeper. */
-function toleratedMs(terms: LeaseTerms, needs: StopNeeds): number {
+export function toleratedMs(terms: LeaseTerms, needs: StopNeeds): number {
   return leaseBudget(terms).heldMs - reservedMs(terms, needs);
 }
 
 function reservedMs({ sessionTimeoutMs }: LeaseTerms, needs: StopNeeds): number {
-  const { stopGraceMs = sessionTimeoutMs / 4, afterStopMs, hasVirtualIp } = needs;
-  return Math.max(stopGraceMs + afterStopMs, hasVirtualIp ? UNUSABLE_LEASE_MS : 0);
+  const { stopGraceMs = sessionTimeoutMs / 4, afterStopMs, addressRemoval } = needs;
+  return Math.max(stopGraceMs + afterStopMs, addressRemoval ? RESERVED_MS[addressRemoval] : 0);
 }

@@ -1,8 +1,10 @@
 import { ConfigError, type Place, type Problem } from "../../config/config_error.ts";
+import type { Configuration } from "../../config/configuration.ts";
 import { KEYS } from "../../config/keys.ts";
+import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
-import { UNUSABLE_LEASE_MS } from "../../supervisor/virtual_ip/addresses.ts";
+import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
 import { type Findings, joinFindings, type Loaded, problemAt } from "./installation.ts";
 
 const SESSION_TIMEOUT = KEYS.sessionTimeout.name;
@@ -17,6 +19,16 @@ const STOP_GRACE = KEYS.jobmanagerStopGrace.name;
  */
 export function longestStopGrace(terms: LeaseTerms): number {
   return Math.max(0, leaseBudget(terms).heldMs * 5 / 6);
+}
+
+/** What removes the virtual IP addresses at the end of a lease; undefined if there are none. */
+export function addressRemovalOf(
+  { zookeeper, service, highAvailability }: Configuration,
+): AddressRemoval | undefined {
+  if (service.virtualIps === undefined) return undefined;
+  const fits = highAvailability.mode.kind !== "zookeeper" ||
+    longestStopGrace(zookeeper) >= RESERVED_MS.kernel;
+  return service.virtualIpRemoval ?? (fits ? "kernel" : "guard");
 }
 
 /** Checks the durations that determine the lease; without ZooKeeper there is no lease. */
@@ -39,11 +51,13 @@ export function summarizeLease(loaded: Loaded, zooCfg?: ZooCfg) {
   if (!isZooKeeper(loaded)) return undefined;
   const terms = grantedTerms(loaded.configuration.zookeeper, zooCfg);
   const { marginMs, heldMs } = leaseBudget(terms);
+  const virtualIpRemoval = addressRemovalOf(loaded.configuration);
   return {
     sessionTimeoutMs: terms.sessionTimeoutMs,
     marginMs: Math.ceil(marginMs),
     heldMs: Math.floor(heldMs),
     longestStopGraceMs: Math.floor(longestStopGrace(terms)),
+    ...(virtualIpRemoval && { virtualIpRemoval }),
   };
 }
 
@@ -131,16 +145,20 @@ function checkAfterStop({ configuration, places }: Loaded): Partial<Findings> {
   return { problems: [{ ...place, key, message }] };
 }
 
-/** Like the grace period, the time in which the kernel removes the address must fit into the lease. */
+/** Like the grace period, the time in which the address is removed must fit into the lease. */
 function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
-  const { zookeeper, service } = configuration;
+  const { zookeeper } = configuration;
+  const removal = addressRemovalOf(configuration);
+  if (removal === undefined) return {};
   const fits = (sessionTimeoutMs: number) =>
-    longestStopGrace({ ...zookeeper, sessionTimeoutMs }) >= UNUSABLE_LEASE_MS;
-  if (service.virtualIps === undefined || fits(zookeeper.sessionTimeoutMs)) return {};
+    longestStopGrace({ ...zookeeper, sessionTimeoutMs }) >= RESERVED_MS[removal];
+  if (fits(zookeeper.sessionTimeoutMs)) return {};
   let seconds = Math.ceil(zookeeper.sessionTimeoutMs / 1000);
   while (!fits(seconds * 1000)) seconds++;
   const message =
-    `the lease is too short: the kernel needs its last ${UNUSABLE_LEASE_MS} ms to remove the address; ` +
+    `the lease is too short: the ${removal} needs its last ${
+      RESERVED_MS[removal]
+    } ms to remove the address; ` +
     `set ${SESSION_TIMEOUT} to at least ${seconds} s`;
   return { problems: [problemAt({ places }, KEYS.virtualIp, { message })] };
 }

@@ -93,7 +93,7 @@ async function checkVirtualIps(
     await placeAddresses([ip]).catch((error: Error) => problems.add(error.message));
   }
   // Only a warning, because the daemon may run as another user than this check.
-  const missing = problems.size > 0 ? [] : await missingCapabilities();
+  const missing = problems.size > 0 ? [] : missingCapabilities();
   const warning =
     `this user lacks ${
       missing.join(" and ")

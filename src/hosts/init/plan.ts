@@ -1,6 +1,7 @@
 import { formatAddress, formatHost, formatHostPort } from "../../config/values/host_port.ts";
 import { lookUpKey } from "../../config/key_lookup.ts";
 import { KEYS } from "../../config/keys.ts";
+import { STOP_TIMEOUT_MS } from "../../config/sections/command_configuration.ts";
 import { hostKey, isLoopback } from "../../config/values/locality.ts";
 import type { SshHost } from "../../config/logins.ts";
 import { parseYamlList } from "../../config/syntax/yaml_inline.ts";
@@ -9,7 +10,7 @@ import {
   USUAL_TIMING,
   zooCfgTiming,
 } from "../../diagnosis/preflight/failover_timing.ts";
-import { planTiming } from "./timing.ts";
+import { type PlannedTiming, planTiming } from "./timing.ts";
 
 /** The cluster that the user asks for. */
 export interface ClusterRequest {
@@ -36,13 +37,15 @@ export const WEB_PORT = 8081;
 export const PEER_PORTS = [2888, 3888] as const;
 /** Also marks a file whose timing init has derived. */
 const TIMING_NOTE = "# The session timeout and the tick time must match the ZooKeeper servers.";
+/** Also marks a file for which init has chosen the end of the lease. */
+const FAILOVER_NOTE = "# A lost host is replaced after about one session timeout.";
 export const WITNESSES_NOTE = "# One host per line that runs only its ZooKeeper server of zoo.cfg.";
 const ENSEMBLE_SIZE = 3;
 const LOCAL_MASTERS = [WEB_PORT, WEB_PORT + 1].map((port) => ({ host: "localhost", port }));
 
 /** Assigns daemons to the hosts, and returns the configuration files. */
 export function planCluster(request: ClusterRequest): ConfFiles {
-  const { clientPort, failoverMs, previous, witness } = request;
+  const { clientPort, witness } = request;
   const masters = request.masters.length > 0 ? request.masters : LOCAL_MASTERS;
   const masterHosts = distinct(masters);
   const workers = request.workers.length > 0 || request.omitsWorkers
@@ -51,21 +54,17 @@ export function planCluster(request: ClusterRequest): ConfFiles {
   const hosts = distinct([...masters, ...workers]).map(({ host }) => host);
   if (witness) hosts.splice(ENSEMBLE_SIZE - 1, 0, witness.host);
   const isPrivate = hosts.every(isLoopback);
-  const given = new Map(request.settings.map(([key, value]) => [currentName(key), value]));
+  const given = givenSettings(request);
   // Two servers are worse than one, because both are needed for a quorum.
   const serverCount = hosts.length < ENSEMBLE_SIZE ? 1 : ENSEMBLE_SIZE;
   const servers = given.has(KEYS.quorum.name) ? [] : hosts.slice(0, serverCount);
   const bindKeys = isPrivate ? [KEYS.bindHost, KEYS.restBindAddress] : [];
-  // A cluster from before --failover-time may be running, and changing its ticks takes several steps.
-  const keepsTiming = failoverMs === undefined && previous?.includes(TIMING_NOTE) === false;
-  const timing = keepsTiming ? USUAL_TIMING : planTiming(given, failoverMs);
+  const timing = timingOf(request);
   const settings = new Map([
     [KEYS.highAvailability.name, "zookeeper"],
     [KEYS.quorum.name, servers.map((host) => formatHostPort({ host, port: clientPort })).join()],
     [KEYS.sessionTimeout.name, duration(timing.sessionTimeoutMs)],
-    ...keepsTiming
-      ? []
-      : [[KEYS.tickTime.name, duration(timing.tickTimeMs)], [KEYS.failsafe.name, "true"]] as const,
+    ...timing === USUAL_TIMING ? [] : timingSettings(timing),
     [KEYS.clusterId.name, "/cluster_one"],
     [KEYS.storageDir.name, masterHosts.length > 1 ? "zookeeper:" : "state/recovery"],
     [KEYS.managed.name, "true"],
@@ -76,7 +75,8 @@ export function planCluster(request: ClusterRequest): ConfFiles {
   return {
     "flink-conf.yaml": text([
       "# docs/configuration.md describes all keys. `masterd check-config` prints their values.",
-      ...keepsTiming ? [] : [TIMING_NOTE],
+      ...timing === USUAL_TIMING ? [] : [TIMING_NOTE],
+      ...keepsDefaults(request) ? [] : [FAILOVER_NOTE],
       ...[...settings].map(([key, value]) => `${key}: ${yamlValue(value)}`),
     ]),
     "masters": text([
@@ -90,6 +90,35 @@ export function planCluster(request: ClusterRequest): ConfFiles {
     ...witness && { witnesses: text([WITNESSES_NOTE, hostLine(witness)]) },
     "zoo.cfg": text(zooCfgLines(servers, { clientPort, isPrivate, timing })),
   };
+}
+
+/** A cluster of an earlier version may be running, and changing its ticks takes several steps. So it keeps its timing. */
+export function timingOf(request: ClusterRequest): Timing & Partial<PlannedTiming> {
+  if (keepsDefaults(request) && !request.previous?.includes(TIMING_NOTE)) return USUAL_TIMING;
+  const options = { keepsDefaults: keepsDefaults(request) };
+  return planTiming(givenSettings(request), request.failoverMs, options);
+}
+
+function keepsDefaults({ failoverMs, previous }: ClusterRequest): boolean {
+  return failoverMs === undefined && previous?.includes(FAILOVER_NOTE) === false;
+}
+
+function timingSettings(
+  { tickTimeMs, stopGraceMs, addressRemoval }: Timing & Partial<PlannedTiming>,
+): [key: string, value: string][] {
+  const settings: [{ name: string }, string | false | undefined][] = [
+    [KEYS.tickTime, duration(tickTimeMs)],
+    [KEYS.failsafe, "true"],
+    [KEYS.jobmanagerStopGrace, stopGraceMs !== undefined && duration(stopGraceMs)],
+    // It would otherwise follow the grace period.
+    [KEYS.jobmanagerStopTimeout, stopGraceMs !== undefined && duration(STOP_TIMEOUT_MS)],
+    [KEYS.virtualIpRemoval, addressRemoval],
+  ];
+  return settings.flatMap(([{ name }, value]) => value ? [[name, value]] : []);
+}
+
+function givenSettings({ settings }: ClusterRequest): Map<string, string> {
+  return new Map(settings.map(([key, value]) => [currentName(key), value]));
 }
 
 /** Whether a key is given, under any of its names. */

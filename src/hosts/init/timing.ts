@@ -1,40 +1,103 @@
 import { ConfigError, ProblemList } from "../../config/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
+import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
 import {
   deriveTiming,
   leavesTimeToStop,
   nextSecond,
+  outageMs,
   type StopNeeds,
   type Timing,
+  toleratedMs,
   USUAL_TIMING,
 } from "../../diagnosis/preflight/failover_timing.ts";
 
-const DEFAULT_FAILOVER_MS = 4000;
+export const MIN_FAILOVER_MS = 1500;
+/** Busy servers can need this long to replace their leader. */
+const WANTED_TOLERANCE_MS = 2500;
+/** The shortest time that tolerates this. */
+const DEFAULT_FAILOVER_MS = 3300;
+/** A shorter time cannot outlast an election among the servers, and is accepted with a warning. */
+const ELECTION_PROOF_MS = 2000;
+const STOP_GRACE_MS = 250;
+/** What versions without a short grace period wrote by default. */
+const FORMER_FAILOVER_MS = 4000;
+
+export interface PlannedTiming extends Timing {
+  /** The grace period and the removal of addresses to write; undefined to leave them to their defaults. */
+  readonly stopGraceMs?: number;
+  readonly addressRemoval?: "guard";
+  /** For how long the leader's host, its network or ZooKeeper can stall without a stop of the command. */
+  readonly toleratedMs: number;
+}
 
 /**
- * The timing for these settings. The failover time is the session timeout. Its default grows until everything fits.
+ * The timing for these settings. The failover time is the session timeout, after which a lost leader is evicted. Its
+ * default grows until everything fits. `keepsDefaults` gives the timing of a file without a short grace period.
  * @throws {ConfigError} if the requested failover time is too short
  */
-export function planTiming(given: ReadonlyMap<string, string>, failoverMs?: number): Timing {
-  const { needs, sessionMs, tickMs } = readSettings(given);
+export function planTiming(
+  given: ReadonlyMap<string, string>,
+  failoverMs?: number,
+  { keepsDefaults = false } = {},
+): PlannedTiming {
+  const { sessionMs, tickMs, removal, hasVirtualIp, ...own } = readSettings(given);
   if (failoverMs !== undefined && sessionMs !== undefined) {
     throw invalidTime(`it sets ${KEYS.sessionTimeout.name}; write only one of the two`);
   }
-  const wantedMs = failoverMs ?? sessionMs;
   const hasOwnServers = !given.has(KEYS.quorum.name);
-  const timing = hasOwnServers
-    ? deriveTiming(wantedMs ?? DEFAULT_FAILOVER_MS, needs, { minTickMs: tickMs, maxTickMs: tickMs })
-    : forExistingServers(wantedMs ?? USUAL_TIMING.sessionTimeoutMs, needs, tickMs);
-  if (failoverMs === undefined || timing.sessionTimeoutMs === failoverMs) return timing;
-  const causes = [
-    needs.hasVirtualIp && "a virtual IP address",
-    needs.afterStopMs > 0 && `an after-stop-timeout of ${needs.afterStopMs} ms`,
-    needs.stopGraceMs && `a stop-grace of ${needs.stopGraceMs} ms`,
-    (tickMs || !hasOwnServers) && `a ${KEYS.tickTime.name} of ${timing.tickTimeMs} ms`,
-  ].filter(Boolean).join(" and ");
-  const seconds = timing.sessionTimeoutMs / 1000;
-  throw invalidTime(`${failoverMs} ms are too short for ${causes}; write at least ${seconds}s`);
+  const defaultMs = keepsDefaults ? FORMER_FAILOVER_MS : DEFAULT_FAILOVER_MS;
+  const wantedMs = failoverMs ?? sessionMs ??
+    (hasOwnServers ? defaultMs : USUAL_TIMING.sessionTimeoutMs);
+  const stopGraceMs = keepsDefaults || own.stopGraceMs !== undefined
+    ? undefined
+    : Math.min(STOP_GRACE_MS, Math.floor(wantedMs / 10));
+  const needs: StopNeeds = {
+    ...own,
+    stopGraceMs: own.stopGraceMs ?? stopGraceMs,
+    addressRemoval: hasVirtualIp ? removal ?? (keepsDefaults ? "kernel" : "guard") : undefined,
+  };
+  let timing = hasOwnServers
+    ? deriveTiming(Math.max(wantedMs, ELECTION_PROOF_MS), needs, {
+      minTickMs: tickMs,
+      maxTickMs: tickMs,
+    })
+    : forExistingServers(wantedMs, needs, tickMs);
+  if (wantedMs < ELECTION_PROOF_MS && timing.sessionTimeoutMs === ELECTION_PROOF_MS) {
+    const shorter = { ...timing, sessionTimeoutMs: wantedMs };
+    if (leavesTimeToStop(shorter, needs)) timing = shorter;
+  }
+  if (failoverMs !== undefined && timing.sessionTimeoutMs !== failoverMs) {
+    const causes = [
+      needs.addressRemoval === "kernel" && "a virtual IP address that the kernel removes",
+      own.afterStopMs > 0 && `an after-stop-timeout of ${own.afterStopMs} ms`,
+      own.stopGraceMs && `a stop-grace of ${own.stopGraceMs} ms`,
+      (tickMs || !hasOwnServers) && `a ${KEYS.tickTime.name} of ${timing.tickTimeMs} ms`,
+    ].filter(Boolean).join(" and ");
+    const seconds = timing.sessionTimeoutMs / 1000;
+    throw invalidTime(`${failoverMs} ms are too short for ${causes}; write at least ${seconds}s`);
+  }
+  if (needs.addressRemoval !== "guard" || removal !== undefined) {
+    return { ...timing, stopGraceMs, toleratedMs: toleratedMs(timing, needs) };
+  }
+  // The kernel needs no process, so it is preferred wherever the lease can afford it.
+  const withKernelMs = toleratedMs(timing, { ...needs, addressRemoval: "kernel" });
+  return withKernelMs >= Math.max(WANTED_TOLERANCE_MS, hasOwnServers ? outageMs(timing) : 0)
+    ? { ...timing, stopGraceMs, toleratedMs: withKernelMs }
+    : { ...timing, stopGraceMs, addressRemoval: "guard", toleratedMs: toleratedMs(timing, needs) };
+}
+
+/** What the timing gives and costs, for the user of init. */
+export function describeTiming(sessionTimeoutMs: number, toleratedMs: number): string {
+  const seconds = (ms: number) => `${Math.floor(ms / 100) / 10} s`;
+  const cost = toleratedMs < WANTED_TOLERANCE_MS
+    ? " A busy host, a slow disk or an election among the ZooKeeper servers can take longer than that."
+    : "";
+  return `A lost host is replaced after about ${
+    seconds(sessionTimeoutMs)
+  }. A leader whose host or network ` +
+    `stalls for more than ${seconds(toleratedMs)} is stopped.${cost}`;
 }
 
 function forExistingServers(
@@ -51,20 +114,27 @@ function forExistingServers(
 
 function readSettings(
   given: ReadonlyMap<string, string>,
-): { needs: StopNeeds; sessionMs?: number; tickMs?: number } {
+): Omit<StopNeeds, "addressRemoval"> & {
+  hasVirtualIp: boolean;
+  removal?: AddressRemoval;
+  sessionMs?: number;
+  tickMs?: number;
+} {
   const problems = new ProblemList();
-  const read = ({ name, parse }: Key<number>, fallback?: string) => {
+  const read = <T>({ name, parse }: Key<T>, fallback?: string) => {
     const text = given.get(name)?.trim() || fallback;
     return text ? problems.attempt({ key: name }, () => parse(text, { homeDir: "/" })) : undefined;
   };
   const isSet = ({ name }: Key<unknown>) => Boolean(given.get(name)?.trim());
   const { jobmanagerAfterStop: hook, jobmanagerAfterStopTimeout: hookTimeout } = KEYS;
-  const needs = {
+  const settings = {
     stopGraceMs: read(KEYS.jobmanagerStopGrace),
     afterStopMs: isSet(hook) ? read(hookTimeout, hookTimeout.default)! : 0,
     hasVirtualIp: isSet(KEYS.virtualIp),
+    removal: read(KEYS.virtualIpRemoval),
+    sessionMs: read(KEYS.sessionTimeout),
+    tickMs: read(KEYS.tickTime),
   };
-  const settings = { needs, sessionMs: read(KEYS.sessionTimeout), tickMs: read(KEYS.tickTime) };
   problems.throwIfAny();
   return settings;
 }

@@ -1,9 +1,12 @@
 import type { Finding } from "../../diagnosis/rules/finding.ts";
-import { parseAddresses, parseMacs } from "../../supervisor/virtual_ip/placement.ts";
+import { MAX_LIFETIME_S } from "../../supervisor/virtual_ip/placement.ts";
 import type { InspectedHost } from "./host_checks.ts";
 
 /** A line of `ip -statistics neighbour`. The second number is the age of the last reply in seconds. */
 const NEIGHBOR = /^(\S+) dev \S+ lladdr (\S+) .*used \d+\/(\d+)\//gm;
+/** A line of `ip -oneline address`, with the address and its lifetime. */
+const ADDRESS = /^\d+: \S+ +inet6? ([^\s/]+).* valid_lft (\w+)/gm;
+const MAC = /(?<= link\/\w+ )[\da-f:]+/g;
 /** An older reply was not caused by this check. */
 const FRESH_S = 2;
 
@@ -22,10 +25,11 @@ export function* checkVirtualIps(
     advice: "before the start, remove it there and stop what adds it, such as keepalived; " +
       "or choose an unused address",
   });
-  for (const { address, isVirtual } of parseAddresses(network)) {
+  for (const [, address, lifetime] of network.matchAll(ADDRESS)) {
+    const isVirtual = parseInt(lifetime!) <= MAX_LIFETIME_S;
     if (!isVirtual) yield warning(`this host already has the virtual IP address ${address}`);
   }
-  const known = parseMacs(all.map(({ network }) => network).join("\n"));
+  const known = new Set<string>(all.flatMap(({ network }) => network.match(MAC) ?? []));
   for (const [, address, mac, age] of network.matchAll(NEIGHBOR)) {
     if (known.has(mac!)) continue;
     const verb = Number(age) <= FRESH_S ? "answers" : `answered ${age} s ago`;

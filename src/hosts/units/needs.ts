@@ -16,6 +16,8 @@ export const LOW_PORT_CAPABILITY = "CAP_NET_BIND_SERVICE";
 const SLOW_WATCHDOG_MS = 30_000;
 /** systemd's timers can be this late. */
 const TIMER_ACCURACY_MS = 250;
+/** From the kill until `masterd release` has removed an address. */
+const RELEASE_MS = 300;
 
 type Settings = Pick<
   DaemonSettings,
@@ -74,12 +76,15 @@ export async function unitNeeds(
   ];
 }
 
-/** As late as possible, but a frozen master must be dead, and its after-stop hook done, when its lease ends. */
+/** As late as possible, but a frozen master must be dead, and its after-stop hook done and its address gone, when its lease ends. */
 function masterWatchdogMs(loaded: LoadedConfiguration, zooCfg: ZooCfg | undefined): number {
   const lease = summarizeLease(loaded, zooCfg);
   if (lease === undefined) return SLOW_WATCHDOG_MS;
   const hookMs = loaded.configuration.jobmanager.command?.afterStop?.timeoutMs ?? 0;
-  return Math.floor(Math.max(lease.heldMs - hookMs - TIMER_ACCURACY_MS, lease.heldMs / 2));
+  const releaseMs = lease.virtualIpRemoval === "guard" ? RELEASE_MS : 0;
+  return Math.floor(
+    Math.max(lease.heldMs - hookMs - releaseMs - TIMER_ACCURACY_MS, lease.heldMs / 2),
+  );
 }
 
 function masterCapabilities(

@@ -20,7 +20,7 @@ export interface TlsClientSettings extends TlsFiles, Pick<PeerRules, "fingerprin
   readonly verifiesHostName?: boolean;
 }
 
-type ConnectOptions = TlsClientSettings & { signal: AbortSignal };
+type ConnectOptions = TlsClientSettings & { signal: AbortSignal; openTcp?: typeof connectTcp };
 
 /**
  * Opens a TLS connection and verifies the server. With TLS 1.3, a server that refuses the certificate of
@@ -45,10 +45,10 @@ export async function connectTls(
 /** Faster, and it follows DENO_CERT, but it supports none of the settings. */
 async function connectWithDeno(
   { address, port, serverName }: TlsServerAddress,
-  { signal }: ConnectOptions,
+  { signal, openTcp = connectTcp }: ConnectOptions,
 ): Promise<ByteSocket> {
   const caCerts = (await abortable(currentCredentials({}), signal)).ca;
-  const tcp = await connectTcp({ hostname: address, port, signal });
+  const tcp = await openTcp({ hostname: address, port, signal });
   const socket = await Deno.startTls(tcp, { hostname: serverName, caCerts });
   try {
     await abortable(socket.handshake(), signal);
@@ -69,7 +69,7 @@ async function connectWithNode(
   const credentials = await abortable(currentCredentials(options), signal);
   // Deno 2.6 supports only its own sockets.
   const tcp = CHECKS_CLIENT_CERTIFICATES
-    ? await connectTcp({ hostname: address, port, signal })
+    ? await (options.openTcp ?? connectTcp)({ hostname: address, port, signal })
     : undefined;
   const transport = tcp && new TlsTransport(plainSocket(tcp));
   const tls = process.getBuiltinModule("node:tls").connect({

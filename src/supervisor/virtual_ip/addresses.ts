@@ -1,108 +1,82 @@
 /**
- * Adds and removes virtual IP addresses with `ip`.
+ * Reads the addresses of this host, and adds and removes virtual ones.
  * @module
  */
+import { Buffer } from "node:buffer";
 import { withLimit } from "../../base/async/abortable.ts";
-import { isIPv6 } from "../../net/ip_address.ts";
-import type { VirtualIp } from "../../config/values/virtual_ip.ts";
-import { monotonicNow } from "../../os/clock.ts";
-import {
-  dyingWithParent,
-  findHostTools,
-  type HostTools,
-  withoutComments,
-} from "../launch/shell.ts";
-import lifetimeScript from "./lifetime.sh" with { type: "text" };
-import batchScript from "./ip_batch.sh" with { type: "text" };
-import {
-  listProcesses,
-  readLockLimit,
-  readProcess,
-  setLockLimit,
-  signalChild,
-} from "../../os/processes.ts";
 import { delay } from "../../base/async/delay.ts";
+import type { VirtualIp } from "../../config/values/virtual_ip.ts";
+import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
+import { readKernelFile } from "../../os/libc.ts";
+import {
+  type Attribute,
+  attributeOf,
+  change,
+  decodeAttributes,
+  type Message,
+  NetlinkError,
+  query,
+  uint32,
+} from "../../os/netlink.ts";
+import { listProcesses, readLockLimit, readProcess } from "../../os/processes.ts";
 import {
   asAdded,
+  type HostAddress,
+  isSameAddress,
+  type Link,
   MAX_LIFETIME_S,
-  parseAddresses,
-  parseMacs,
   placeAddress,
   type PlacedIp,
 } from "./placement.ts";
 
-/**
- * How long an address can outlast its lifetime. After any change of an address, the kernel does not look for expired
- * ones for a second, and it rounds its timer up by as much as a quarter of a second.
- */
-export const EXPIRY_SLACK_MS = 1300;
-/** The part of a lease that an address cannot use, because lifetimes are whole seconds. */
-export const UNUSABLE_LEASE_MS: number = EXPIRY_SLACK_MS + 1000;
+/** The constants of the kernel's headers for rtnetlink. */
+const RTM = { getLink: 18, newAddress: 20, deleteAddress: 21, getAddress: 22, newRoute: 24 };
+const IFLA = { address: 1, name: 3, extMask: 29, properties: 52 };
+const IFA = { address: 1, local: 2, cacheInfo: 6, flags: 8 };
+const IFA_F = { secondary: 1, noDad: 2, noPrefixRoute: 0x200 };
+const IFF = { loopback: 8, noArp: 0x80, lowerUp: 0x10000 };
+const RTA = { destination: 1, device: 4, metric: 6, source: 7, expires: 23 };
+const RT = { mainTable: 254, boot: 3, globalScope: 0, linkScope: 253, unicast: 1 };
+const [AF_INET, AF_INET6, ARPHRD_ETHER, SKIP_STATISTICS] = [2, 10, 1, 8];
 
-const RUN_LIMIT_MS = 5000;
-const REMOVE_ATTEMPTS = 3;
-/** Users other than root often lack these directories in their PATH. */
-const WITH_SBIN = "PATH=$PATH:/usr/sbin:/sbin";
-/** The RLIMIT_LOCKS of a script that adds addresses and could outlive its daemon; see workload.ts for such marks. */
+const LIMIT_MS = 5000;
+/** The RLIMIT_LOCKS of a script with which a daemon of an earlier release adds addresses. */
 const ADDING_MARK = 1009;
 const LOWEST_ROUTE_METRIC = 2 ** 30;
 const CAPABILITIES = { CAP_NET_ADMIN: 12n, CAP_NET_RAW: 13n };
 
-let hostTools: HostTools | undefined;
-
-/**
- * Adds or renews addresses, so that the kernel removes them before the deadline, a time of `monotonicNow()`. Returns
- * their lifetime in milliseconds, or 0 if the deadline is too close and nothing was changed.
- */
-export async function addAddresses(
-  ips: readonly PlacedIp[],
-  deadline: () => number,
-): Promise<number> {
-  const seconds = await runScript(lifetimeScript + batchScript, ips.flatMap(commandsToAdd), {
-    answer: () => {
-      const leftMs = Math.max(0, deadline() - monotonicNow() - EXPIRY_SLACK_MS);
-      return `${Math.floor(Math.min(leftMs, MAX_LIFETIME_S * 1000) / 10)}\n`;
-    },
-  });
-  return Number(seconds) * 1000;
-}
-
-function commandsToAdd(ip: PlacedIp): string[] {
-  const address = words(asAdded(ip));
-  // Without `nodad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
-  // its own connections. Without `noprefixroute`, the route to the host's network could expire with it.
-  if (isIPv6(ip.address)) {
-    return [
-      `address replace ${address} nodad noprefixroute preferred_lft 0`,
-      ...ip.needsRoute ? [ipv6RouteCommand(ip)] : [],
-    ];
+/** Adds or renews an address. Only the address guard calls this. */
+export function addAddress(ip: PlacedIp, lifetimeS: number): void {
+  const added = { ...asAdded(ip), index: ip.link.index };
+  // Without `noDad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
+  // its own connections. Without `noPrefixRoute`, the route to the host's network could expire with it.
+  const attributes: Attribute[] = isIPv6(ip.address)
+    ? [[IFA.cacheInfo, uint32(0, lifetimeS, 0, 0)], [
+      IFA.flags,
+      uint32(IFA_F.noDad | IFA_F.noPrefixRoute),
+    ]]
+    : [[IFA.cacheInfo, uint32(lifetimeS, lifetimeS, 0, 0)]];
+  // This moves it to the end of the list. Connections stay open.
+  if (ip.isAhead) removeAddress(ip);
+  try {
+    change(RTM.newAddress, addressMessage(added, attributes), { isNew: true });
+    if (ip.needsRoute) change(RTM.newRoute, routeMessage(ip, lifetimeS), { isNew: true });
+  } catch (cause) {
+    throw new Error(`Cannot add ${ip.address} to ${ip.device}`, { cause });
   }
-  return [
-    // This moves it to the end of the list. Connections stay open.
-    ...ip.isAhead ? [`address delete ${address}`] : [],
-    `address replace ${address} preferred_lft`,
-    ...ip.needsRoute ? [ipv4RouteCommand(ip)] : [],
-  ];
 }
 
-/** The kernel removes a route with its source. The metric differs for each address, and lets routes of the host win. */
-function ipv4RouteCommand({ address, prefixLength, device }: PlacedIp): string {
-  const number = addressBytes(address)!.reduce((number, byte) => 256 * number + byte);
-  const hostPart = number % 2 ** (32 - prefixLength);
-  const subnet = [24, 16, 8, 0].map((shift) => (number - hostPart) >>> shift & 255).join(".");
-  return `route replace ${subnet}/${prefixLength} dev ${device} src ${address} metric ${
-    LOWEST_ROUTE_METRIC + hostPart
-  }`;
+/** Removes an address that `addAddress` has added, unless it is gone. */
+export function removeAddress(ip: PlacedIp): void {
+  deleteAddress({ ...asAdded(ip), index: ip.link.index });
 }
 
-/**
- * The kernel does not remove an IPv6 route with its source, so it gets the lifetime of the address. The metric differs
- * for each interface, because the kernel would replace the route of another one.
- */
-function ipv6RouteCommand({ address, prefixLength, device, link }: PlacedIp): string {
-  const metric = LOWEST_ROUTE_METRIC + link.index;
-  return `route replace ${address}/${prefixLength} dev ${device} metric ${metric} expires`;
+/** Removes those of the addresses that masterd has added; rejects if one may still exist. */
+export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> {
+  for (const found of await limited(readAddresses)) {
+    if (found.isVirtual && ips.some((ip) => isSameAddress(ip, found))) deleteAddress(found);
+  }
 }
 
 /** Like `removeAddresses`, for a dead daemon: first waits for a script of it that could add them again. */
@@ -111,97 +85,132 @@ export async function removeOrphanedAddresses(ips: readonly VirtualIp[]): Promis
   const scripts = listProcesses().filter((pid) => readLockLimit(pid) === ADDING_MARK);
   await withLimit(async (signal) => {
     while (scripts.some((pid) => readProcess(pid)?.isAlive)) await delay(1, { signal });
-  }, { act: "The last renewal", timeoutMs: RUN_LIMIT_MS });
+  }, { act: "The last renewal", timeoutMs: LIMIT_MS });
   await removeAddresses(ips);
-}
-
-/** Removes those of the addresses that masterd has added; rejects if one may still exist. */
-export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> {
-  for (let attempt = 1;; attempt++) {
-    try {
-      const shown = await runIp(ips.map(({ address }) => `address show to ${address}`));
-      const own = parseAddresses(shown).filter(({ isVirtual }) => isVirtual);
-      await runIp(own.map((ip) => `address delete ${words(ip)}`));
-      return;
-    } catch (error) {
-      // An address may just have expired, or systemd has sent SIGTERM to all processes.
-      if (attempt === REMOVE_ATTEMPTS) throw error;
-    }
-  }
-}
-
-/** Calling this early makes the first `addAddresses` faster. */
-export async function prepareAdding(): Promise<HostTools> {
-  return hostTools ??= await findHostTools();
 }
 
 /** Finds the interface of each address; rejects if this host cannot have one of them. */
 export async function placeAddresses(ips: readonly VirtualIp[]): Promise<PlacedIp[]> {
-  const links = new Set(ips.map(({ device }) => device ? `link show dev ${device}` : "link show"));
-  const shown = await runIp([...links, "address show"]);
-  return ips.map((ip) => placeAddress(ip, shown));
+  // A host with containers has thousands of interfaces.
+  const names = ips.some(({ device }) => device === undefined)
+    ? [undefined]
+    : [...new Set(ips.map(({ device }) => device))];
+  const [addresses, ...links] = await limited(() =>
+    Promise.all([readAddresses(), ...names.map(readLinks)])
+  );
+  return ips.map((ip) => placeAddress(ip, { addresses, links: links.flat() }));
 }
 
 /** The hardware addresses of all interfaces. */
-export async function ownMacs(signal: AbortSignal): Promise<Set<string>> {
-  return parseMacs(await runScript(batchScript, ["link show"], { signal }));
+export async function ownMacs(): Promise<Set<string>> {
+  return new Set((await limited(() => readLinks())).flatMap(({ mac }) => mac ?? []));
 }
 
-/** The capabilities for adding and announcing that the programs of this process lack. */
-export async function missingCapabilities(): Promise<string[]> {
-  const [, mask] = (await runScript("exec grep ^CapEff: /proc/self/status", [])).split(/\s+/);
+/** The capabilities for adding and announcing that this process lacks. */
+export function missingCapabilities(): string[] {
+  const mask = /^CapEff:\s*(\w+)/m.exec(readKernelFile("/proc/self/status") ?? "")?.[1] ?? "0";
   return Object.entries(CAPABILITIES).flatMap(([name, bit]) =>
     BigInt(`0x${mask}`) >> bit & 1n ? [] : [name]
   );
 }
 
-function words({ address, prefixLength, device }: Required<VirtualIp>): string {
-  return `${address}/${prefixLength} dev ${device}`;
+type Added = Pick<HostAddress, "address" | "prefixLength" | "index">;
+
+function deleteAddress(added: Added): void {
+  try {
+    change(RTM.deleteAddress, addressMessage(added));
+  } catch (cause) {
+    if (isError(cause, "EADDRNOTAVAIL", "ENODEV", "ENXIO")) return;
+    throw new Error(`Cannot remove ${added.address}`, { cause });
+  }
 }
 
-async function runIp(commands: readonly string[]): Promise<string> {
-  return commands.length === 0 ? "" : await runScript(batchScript, commands);
+function addressMessage({ address, prefixLength, index }: Added, more: Attribute[] = []): Message {
+  const bytes = Buffer.from(addressBytes(address)!);
+  return {
+    header: Buffer.from([familyOf(address), prefixLength, 0, RT.globalScope, ...uint32(index)]),
+    attributes: [[IFA.local, bytes], [IFA.address, bytes], ...more],
+  };
 }
 
-/** Returns the output of a script. If there is an `answer`, the script gets it after its first line. */
-export async function runScript(
-  script: string,
-  args: readonly string[],
-  { answer, signal }: { answer?: () => string; signal?: AbortSignal } = {},
-): Promise<string> {
-  const text = `${WITH_SBIN}\n${withoutComments(script)}`;
-  const tools = answer ? await prepareAdding() : { hasParentDeathSignal: false };
-  // It dies with this process or is marked, so that it cannot add an address that was removed after a crash.
-  const [program, ...rest] = dyingWithParent(tools, ["sh", "-c", text, "sh", ...args]);
-  const child = new Deno.Command(program, {
-    args: rest,
-    detached: true,
-    stdin: "piped",
-    stdout: "piped",
-    stderr: "piped",
-  }).spawn();
-  const act = `"${args.join(" ")}"`;
-  const { success, code, stdout, stderr } = await withLimit(async (signal) => {
-    signal.throwIfAborted();
-    if (answer && !tools.hasParentDeathSignal && !setLockLimit(child.pid, ADDING_MARK)) {
-      throw new Error(`Cannot set the limit of file locks to ${ADDING_MARK}; raise ulimit -x`);
-    }
-    await (answer ? reply(child, answer) : child.stdin.close());
-    return await child.output();
-  }, { act, timeoutMs: RUN_LIMIT_MS, signal }).catch((error) => {
-    signalChild(child, "SIGKILL");
-    throw error;
+/**
+ * The metrics let routes of the host win. The kernel removes an IPv4 route with its source, so each address has its
+ * own. It does not do so for IPv6: that route gets the lifetime of the address, and a metric for each interface,
+ * because the kernel would replace the route of another one.
+ */
+function routeMessage({ address, prefixLength, link }: PlacedIp, lifetimeS: number): Message {
+  const bytes = Buffer.from(addressBytes(address)!);
+  const subnet = Buffer.from(
+    bytes.map((byte, at) => byte & 0xff00 >> Math.min(8, Math.max(0, prefixLength - 8 * at))),
+  );
+  const [scope, number, binding]: [number, number, Attribute] = isIPv6(address)
+    ? [RT.globalScope, link.index, [RTA.expires, uint32(lifetimeS)]]
+    : [RT.linkScope, bytes.readUInt32BE() - subnet.readUInt32BE(), [RTA.source, bytes]];
+  const kind = [RT.mainTable, RT.boot, scope, RT.unicast];
+  return {
+    header: Buffer.from([familyOf(address), prefixLength, 0, 0, ...kind, ...uint32(0)]),
+    attributes: [
+      [RTA.destination, subnet],
+      [RTA.device, uint32(link.index)],
+      [RTA.metric, uint32(LOWEST_ROUTE_METRIC + number)],
+      binding,
+    ],
+  };
+}
+
+/** In the order of the kernel. */
+async function readAddresses(): Promise<HostAddress[]> {
+  const found = await query(RTM.getAddress, { header: Buffer.alloc(8), attributes: [] }, {
+    isDump: true,
   });
-  const decoder = new TextDecoder();
-  if (success) return decoder.decode(stdout).trim();
-  throw new Error(decoder.decode(stderr).split("\n")[0] || `${act} failed with exit code ${code}`);
+  return found.flatMap((message) => {
+    const [family, prefixLength, flags, scope] = message.header;
+    const bytes = attributeOf(message, IFA.local) ?? attributeOf(message, IFA.address);
+    if (bytes === undefined || family !== AF_INET && family !== AF_INET6) return [];
+    return {
+      address: family === AF_INET
+        ? bytes.join(".")
+        : bytes.toString("hex").match(/.{4}/g)!.join(":"),
+      prefixLength: prefixLength!,
+      index: message.header.readUInt32LE(4),
+      isVirtual:
+        (attributeOf(message, IFA.cacheInfo)?.readUInt32LE(4) ?? Infinity) <= MAX_LIFETIME_S,
+      isPrimary: family === AF_INET && scope === RT.globalScope && !(flags! & IFA_F.secondary),
+    };
+  });
 }
 
-async function reply(child: Deno.ChildProcess, answer: () => string): Promise<void> {
-  const output = child.stdout.getReader();
-  await output.read();
-  output.releaseLock();
-  const input = child.stdin.getWriter();
-  // If the pipe is broken, the exit code tells why.
-  await input.write(new TextEncoder().encode(answer())).then(() => input.close()).catch(() => {});
+/** All interfaces, or the one with this name. */
+async function readLinks(name?: string): Promise<Link[]> {
+  const attributes: Attribute[] = [[IFLA.extMask, uint32(SKIP_STATISTICS)]];
+  if (name !== undefined) attributes.push([IFLA.name, Buffer.from(`${name}\0`)]);
+  const found = await query(RTM.getLink, { header: Buffer.alloc(16), attributes }, {
+    isDump: name === undefined,
+  }).catch((error) => isError(error, "ENODEV") ? [] : Promise.reject(error));
+  return found.map((message) => {
+    const flags = message.header.readUInt32LE(8);
+    const others = decodeAttributes(attributeOf(message, IFLA.properties) ?? Buffer.alloc(0));
+    const names = [attributeOf(message, IFLA.name)!, ...others.map(([, value]) => value)];
+    const mac = message.header.readUInt16LE(2) === ARPHRD_ETHER &&
+      attributeOf(message, IFLA.address);
+    return {
+      index: message.header.readUInt32LE(4),
+      names: names.map((name) => name.toString().replace(/\0.*/s, "")),
+      isUp: (flags & IFF.lowerUp) !== 0,
+      hasNeighbors: (flags & (IFF.noArp | IFF.loopback)) === 0,
+      mac: mac ? mac.toString("hex").match(/../g)!.join(":") : undefined,
+    };
+  });
+}
+
+function limited<T>(read: () => Promise<T>): Promise<T> {
+  return withLimit(read, { act: "Reading the network configuration", timeoutMs: LIMIT_MS });
+}
+
+function familyOf(address: string): number {
+  return isIPv6(address) ? AF_INET6 : AF_INET;
+}
+
+function isError(error: unknown, ...codes: string[]): boolean {
+  return error instanceof NetlinkError && codes.includes(error.code);
 }

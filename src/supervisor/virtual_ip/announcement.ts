@@ -3,15 +3,15 @@
  * or an unsolicited neighbor advertisement (RFC 4861, 7.2.6).
  * @module
  */
+import { withLimit } from "../../base/async/abortable.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { readKernelFile } from "../../os/libc.ts";
-import { runScript } from "./addresses.ts";
+import { signalChild } from "../../os/processes.ts";
 import {
   arpRequest,
   type Bytes,
   ETHER_TYPES,
-  hasNeighbors,
   macBytes,
   openPacketSocket,
   type Packet,
@@ -20,6 +20,7 @@ import {
 } from "./packet_socket.ts";
 import type { PlacedIp } from "./placement.ts";
 
+const RUN_LIMIT_MS = 5000;
 const ICMPV6 = 58;
 const NEIGHBOR_ADVERTISEMENT = 136;
 const ROUTER_FLAG = 0x80;
@@ -38,7 +39,7 @@ const NDPTOOL = {
 };
 
 export async function announceAddress(ip: PlacedIp, signal: AbortSignal): Promise<void> {
-  if (!hasNeighbors(ip)) return;
+  if (!ip.link.hasNeighbors) return;
   const socket = openPacketSocket(ip);
   if (typeof socket === "string") return await runProgram("send", ip, { obstacle: socket, signal });
   sendPacket(
@@ -51,7 +52,7 @@ export async function announceAddress(ip: PlacedIp, signal: AbortSignal): Promis
 
 /** Rejects if it is already known that an announcement would fail. */
 export async function requireAnnouncer(ip: PlacedIp, signal: AbortSignal): Promise<void> {
-  const socket = hasNeighbors(ip) ? openPacketSocket(ip) : undefined;
+  const socket = ip.link.hasNeighbors ? openPacketSocket(ip) : undefined;
   if (typeof socket === "string") await runProgram("check", ip, { obstacle: socket, signal });
 }
 
@@ -71,6 +72,34 @@ async function runProgram(
       { cause },
     );
   });
+}
+
+/** Returns the output of a script that runs a tool for neighbors. */
+export async function runScript(
+  script: string,
+  args: readonly string[],
+  { signal }: { signal: AbortSignal },
+): Promise<string> {
+  signal.throwIfAborted();
+  // Users other than root often lack these directories in their PATH.
+  const child = new Deno.Command("sh", {
+    args: ["-c", `PATH=$PATH:/usr/sbin:/sbin\n${script}`, "sh", ...args],
+    detached: true,
+    stdin: "null",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  const limit = { act: `"${args.join(" ")}"`, timeoutMs: RUN_LIMIT_MS, signal };
+  const { success, code, stdout, stderr } = await withLimit(() => child.output(), limit)
+    .catch((error) => {
+      signalChild(child, "SIGKILL");
+      throw error;
+    });
+  const decoder = new TextDecoder();
+  if (success) return decoder.decode(stdout).trim();
+  throw new Error(
+    decoder.decode(stderr).split("\n")[0] || `${limit.act} failed with exit code ${code}`,
+  );
 }
 
 /** Without the router flag, neighbors would drop their default routes through the address. */

@@ -9,11 +9,11 @@ import type { VirtualIpConflict } from "../../api/status.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { libc } from "../../os/libc.ts";
-import { ownMacs, runScript } from "./addresses.ts";
+import { ownMacs } from "./addresses.ts";
+import { runScript } from "./announcement.ts";
 import {
   arpRequest,
   type Bytes,
-  hasNeighbors,
   macBytes,
   openPacketSocket,
   sendPacket,
@@ -52,10 +52,10 @@ export async function findConflicts(
   signal: AbortSignal,
 ): Promise<VirtualIpConflict[]> {
   const conflicts: VirtualIpConflict[] = [];
-  for (const ip of ips.filter(hasNeighbors)) {
+  for (const ip of ips.filter(({ link }) => link.hasNeighbors)) {
     const holders = await findHolders(ip, signal);
     // Linux answers on each of its interfaces that is in the same network.
-    const own = holders.size > 0 ? await ownMacs(signal) : new Set();
+    const own = holders.size > 0 ? await ownMacs() : new Set();
     const others = [...holders.difference(own)].sort().slice(0, MAX_HOLDERS);
     conflicts.push(...others.map((mac) => ({ address: ip.address, mac })));
   }

@@ -27,10 +27,6 @@ const RECEIVED_TYPE = 0x0608;
 /** It stays open, because closing a packet socket blocks for many milliseconds. It receives only ARP. */
 let socket = -1;
 
-export function hasNeighbors({ link: { flags } }: PlacedIp): boolean {
-  return !flags.includes("NOARP") && !flags.includes("LOOPBACK");
-}
-
 /** Returns the descriptor, or why this process cannot send packets for the address. */
 export function openPacketSocket({ link, device }: PlacedIp): number | string {
   if (link.mac === undefined) return `${device} is not Ethernet`;

@@ -1,5 +1,5 @@
 /**
- * Decides where and how a host adds a virtual IP address, from the output of `ip -oneline`.
+ * Decides where and how a host adds a virtual IP address.
  *
  * An IPv4 address is always added as /32. With the prefix of the host, it would become the primary address of the
  * subnet whenever the host's own is set again. The kernel uses that one as the source, and removes all others with it.
@@ -17,7 +17,9 @@ export interface Link {
   readonly index: number;
   /** The first is the main name. */
   readonly names: readonly string[];
-  readonly flags: readonly string[];
+  readonly isUp: boolean;
+  /** Whether it uses ARP and neighbor discovery. */
+  readonly hasNeighbors: boolean;
   /** Undefined unless it is Ethernet. */
   readonly mac?: string;
 }
@@ -30,29 +32,34 @@ export interface PlacedIp extends Required<VirtualIp> {
   readonly isAhead: boolean;
 }
 
-interface ShownAddress extends Required<VirtualIp> {
+export interface HostAddress extends Omit<VirtualIp, "device"> {
+  /** That of its interface. */
+  readonly index: number;
   readonly isVirtual: boolean;
   readonly isPrimary: boolean;
 }
 
 /** Throws if there is no interface with a link, or if the host has the address for another purpose: it would lose it. */
-export function placeAddress(ip: VirtualIp, shown: string): PlacedIp {
-  const addresses = parseAddresses(shown);
+export function placeAddress(
+  ip: VirtualIp,
+  { addresses, links }: { addresses: readonly HostAddress[]; links: readonly Link[] },
+): PlacedIp {
   const own = addresses.filter(({ isVirtual }) => !isVirtual);
   if (own.some((one) => isSameAddress(one, ip))) {
     throw new Error(
       `This host already has ${ip.address}; remove it there, or write an unused address`,
     );
   }
-  const name = ip.device ?? findDevice(ip, own);
-  const link = parseLinks(shown).find(({ names }) => names.includes(name));
-  if (!link?.flags.includes("LOWER_UP")) throw new Error(`The link of ${name} is down`);
+  const name = ip.device ?? findDevice(ip, own, links);
+  const link = links.find(({ names }) => names.includes(name));
+  if (link === undefined) throw new Error(`This host has no interface ${name}`);
+  if (!link.isUp) throw new Error(`The link of ${name} is down`);
   const device = link.names[0]!;
-  const isOwnHere = (one: ShownAddress) => one.device === device && !one.isVirtual;
+  const isOwnHere = (one: HostAddress) => one.index === link.index && !one.isVirtual;
   const hasRoute = addresses.filter(isOwnHere).some((one) =>
     contains(one, ip) && one.prefixLength <= ip.prefixLength
   );
-  const place = addresses.findIndex((one) => one.device === device && isSameAddress(one, ip));
+  const place = addresses.findIndex((one) => one.index === link.index && isSameAddress(one, ip));
   return {
     ...ip,
     device,
@@ -67,38 +74,11 @@ export function asAdded({ address, prefixLength, device }: PlacedIp): Required<V
   return { address, prefixLength: isIPv4(address) ? 32 : prefixLength, device };
 }
 
-export function parseAddresses(shown: string): ShownAddress[] {
-  const lines = shown.matchAll(
-    /^\d+: (\S+) +inet6? ([^\s/]+)(?: peer [^\s/]+)?\/(\d+) .* valid_lft (\w+)/gm,
-  );
-  return [...lines].map(([line, device, address, prefix, lifetime]) => ({
-    address: address!,
-    prefixLength: Number(prefix),
-    device: device!,
-    isVirtual: parseInt(lifetime!) <= MAX_LIFETIME_S,
-    isPrimary: / inet .* scope global (?!secondary )/.test(line),
-  }));
-}
-
-/** The hardware addresses of the interfaces. */
-export function parseMacs(shown: string): Set<string> {
-  return new Set(shown.match(/(?<= link\/\w+ )[\da-f:]+/g));
-}
-
-function parseLinks(shown: string): Link[] {
-  return [...shown.matchAll(/^(\d+): ([^\s:@]+)\S* <(\S*)>.*/gm)].map((
-    [line, index, name, flags],
-  ) => ({
-    index: Number(index),
-    names: [name!, ...line.match(/(?<= altname )[^\s\\]+/g) ?? []],
-    flags: flags!.split(","),
-    mac: / link\/ether (\S+)/.exec(line)?.[1],
-  }));
-}
-
 /** The narrowest subnet wins, as in routing. DHCPv6 and some clouds give hosts an address without its subnet. */
-function findDevice(ip: VirtualIp, own: readonly ShownAddress[]): string {
-  const usable = own.filter(({ device }) => device !== "lo" && isDeviceName(device));
+function findDevice(ip: VirtualIp, own: readonly HostAddress[], links: readonly Link[]): string {
+  const names = new Map(links.map(({ index, names }) => [index, names[0]!]));
+  const usable = own.map((one) => ({ ...one, device: names.get(one.index) ?? "" }))
+    .filter(({ device }) => device !== "lo" && isDeviceName(device));
   const around = usable.filter((one) => contains(one, ip));
   const longest = Math.max(...around.map(({ prefixLength }) => prefixLength));
   const matches = around.length > 0
@@ -119,6 +99,6 @@ function contains(subnet: VirtualIp, { address }: VirtualIp): boolean {
   return isInIpRange(address, `${subnet.address}/${subnet.prefixLength}`);
 }
 
-function isSameAddress(one: VirtualIp, other: VirtualIp): boolean {
+export function isSameAddress(one: VirtualIp, other: VirtualIp): boolean {
   return normalHost(one.address) === normalHost(other.address);
 }

@@ -1,26 +1,28 @@
 import type { VirtualIpConflict } from "../../api/status.ts";
+import { aborted, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
-import { delay } from "../../base/async/delay.ts";
-import { formatVirtualIp, type VirtualIp } from "../../config/values/virtual_ip.ts";
-import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
+import { delay, sleep } from "../../base/async/delay.ts";
 import {
-  addAddresses,
-  EXPIRY_SLACK_MS,
-  missingCapabilities,
-  placeAddresses,
-  prepareAdding,
-  removeAddresses,
-  UNUSABLE_LEASE_MS,
-} from "./addresses.ts";
+  type AddressRemoval,
+  formatVirtualIp,
+  type VirtualIp,
+} from "../../config/values/virtual_ip.ts";
+import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
+import { EXPIRY_SLACK_MS, lifetimeFor, RENEWAL_INTERVAL_MS } from "./address_guard.ts";
+import { AddressGuardLink } from "./address_guard_link.ts";
+import { missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow, sinceBootMs } from "../../os/clock.ts";
 import { CoolDown } from "../cool_down.ts";
 import { announceAddress, requireAnnouncer } from "./announcement.ts";
 import { findConflicts } from "./conflicts.ts";
-import { asAdded, MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
+import { asAdded, type PlacedIp } from "./placement.ts";
 
 export interface VirtualIpsOptions {
   ips: readonly VirtualIp[];
+  removal: AddressRemoval;
+  /** The command line of the address guard. */
+  guard: readonly string[];
   /** Called before the addresses are added, and without any when they are gone; rejects if they must not be added. */
   onHeld?: (ips: readonly VirtualIp[]) => void | Promise<void>;
   logger: Logger;
@@ -34,9 +36,9 @@ export interface HeldIps extends AsyncDisposable {
   readonly end: Promise<LeadershipEnd>;
 }
 
-type Lease = Pick<Leadership, "deadline" | "lost">;
+type Lease = Pick<Leadership, "deadline" | "onRenewal" | "lost">;
 
-const RENEWAL_INTERVAL_MS = 1000;
+const EXIT_LIMIT_MS = 1000;
 const MAX_FAILURES = 3;
 const LEASE_POLL_MS = 20;
 const CHECK_INTERVAL_MS = 10_000;
@@ -51,9 +53,10 @@ const FIRST_CONFLICT_CHECK_MS = 2000;
 const CONFLICT_CHECK_INTERVAL_MS = 5000;
 
 /** The addresses that this host has while its master leads. */
-export class VirtualIps {
+export class VirtualIps implements AsyncDisposable {
   readonly #options: VirtualIpsOptions;
   readonly #coolDown = new CoolDown(COOL_DOWN_MS);
+  #guard: AddressGuardLink | undefined;
   /** By this time the kernel has removed the addresses by itself. */
   #goneAt = -Infinity;
   #problem: string | undefined;
@@ -87,11 +90,11 @@ export class VirtualIps {
     while (true) {
       let canAdd = false;
       try {
-        await prepareAdding();
+        if (this.#placed.length === 0) this.#runningGuard();
         const placed = await placeAddresses(
           this.#placed.length > 0 ? this.#placed : this.#options.ips,
         );
-        if ((await missingCapabilities()).includes("CAP_NET_ADMIN")) {
+        if (missingCapabilities().includes("CAP_NET_ADMIN")) {
           throw new Error("It lacks CAP_NET_ADMIN");
         }
         canAdd = true;
@@ -109,6 +112,16 @@ export class VirtualIps {
   hold(lease: Lease, signal: AbortSignal): HeldIps {
     const disposed = new AbortController();
     const held = new AnySignal([lease.lost, disposed.signal]);
+    let sent: number | undefined;
+    const unsubscribe = lease.onRenewal(() => {
+      if (lease.deadline() === sent) return;
+      sent = lease.deadline();
+      this.#guard?.send({ kind: "deadline", deadline: guardDeadline(lease) });
+    });
+    // The loss does not wait for the end of the command. The release tries again, and logs an error.
+    const fenced = aborted(held.signal).then(() =>
+      lease.lost.aborted && monotonicNow() < this.#goneAt ? this.#remove() : undefined
+    ).catch(() => {});
     const acquired = this.#acquire(lease, signal);
     const announcing = acquired.then(() => this.#announce(held.signal)).catch(() => {});
     const searching = acquired.then(() => this.#watchConflicts(lease, held.signal)).catch(() => {});
@@ -125,10 +138,15 @@ export class VirtualIps {
       end,
       [Symbol.asyncDispose]: async () => {
         disposed.abort();
-        await Promise.all([end, announcing, searching]);
-        await this.#remove();
+        unsubscribe();
+        await Promise.all([end, announcing, searching, fenced]);
+        await this.#release();
       },
     };
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#guard?.[Symbol.asyncDispose]();
   }
 
   async #acquire(lease: Lease, signal: AbortSignal): Promise<void> {
@@ -148,7 +166,7 @@ export class VirtualIps {
     let lifetimeMs = 1000;
     let failures = 0;
     while (true) {
-      await delay(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), { signal });
+      await this.#untilRenewal(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), signal);
       try {
         lifetimeMs = await this.#renew(lease, signal);
         this.#placed = await placeAddresses(this.#placed);
@@ -169,7 +187,8 @@ export class VirtualIps {
     const waitUntil = lease.deadline() + RENEWAL_INTERVAL_MS;
     do {
       signal.throwIfAborted();
-      const isLongEnough = lease.deadline() - monotonicNow() > UNUSABLE_LEASE_MS;
+      const isLongEnough =
+        lifetimeFor(lease.deadline() - monotonicNow(), this.#options.removal) > 0;
       const lifetimeMs = isLongEnough ? await this.#add(lease) : 0;
       if (lifetimeMs > 0) return lifetimeMs;
       await delay(LEASE_POLL_MS, { signal });
@@ -178,18 +197,52 @@ export class VirtualIps {
   }
 
   async #add(lease: Lease): Promise<number> {
-    const deadline = (): number => {
-      const time = Math.min(
-        lease.deadline(),
-        monotonicNow() + MAX_LIFETIME_S * 1000 + EXPIRY_SLACK_MS,
-      );
-      this.#goneAt = Math.max(this.#goneAt, time);
-      return time;
-    };
-    const placed = this.#placed;
-    // Deleting an address that has expired would fail again and again.
-    this.#placed = placed.map((ip) => ({ ...ip, isAhead: false }));
-    return await addAddresses(placed, deadline);
+    const ips = this.#placed;
+    this.#placed = ips.map((ip) => ({ ...ip, isAhead: false }));
+    const { removal } = this.#options;
+    const order = { kind: "add", ips, removal, deadline: guardDeadline(lease) } as const;
+    const lifetimeS = lifetimeFor(lease.deadline() - monotonicNow(), removal);
+    // Until the reply, the address may be added at any time.
+    const goneAt = this.#goneAt;
+    this.#goneAt = Infinity;
+    try {
+      return 1000 * await this.#runningGuard().add(order);
+    } finally {
+      this.#goneAt = Math.max(goneAt, monotonicNow() + 1000 * lifetimeS + EXPIRY_SLACK_MS);
+    }
+  }
+
+  #runningGuard(): AddressGuardLink {
+    if (this.#guard?.gone.aborted !== false) {
+      this.#guard = new AddressGuardLink(this.#options.guard);
+    }
+    return this.#guard;
+  }
+
+  /** Waits, unless the guard is gone. The host must then not keep addresses that could outlast the lease. */
+  async #untilRenewal(ms: number, signal: AbortSignal): Promise<void> {
+    const { removal, logger } = this.#options;
+    const { gone } = this.#guard!;
+    using either = new AnySignal([signal, gone]);
+    await sleep(ms, either.signal);
+    signal.throwIfAborted();
+    if (!gone.aborted) return;
+    logger.error("the address guard has died or was frozen, starting another one");
+    if (removal === "guard") await this.#remove();
+  }
+
+  /** Does not rely on the guard, which may be frozen. */
+  async #remove(): Promise<void> {
+    const guard = this.#guard!;
+    if (guard.isBusy) guard.kill();
+    if (guard.gone.aborted) {
+      await withLimit(() => guard.exited, {
+        act: "The exit of the guard",
+        timeoutMs: EXIT_LIMIT_MS,
+      });
+    }
+    await removeAddresses(this.#options.ips);
+    guard.send({ kind: "forget" });
   }
 
   async #announce(signal: AbortSignal): Promise<never> {
@@ -228,12 +281,12 @@ export class VirtualIps {
     }
   }
 
-  async #remove(): Promise<void> {
-    const { ips, onHeld, logger } = this.#options;
+  async #release(): Promise<void> {
+    const { onHeld, logger } = this.#options;
     try {
       // Later, the addresses may belong to another master on this host.
       if (monotonicNow() < this.#goneAt) {
-        await removeAddresses(ips);
+        await this.#remove();
         logger.info("virtual IP address removed");
       }
     } catch (error) {
@@ -249,4 +302,11 @@ export class VirtualIps {
     this.#conflicts = [];
     void onHeld?.([]);
   }
+}
+
+/** The deadline on the clock of the guard. A freeze between the two readings makes it earlier, never later. */
+function guardDeadline(lease: Lease): number {
+  const now = sinceBootMs();
+  // JSON has no infinite numbers.
+  return Math.max(0, Math.min(now + lease.deadline() - monotonicNow(), Number.MAX_SAFE_INTEGER));
 }

@@ -7,6 +7,7 @@ import {
   type Socket,
   writeAll,
 } from "zookeeper";
+import { connectTcpEagerly } from "../../net/connect.ts";
 import { abortable, withLimit } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
@@ -98,7 +99,11 @@ async function open(target: Target, tls: TlsClientSettings | undefined): Promise
   if (tls === undefined) return await openTcpSocket(...target);
   const [{ hostname: address, port }, { serverName, signal }] = target;
   const { connectTls } = await import("../../net/tls/connect.ts");
-  return await connectTls({ address, port, serverName }, { ...tls, signal });
+  return await connectTls({ address, port, serverName }, {
+    ...tls,
+    openTcp: connectTcpEagerly,
+    signal,
+  });
 }
 
 /** A server closes connections of the wrong protocol without a reason, so this tries both. It sends no credentials. */

@@ -1,7 +1,7 @@
 import type { Server } from "./connect_string.ts";
 import { RefusedError } from "./errors.ts";
 import { concatenate, writeAll } from "../../base/bytes.ts";
-import { connectTcp } from "../../net/connect.ts";
+import { connectTcpEagerly } from "../../net/connect.ts";
 import { resolve } from "../../net/name_lookup.ts";
 import { abortable } from "../../base/async/abortable.ts";
 import { withTimeout } from "../../base/async/time_limit.ts";
@@ -44,7 +44,7 @@ export function openTcpSocket(
   { hostname, port }: Server,
   { signal }: Parameters<OpenSocket>[1],
 ): Promise<Socket> {
-  return connectTcp({ hostname, port, signal });
+  return connectTcpEagerly({ hostname, port, signal });
 }
 
 /**

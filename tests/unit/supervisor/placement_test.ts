@@ -1,20 +1,28 @@
 import assert from "node:assert/strict";
 import { parseVirtualIps } from "../../../src/config/values/virtual_ip.ts";
+import { EXPIRY_SLACK_MS, lifetimeFor } from "../../../src/supervisor/virtual_ip/address_guard.ts";
 import { placeAddress } from "../../../src/supervisor/virtual_ip/placement.ts";
 
-const SHOWN = String.raw`
-2: eth0: <BROADCAST,UP,LOWER_UP> mtu 1500\    link/ether 02:00:00:00:00:01 brd ff:ff:ff:ff:ff:ff\    altname ens3
-3: eth0.7@eth0: <BROADCAST,UP,LOWER_UP> mtu 1500\    link/ether 02:00:00:00:00:01 brd ff:ff:ff:ff:ff:ff
-2: eth0    inet 10.0.0.8/32 scope global dynamic eth0\       valid_lft 3sec preferred_lft 3sec
-2: eth0    inet 10.0.0.1/16 brd 10.0.255.255 scope global dynamic eth0\       valid_lft 900sec preferred_lft 900sec
-2: eth0    inet 10.0.0.9/32 scope global dynamic eth0\       valid_lft 3sec preferred_lft 3sec
-2: eth0    inet 10.0.0.2/16 scope global secondary eth0:1\       valid_lft forever preferred_lft forever
-2: eth0    inet6 fe80::1/64 scope link \       valid_lft forever preferred_lft forever
-3: eth0.7    inet 10.0.7.1/24 scope global eth0.7\       valid_lft forever preferred_lft forever
-3: eth0.7    inet6 fd00::1/128 scope global dynamic \       valid_lft 900sec preferred_lft 900sec
-3: eth0.7    inet6 fe80::1/64 scope link \       valid_lft forever preferred_lft forever`;
+const LINKS = [["eth0", "ens3"], ["eth0.7"]]
+  .map((names, at) => ({ index: at + 2, names, isUp: true, hasNeighbors: true }));
+const ADDRESSES = ([
+  [2, "10.0.0.8/32", "virtual"],
+  [2, "10.0.0.1/16", "primary"],
+  [2, "10.0.0.9/32", "virtual"],
+  [2, "10.0.0.2/16"],
+  [2, "fe80::1/64"],
+  [3, "10.0.7.1/24", "primary"],
+  [3, "fd00::1/128"],
+  [3, "fe80::1/64"],
+] as [number, string, string?][]).map(([index, text, kind]) => ({
+  ...parseVirtualIps(text)[0]!,
+  index,
+  isVirtual: kind === "virtual",
+  isPrimary: kind !== undefined,
+}));
 
-const place = (text: string) => placeAddress(parseVirtualIps(text)[0]!, SHOWN);
+const place = (text: string) =>
+  placeAddress(parseVirtualIps(text)[0]!, { addresses: ADDRESSES, links: LINKS });
 
 Deno.test("placeAddress() finds the interface with the narrowest subnet, or asks for one", () => {
   assert.equal(place("10.0.1.9/32").device, "eth0");
@@ -24,6 +32,7 @@ Deno.test("placeAddress() finds the interface with the narrowest subnet, or asks
   assert.throws(() => place("10.1.0.9/24"), /No interface .* 10.1.0.9\/24 on eth0$/);
   assert.throws(() => place("fe80::9/64"), /eth0 and eth0.7 are/);
   assert.throws(() => place("fd00:0::1/64"), /already has/);
+  assert.throws(() => place("10.0.0.9/24 on eth9"), /no interface eth9/);
 });
 
 Deno.test("placeAddress() leaves the routes and the first place to the host", () => {
@@ -37,4 +46,15 @@ Deno.test("placeAddress() leaves the routes and the first place to the host", ()
     true,
     false,
   ]);
+});
+
+Deno.test("the kernel's lifetime ends before the lease, and a backstop soon after it", () => {
+  for (let leftMs = -100; leftMs < 9000; leftMs += 37) {
+    const [kernelMs, guardMs] = (["kernel", "guard"] as const).map((removal) =>
+      1000 * lifetimeFor(leftMs, removal)
+    );
+    assert.equal(kernelMs! > 0, leftMs > 2300);
+    assert.ok(kernelMs === 0 || kernelMs! + EXPIRY_SLACK_MS <= leftMs);
+    assert.ok(leftMs <= 100 ? guardMs === 0 : guardMs! >= leftMs && guardMs! < leftMs + 2000);
+  }
 });

@@ -12,7 +12,7 @@ Deno.test("no shell program that runs on a host has a here-document or here-stri
   const files = SHIPPED.flatMap((directory) =>
     readdirSync(`${ROOT}/${directory}`, { recursive: true, withFileTypes: true })
   ).filter((entry) => entry.isFile()).map(({ parentPath, name }) => `${parentPath}/${name}`);
-  assert.ok(files.some((file) => file.endsWith("/virtual_ip/ip_batch.sh")));
+  assert.ok(files.some((file) => file.endsWith("/launch/launch.sh")));
   const found = files.flatMap((file) => {
     const pattern = /\.(ts|m?js)$/.test(file) ? REDIRECTION.typescript : REDIRECTION.other;
     return Deno.readTextFileSync(file).split("\n")

@@ -14,6 +14,14 @@ import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.t
 import { Interruption } from "../../interruption.ts";
 import { featuresOf } from "../../permissions.ts";
 
+const REMOVALS = {
+  kernel:
+    "the kernel removes the address before the lease ends, even if no process of masterd runs",
+  guard:
+    "a guard removes the address before the lease ends; if daemon and guard are both frozen, " +
+    "only the watchdog of the systemd units does so in time",
+};
+
 /** Prints the effective configuration with the origin of each value, or all problems. */
 export async function checkConfig(context: CommandContext): Promise<number> {
   using interruption = new Interruption();
@@ -54,6 +62,7 @@ export async function checkConfig(context: CommandContext): Promise<number> {
       context.print(`${key}: ${value}  # ${origin}${hasEffect ? "" : ", no effect here"}`);
     }
     if (lease !== undefined) context.print(`# ${leaseText(lease)}`);
+    if (lease?.virtualIpRemoval) context.print(`# virtual IP: ${REMOVALS[lease.virtualIpRemoval]}`);
   }
   printWarnings(warnings, context);
   for (const problem of problems) context.printError(formatProblem(problem));

@@ -9,6 +9,7 @@ export const GUARD: Declaration = {
   isInternal: true,
   options: {
     "session-file": text("FILE", "Session to close after the daemon died", "file"),
+    "addresses": flag("Holds the virtual IP addresses instead of a command"),
     "sasl": flag("Keeps the permission to use Kerberos for that session"),
     "drop-net-admin": flag("Runs the command without the capability to change addresses"),
     "user": text("JSON", "Runs the command as this user"),

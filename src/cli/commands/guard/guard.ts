@@ -2,6 +2,7 @@ import { ownProgram } from "../../../os/own_program.ts";
 import { prepareRelease, releaseSession } from "../../../supervisor/release/release_session.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { runGuard } from "../../../supervisor/guard/guard.ts";
+import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts";
 import { LineWriter, readChunks } from "../../../base/text/lines.ts";
 import { DaemonLog } from "../../../base/log/daemon_log.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -16,6 +17,10 @@ export async function guard(context: CommandContext): Promise<number> {
   const { options } = context;
   context.limitTo?.({ sasl: options.flag("sasl") });
   for (const name of IGNORED_SIGNALS) Deno.addSignalListener(name, () => {});
+  if (options.flag("addresses")) {
+    await runAddressGuard(readChunks(Deno.stdin), new LineWriter(Deno.stdout));
+    return EXIT_OK;
+  }
   // Standard error would stay the old file after a rotation.
   await using log = new DaemonLog(context.environment.MASTERD_LOG_FILE);
   const logger = createLogger("guard", { write: log.write });

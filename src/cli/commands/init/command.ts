@@ -10,7 +10,7 @@ export const INIT: Declaration = {
     "Each host gets a master and a worker; without hosts, this one gets two masters and a worker. ZooKeeper runs",
     "on the first three hosts, or on the first one if there are fewer. Two hosts survive the loss of either one",
     "only with --witness. -D and -z are written to flink-conf.yaml.",
-    "The default failover time is 4s; with --virtual-ip 6s, with --after-stop 8s, with --zookeeper 10s.",
+    "The default failover time is 3300ms; with --after-stop 6s, with --zookeeper 10s.",
     "",
     "Exits with 1 and writes nothing if a host has an error, or if your changes to a file would be lost.",
   ],
@@ -23,7 +23,7 @@ export const INIT: Declaration = {
     "after-stop": text("COMMAND", "Runs after that command has exited"),
     "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24"),
     "witness": text("HOST", "Third host, which runs only a ZooKeeper server"),
-    "failover-time": text("DURATION", "Time until a lost host is replaced; at least 2s"),
+    "failover-time": text("DURATION", "Time until a lost host is replaced; at least 1500ms"),
     "worker-command": text("COMMAND", "Command that runs on each worker"),
     "worker": {
       kind: "list",

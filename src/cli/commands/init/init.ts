@@ -12,7 +12,7 @@ import { hostKey } from "../../../config/values/locality.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../../config/sources.ts";
-import { MIN_FAILOVER_MS } from "../../../diagnosis/preflight/failover_timing.ts";
+import { describeTiming, MIN_FAILOVER_MS } from "../../../hosts/init/timing.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { createConfFromExample } from "../../../hosts/example_conf.ts";
@@ -35,6 +35,7 @@ import {
   type ClusterRequest,
   hasSetting,
   planCluster,
+  timingOf,
   WEB_PORT,
   WITNESSES_NOTE,
 } from "../../../hosts/init/plan.ts";
@@ -75,10 +76,11 @@ export async function init(context: CommandContext): Promise<number> {
   const request = requestFrom(options);
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
+  const planned = { ...request, previous, settings: [...tokens, ...request.settings] };
   const bodies = {
     // The list of an earlier call must not stay.
     ...await readGenerated(confDir, "witnesses") && { witnesses: `${WITNESSES_NOTE}\n` },
-    ...planCluster({ ...request, previous, settings: [...tokens, ...request.settings] }),
+    ...planCluster(planned),
   };
   if (options.flag("dry-run")) {
     for (const [name, body] of Object.entries(bodies)) {
@@ -107,6 +109,14 @@ export async function init(context: CommandContext): Promise<number> {
     context.print(
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
+    const { sessionTimeoutMs, toleratedMs } = timingOf(planned);
+    // A file that the user has edited may have another timing.
+    if (
+      toleratedMs !== undefined &&
+      !files.some(({ name, isKept }) => name === "flink-conf.yaml" && isKept)
+    ) {
+      context.print(describeTiming(sessionTimeoutMs, toleratedMs));
+    }
     reportServers(needs, request, context);
     if (!request.omitsWorkers) context.print(workersNote(configuration));
     // start-cluster.sh copies the configuration only to hosts without an installation.

@@ -3,7 +3,7 @@ import { isLoopback } from "../../../../src/config/values/locality.ts";
 import { parseForwardAddress, serviceAddressOn } from "../../../../src/config/sections/service.ts";
 import { KEYS } from "../../../../src/config/keys.ts";
 import { parseVirtualIps } from "../../../../src/config/values/virtual_ip.ts";
-import { checkLease } from "../../../../src/diagnosis/preflight/lease_check.ts";
+import { checkLease, summarizeLease } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { checkService } from "../../../../src/diagnosis/preflight/service.ts";
 import { type ConfFiles, installationOf } from "./installation.ts";
 
@@ -73,6 +73,12 @@ Deno.test("a virtual IP address must be unused, and needs a long enough lease", 
   const conf =
     "masterd.jobmanager.virtual-ip: 10.0.0.9/24 on eth0\nhigh-availability.zookeeper.client.session-timeout: 5 s";
   assert.match(await problemsOf({ conf, masters: "10.0.0.9:8081\n" }), /address of a master/);
-  const { loaded } = await installationOf({ conf });
+  const removalOf = async (conf: string) =>
+    summarizeLease((await installationOf({ conf })).loaded)?.virtualIpRemoval;
+  assert.equal(await removalOf(conf), "guard");
+  assert.equal(await removalOf(conf.replace("5 s", "6 s")), "kernel");
+  const { loaded } = await installationOf({
+    conf: `${conf}\nmasterd.jobmanager.virtual-ip-removal: kernel`,
+  });
   assert.match(checkLease(loaded).problems[0]!.message, /at least 6 s$/);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { KEYS } from "../../../../src/config/keys.ts";
 import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
+import { addressRemovalOf } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { runPreflight } from "../../../../src/diagnosis/preflight/preflight.ts";
 import {
   type ClusterRequest,
@@ -15,6 +16,8 @@ const VIRTUAL_IP = [KEYS.virtualIp.name, "192.0.2.9/24 on eth0"] as const;
 const AFTER_STOP = [KEYS.jobmanagerAfterStop.name, "true"] as const;
 const OLD_FILE =
   "# Written by masterd init (0123456789ab), which does not overwrite your changes.\n";
+const FORMER_FILE =
+  `${OLD_FILE}# The session timeout and the tick time must match the ZooKeeper servers.\n`;
 
 function plan({ settings = [], ...more }: Partial<ClusterRequest>): ConfFiles {
   const masters = ["a.invalid", "b.invalid", "c.invalid"].map((host) => ({ host }));
@@ -39,16 +42,20 @@ async function check(files: ConfFiles, dynamicProperties: string[] = []) {
     zookeeperHome: undefined,
   });
   const messages = [...problems, ...warnings].map(({ message }) => message);
-  return { ...loaded.configuration.zookeeper, messages };
+  const { zookeeper, jobmanager: { command } } = loaded.configuration;
+  return { ...zookeeper, command, removal: addressRemovalOf(loaded.configuration), messages };
 }
 
 const CASES: [Partial<ClusterRequest>, sessionMs: number, tickMs: number][] = [
-  [{}, 4000, 250],
-  [{ settings: [VIRTUAL_IP] }, 6000, 250],
-  [{ settings: [VIRTUAL_IP, AFTER_STOP] }, 8000, 250],
-  [{ settings: [AFTER_STOP, [KEYS.jobmanagerAfterStopTimeout.name, "30 s"]] }, 70_000, 250],
+  [{}, 3300, 250],
+  [{ settings: [VIRTUAL_IP] }, 3300, 250],
+  [{ settings: [VIRTUAL_IP, AFTER_STOP] }, 6000, 250],
+  [{ previous: FORMER_FILE }, 4000, 250],
+  [{ previous: FORMER_FILE, settings: [VIRTUAL_IP] }, 6000, 250],
+  [{ previous: FORMER_FILE, settings: [VIRTUAL_IP, AFTER_STOP] }, 8000, 250],
+  [{ settings: [AFTER_STOP, [KEYS.jobmanagerAfterStopTimeout.name, "30 s"]] }, 46_000, 250],
   [{ settings: [[KEYS.jobmanagerStopGrace.name, "5 s"]] }, 10_000, 250],
-  [{ settings: [[KEYS.tickTime.name, "1 s"]] }, 12_000, 1000],
+  [{ settings: [[KEYS.tickTime.name, "1 s"]] }, 9000, 1000],
   [{ settings: [[KEYS.sessionTimeout.name, "10 s"]] }, 10_000, 500],
   [{ settings: [[KEYS.quorum.name, "z.invalid:2181"]] }, 10_000, 2000],
   [{ failoverMs: 2000 }, 2000, 125],
@@ -63,13 +70,28 @@ Deno.test("init writes timing that check-config accepts without a warning", asyn
   }
 });
 
-Deno.test("init accepts every failover time from 2 s on, unless the settings need more", () => {
-  for (let failoverMs = 2000; failoverMs < 40_000; failoverMs += 100) {
+Deno.test("init spends the lease on tolerance, but planned stops keep their time", async () => {
+  const { command, removal } = await check(plan({ settings: [VIRTUAL_IP] }));
+  assert.deepEqual([command?.stopGraceMs, command?.stopTimeoutMs, removal], [250, 90_000, "guard"]);
+  for (
+    const [failoverMs, expected] of [[1500, "guard"], [5000, "guard"], [6000, "kernel"]] as const
+  ) {
+    const { removal, messages } = await check(plan({ failoverMs, settings: [VIRTUAL_IP] }));
+    assert.equal(removal, expected);
+    assert.equal(
+      /a healthy command on another host can be stopped/.test(messages.join()),
+      failoverMs < 2000,
+    );
+  }
+});
+
+Deno.test("init accepts every failover time from 1.5 s on, unless the settings need more", () => {
+  for (let failoverMs = 1500; failoverMs < 40_000; failoverMs += 100) {
     assert.match(plan({ failoverMs })["zoo.cfg"], /^maxSessionTimeout=40000$/m);
   }
   assert.throws(
-    () => plan({ failoverMs: 2000, settings: [VIRTUAL_IP] }),
-    /too short for a virtual IP address; write at least 6s/,
+    () => plan({ failoverMs: 2000, settings: [AFTER_STOP] }),
+    /too short for an after-stop-timeout of 2000 ms; write at least 6s/,
   );
   assert.throws(
     () => plan({ failoverMs: 5000, settings: [[KEYS.sessionTimeout.name, "9 s"]] }),

@@ -1,0 +1,157 @@
+/**
+ * Reads and changes the interfaces, addresses and routes of this host, as `ip` does (rtnetlink(7)). Starting that
+ * program would take a hundred times as long. All numbers are little-endian, as on x86_64 and arm64.
+ * @module
+ */
+import { Buffer } from "node:buffer";
+import { getSystemErrorName } from "node:util";
+import { libc } from "./libc.ts";
+
+/** A fixed header, whose layout depends on the type of the request, and attributes. */
+export interface Message {
+  header: Buffer;
+  attributes: readonly Attribute[];
+}
+
+export type Attribute = readonly [type: number, value: Buffer];
+
+export class NetlinkError extends Error {
+  override readonly name = "NetlinkError";
+  /** Such as `EPERM`. */
+  readonly code: string;
+
+  constructor(errno: number) {
+    const code = getSystemErrorName(-errno);
+    super(`the kernel reports ${code}`);
+    this.code = code;
+  }
+}
+
+const AF_NETLINK = 16;
+/** SOCK_RAW, SOCK_NONBLOCK and SOCK_CLOEXEC. The kernel answers within each call, so no read has to wait. */
+const SOCKET_TYPE = 3 | 0o4000 | 0o2000000;
+const FLAGS = {
+  request: 1,
+  acknowledge: 4,
+  interrupted: 0x10,
+  dump: 0x300,
+  createOrReplace: 0x500,
+};
+const [NLMSG_ERROR, NLMSG_DONE] = [2, 3];
+const HEADER_BYTES = 16;
+/** The largest datagram of a dump. */
+const RECEIVE_BYTES = 32 * 1024;
+const TYPE_MASK = 0x3fff;
+const DUMP_ATTEMPTS = 10;
+
+/** Returns when the kernel has made the change. Blocks while it changes something else. */
+export function change(type: number, message: Message, { isNew = false } = {}): void {
+  using socket = openSocket();
+  const { sendto, read, errno } = libc();
+  const request = encode(type, FLAGS.acknowledge | (isNew ? FLAGS.createOrReplace : 0), message);
+  if (sendto(socket.fd, request, BigInt(request.length), 0, null, 0) < 0) {
+    throw new NetlinkError(errno());
+  }
+  const reply = Buffer.alloc(1024);
+  if (read(socket.fd, reply, BigInt(reply.length)) < 0) throw new NetlinkError(errno());
+  throwIfFailed(reply);
+}
+
+/**
+ * Reads one object, or with `isDump` all of a type. It uses another thread, because a driver can hold the lock of the
+ * network configuration for seconds.
+ */
+export async function query(
+  type: number,
+  message: Message,
+  { isDump }: { isDump: boolean },
+): Promise<Message[]> {
+  const request = encode(type, isDump ? FLAGS.dump : FLAGS.acknowledge, message);
+  for (let attempt = 0; attempt < DUMP_ATTEMPTS; attempt++) {
+    const replies = await exchange(request);
+    // A change during a dump can hide objects.
+    if (replies.some((reply) => reply.readUInt16LE(6) & FLAGS.interrupted)) continue;
+    const end = HEADER_BYTES + message.header.length;
+    return replies.slice(0, -1).map((reply) => ({
+      header: reply.subarray(HEADER_BYTES, end),
+      attributes: decodeAttributes(reply.subarray(end)),
+    }));
+  }
+  throw new Error("The network configuration changes all the time");
+}
+
+export function decodeAttributes(bytes: Buffer): Attribute[] {
+  return split(bytes, (at) => bytes.readUInt16LE(at))
+    .map((one) => [one.readUInt16LE(2) & TYPE_MASK, one.subarray(4)]);
+}
+
+export function attributeOf({ attributes }: Message, type: number): Buffer | undefined {
+  return attributes.find(([candidate]) => candidate === type)?.[1];
+}
+
+export function uint32(...values: number[]): Buffer {
+  return Buffer.from(Uint32Array.from(values).buffer);
+}
+
+/** All replies, including the last one, which only ends them. */
+async function exchange(request: Buffer<ArrayBuffer>): Promise<Buffer[]> {
+  using socket = openSocket();
+  const { writeInBackground, readInBackground } = libc();
+  let length = await writeInBackground(socket.fd, request, BigInt(request.length));
+  const replies: Buffer[] = [];
+  while (length > 0) {
+    const bytes = Buffer.allocUnsafe(RECEIVE_BYTES);
+    length = await readInBackground(socket.fd, bytes, BigInt(bytes.length));
+    for (
+      const reply of split(bytes.subarray(0, Math.max(0, length)), (at) => bytes.readUInt32LE(at))
+    ) {
+      replies.push(reply);
+      if (![NLMSG_ERROR, NLMSG_DONE].includes(reply.readUInt16LE(4))) continue;
+      throwIfFailed(reply);
+      return replies;
+    }
+  }
+  throw new Error("The kernel does not answer on a netlink socket");
+}
+
+function throwIfFailed(reply: Buffer): void {
+  const result = reply.readInt32LE(HEADER_BYTES);
+  if (result < 0) throw new NetlinkError(-result);
+}
+
+function openSocket(): { fd: number } & Disposable {
+  const { socket, close, errno } = libc();
+  const fd = socket(AF_NETLINK, SOCKET_TYPE, 0);
+  if (fd < 0) {
+    throw new Error(`Cannot open a socket of the family AF_NETLINK (os error ${errno()})`);
+  }
+  return { fd, [Symbol.dispose]: () => void close(fd) };
+}
+
+function encode(type: number, flags: number, { header, attributes }: Message): Buffer<ArrayBuffer> {
+  const parts = attributes.flatMap(([type, value]) => [
+    uint32(4 + value.length | type << 16),
+    value,
+    Buffer.alloc(aligned(value.length) - value.length),
+  ]);
+  const request = Buffer.concat([
+    uint32(0, type | (FLAGS.request | flags) << 16, 1, 0),
+    header,
+    ...parts,
+  ]);
+  request.writeUInt32LE(request.length);
+  return request;
+}
+
+/** Records that start with their length. */
+function split(bytes: Buffer, lengthAt: (at: number) => number): Buffer[] {
+  const records: Buffer[] = [];
+  for (let at = 0; at + 4 <= bytes.length && lengthAt(at) >= 4; at += aligned(lengthAt(at))) {
+    records.push(bytes.subarray(at, at + lengthAt(at)));
+  }
+  return records;
+}
+
+function aligned(length: number): number {
+  return length + 3 & ~3;
+}

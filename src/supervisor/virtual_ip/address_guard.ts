@@ -1,0 +1,131 @@
+/**
+ * The address guard: a process that adds the virtual IP addresses for its daemon, and removes them before the lease
+ * ends or when the daemon dies. It runs as long as the daemon, whether or not there is a command. One thread checks the
+ * deadline, adds and removes, so no renewal by a daemon that was frozen can restore an address.
+ * @module
+ */
+import { describeError } from "../../base/log/logger.ts";
+import { type LineWriter, readLines } from "../../base/text/lines.ts";
+import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
+import { Alarm } from "../../os/alarm.ts";
+import { monotonicNow, sinceBootMs } from "../../os/clock.ts";
+import { addAddress, removeAddress } from "./addresses.ts";
+import { MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
+
+/**
+ * How long an address can outlast its lifetime. After any change of an address, the kernel does not look for expired
+ * ones for a second, and it rounds its timer up by as much as a quarter of a second.
+ */
+export const EXPIRY_SLACK_MS = 1300;
+export const RENEWAL_INTERVAL_MS = 1000;
+/** The end of a lease in which the host does not have the addresses. */
+export const RESERVED_MS: Readonly<Record<AddressRemoval, number>> = {
+  // Lifetimes are whole seconds.
+  kernel: EXPIRY_SLACK_MS + 1000,
+  // For a late timer. The removal itself takes less than a millisecond.
+  guard: 100,
+};
+
+const RETRY_MS = 20;
+
+/** One line of JSON from the daemon. A deadline is the end of the lease, as a time of `sinceBootMs()`. */
+export type AddressOrder =
+  | { kind: "add"; ips: readonly PlacedIp[]; deadline: number; removal: AddressRemoval }
+  | { kind: "deadline"; deadline: number }
+  // The daemon has removed them.
+  | { kind: "forget" };
+
+/** One line of JSON for each "add". The lifetime is 0 if the lease is too short for the addresses. */
+export type AddressReply = { lifetimeS: number } | { error: string };
+
+/** The lifetime for an address if this much of the lease is left; 0 if it must not be added. */
+export function lifetimeFor(leftMs: number, removal: AddressRemoval): number {
+  if (leftMs <= RESERVED_MS[removal]) return 0;
+  // As a backstop, it must not end before the lease, which can grow until the next renewal.
+  const seconds = removal === "kernel"
+    ? Math.floor((leftMs - EXPIRY_SLACK_MS) / 1000)
+    : Math.ceil((leftMs + RENEWAL_INTERVAL_MS) / 1000);
+  return Math.min(seconds, MAX_LIFETIME_S);
+}
+
+/** Returns when the input has ended, which means that the daemon is gone, and the addresses are removed. */
+export async function runAddressGuard(
+  input: AsyncIterable<Uint8Array>,
+  output: LineWriter,
+): Promise<void> {
+  using guard = new AddressGuard();
+  for await (const line of readLines(input)) {
+    const reply = guard.execute(JSON.parse(line));
+    if (reply !== undefined) output.write(`${JSON.stringify(reply)}\n`);
+  }
+}
+
+class AddressGuard implements Disposable {
+  readonly #daemonPid = Deno.ppid;
+  readonly #alarm = new Alarm(() => this.#enforce());
+  #held: readonly PlacedIp[] = [];
+  #removeAt = -Infinity;
+  /** By this time the kernel has removed them. Later, they may belong to another master on this host. */
+  #goneAt = -Infinity;
+
+  execute(order: AddressOrder): AddressReply | undefined {
+    if (order.kind === "forget") return void (this.#held = []);
+    this.#enforce();
+    this.#removeAt = order.deadline - RESERVED_MS.guard;
+    try {
+      return order.kind === "add" ? { lifetimeS: this.#add(order) } : undefined;
+    } catch (error) {
+      return { error: describeError(error) };
+    } finally {
+      // This process may have been suspended just before it added an address.
+      this.#enforce();
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#alarm[Symbol.dispose]();
+    this.#remove();
+  }
+
+  #add({ ips, deadline, removal }: AddressOrder & { kind: "add" }): number {
+    let lifetimeS = 0;
+    for (const ip of ips) {
+      // The order may have waited in the pipe while the daemon died and its session was released.
+      lifetimeS = Deno.ppid === this.#daemonPid
+        ? lifetimeFor(deadline - sinceBootMs(), removal)
+        : 0;
+      if (lifetimeS === 0) break;
+      this.#held = ips;
+      try {
+        addAddress(ip, lifetimeS);
+      } finally {
+        this.#goneAt = Math.max(this.#goneAt, sinceBootMs() + lifetimeS * 1000 + EXPIRY_SLACK_MS);
+      }
+    }
+    return lifetimeS;
+  }
+
+  #enforce(): void {
+    const now = monotonicNow();
+    const leftMs = this.#removeAt - sinceBootMs();
+    try {
+      if (leftMs <= 0) this.#remove();
+    } catch {
+      // It is tried again. The daemon tries, too, and logs the error.
+    }
+    if (this.#held.length > 0) this.#alarm.set(now + (leftMs > 0 ? leftMs : RETRY_MS));
+  }
+
+  #remove(): void {
+    const errors: unknown[] = [];
+    for (const ip of sinceBootMs() < this.#goneAt ? this.#held : []) {
+      try {
+        removeAddress(ip);
+      } catch (error) {
+        errors.push(error);
+      }
+    }
+    if (errors.length > 0) throw errors[0];
+    this.#held = [];
+  }
+}
