@@ -1,4 +1,4 @@
-import { createHash } from "node:crypto";
+import process from "node:process";
 import { splitLines } from "../base/text/text_file.ts";
 
 export const TOKEN_ROLES = ["read", "operate", "worker"] as const;
@@ -66,7 +66,8 @@ export function hasRole({ roles }: TokenHolder, role: TokenRole): boolean {
 
 /** Comparing digests takes a time that says nothing about the secrets. */
 export function digestOf(secret: string): string {
-  return createHash("sha256").update(secret).digest("hex");
+  // Loading this module takes 25 ms, and most commands only send a token.
+  return process.getBuiltinModule("node:crypto").createHash("sha256").update(secret).digest("hex");
 }
 
 const ADVICE = "write NAME ROLES TOKEN, where the token is one word of at least 16 letters, " +

@@ -1,4 +1,3 @@
-import { isIP } from "node:net";
 import process from "node:process";
 import { abortable } from "../../base/async/abortable.ts";
 import { CHECKS_CLIENT_CERTIFICATES, closedInHandshake, explainTlsError } from "./errors.ts";
@@ -6,6 +5,7 @@ import { currentCredentials, type TlsFiles } from "./files.ts";
 import { type PeerRules, verifyPeer } from "./peer.ts";
 import { type ByteSocket, NodeSocket, plainSocket, TlsTransport } from "./socket.ts";
 import { connectTcp } from "../connect.ts";
+import { isIPv4, isIPv6 } from "../ip_address.ts";
 
 export interface TlsServerAddress {
   /** The IP address to connect to. */
@@ -76,7 +76,7 @@ async function connectWithNode(
     socket: transport?.stream,
     host: address,
     port,
-    servername: isIP(serverName) ? undefined : serverName,
+    servername: isIPv4(serverName) || isIPv6(serverName) ? undefined : serverName,
     ...credentials,
     rejectUnauthorized: true,
     // verifyPeer checks the name.

@@ -1,7 +1,7 @@
 import type { X509Certificate } from "node:crypto";
-import { isIP } from "node:net";
 import process from "node:process";
 import type { DetailedPeerCertificate } from "node:tls";
+import { isIPv4, isIPv6 } from "../ip_address.ts";
 import { CHECKS_CLIENT_CERTIFICATES, EXPIRED, TlsError, UNKNOWN_CA, VERSION_1 } from "./errors.ts";
 import { type Credentials, parseCertificate } from "./files.ts";
 
@@ -112,7 +112,7 @@ function verifyHostName(peer: DetailedPeerCertificate, hostName: string): void {
   const names = entries.length === 0
     ? [String(peer.subject?.CN)]
     : entries.map((it) => it.startsWith("DNS:") ? it.slice(4) : canonicalAddress(it.slice(11)));
-  const matches = isIP(hostName)
+  const matches = isIPv4(hostName) || isIPv6(hostName)
     ? names.includes(canonicalAddress(hostName))
     : process.getBuiltinModule("node:tls").checkServerIdentity(hostName, peer) === undefined;
   if (matches) return;

@@ -33,6 +33,11 @@ done
 export DENO_DIR=/dev/null HOME="${masterd_root}/bin/lib/runtime"
 export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
 
+# Only a process that waits for a failover gains from compiling all code at its start.
+masterd_flags=(@FLAGS@)
+[[ $1 == @(jobmanager|taskmanager|guard|run|zookeeper|forward) || "$1 $2" == "release --wait" ]] ||
+  masterd_flags=("${masterd_flags[@]/,--no-lazy/}")
+
 # On SIGUSR1, `deno run` opens a debugger to all local users, so loader.mjs takes that signal away from Deno. But
 # `masterd run` must receive it to forward it. `deno bench` evaluates a module without that handler, for 80 MB more.
 masterd_title="$0 ${1//[^a-z-]/}" masterd_mode=(run --no-code-cache)
@@ -41,4 +46,4 @@ if [[ $1 == run ]]; then
   set -- -- "$@"
 fi
 exec -a "${masterd_title}" "${masterd_runtime}" "${masterd_mode[@]}" --quiet --no-check --no-config --no-lock --no-npm \
-  --no-remote --no-prompt --unstable-net @FLAGS@ "${masterd_root}/bin/lib/runtime/loader.mjs" "$@"
+  --no-remote --no-prompt --unstable-net "${masterd_flags[@]}" "${masterd_root}/bin/lib/runtime/loader.mjs" "$@"

@@ -33,9 +33,18 @@ function restoreEnvironment() {
   // masterd looks here for secrets that it must withhold from commands.
   const { toObject } = Deno.env;
   Deno.env.toObject = () => ({ ...hidden, ...toObject() });
-  Deno.Command = class extends Deno.Command {
+  // Reading Deno.Command loads its code, which most commands do not need.
+  const original = Object.getOwnPropertyDescriptor(Deno, "Command");
+  let Command;
+  Object.defineProperty(Deno, "Command", {
+    get: () => Command ??= withVariables(original.value ?? original.get(), hidden),
+  });
+}
+
+function withVariables(Command, variables) {
+  return class extends Command {
     constructor(program, options = {}) {
-      const env = options.clearEnv ? options.env : { ...hidden, ...options.env };
+      const env = options.clearEnv ? options.env : { ...variables, ...options.env };
       super(program, { ...options, env });
     }
   };

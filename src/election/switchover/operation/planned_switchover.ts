@@ -57,8 +57,10 @@ export async function planAndSwitchOver(
   const record = () =>
     recordAction(zk, "switchover", { zookeeper, detail: to, actor, logger, signal });
   // A leader repeats refused requests, which would displace all other records.
-  if (!isAutomatic) await record();
-  const planning = await checkSwitchover(zk, configuration, options);
+  const recorded = isAutomatic ? undefined : record();
+  // A request whose check fails is recorded, too.
+  const checked = checkSwitchover(zk, configuration, options).finally(() => recorded);
+  const [planning] = await Promise.all([checked, recorded]);
   if (planning.kind !== "plan") return planning;
   const { plan } = planning;
   await onPlan(plan);
