@@ -56,7 +56,9 @@ export async function checkFiles(
   }));
   const isReported = ({ key, value }: Problem) =>
     problems.flat().some((problem) => problem.key === key && problem.value === value);
-  const warnings = hasMaster ? await missingFiles(loaded, place) : [];
+  const warnings = hasMaster
+    ? [...await missingFiles(loaded, place), ...await missingNotify(loaded, place)]
+    : [];
   return { problems: problems.flat(), warnings: warnings.filter((one) => !isReported(one)) };
 }
 
@@ -71,6 +73,15 @@ async function missingFiles(loaded: Loaded, { homeDir, signal }: ProgramPlace): 
       "this host cannot take over until it has that file";
     return problemAt(loaded, key, { value: path, message });
   });
+}
+
+/** Only a warning, because the service must be able to start without notifications. */
+async function missingNotify(loaded: Loaded, place: ProgramPlace): Promise<Problem[]> {
+  const { notify } = loaded.configuration;
+  if (notify === undefined) return [];
+  const { key, value, problem } = programNeed(KEYS.notify, notify.argv, place);
+  const message = await problem;
+  return message === undefined ? [] : [problemAt(loaded, key, { value, message })];
 }
 
 function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] {

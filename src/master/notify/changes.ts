@@ -1,9 +1,12 @@
 import * as v from "valibot";
 import { Flag, orNull, Printable } from "../../base/schema.ts";
-import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis.ts";
+import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
+import type { ClusterSnapshot } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
+const NO_LEADER = "There is no leader";
 
 export type Leader = v.InferOutput<typeof Leader>;
 const Leader = v.object({ sessionId: Printable, name: Printable, epoch: orNull(Printable) });
@@ -33,6 +36,16 @@ export interface Observation {
   findings: readonly Finding[] | undefined;
   /** Whether this master reports changes of the verdict. Masters can disagree, so normally only one does. */
   reportsVerdict: boolean;
+}
+
+/** The failure of a notification must not cause another. */
+const REPORTED_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING);
+
+/** Puts tolerated warnings last. They can last for days, and would hide the loss of a standby meanwhile. */
+export function findingsToReport(snapshot: ClusterSnapshot): Finding[] {
+  const { findings, obstacles } = applyRules(snapshot, REPORTED_RULES);
+  const critical = findings.filter(({ severity }) => severity === "critical");
+  return [...new Set([...critical, ...obstacles, ...findings])];
 }
 
 export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
@@ -163,5 +176,3 @@ export function describeChange(
     },
   };
 }
-
-const NO_LEADER = "There is no leader";

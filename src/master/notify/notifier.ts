@@ -4,8 +4,6 @@ import type { LeaderStatus, NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { isLeader } from "../../diagnosis/collect/master_snapshot.ts";
-import { applyRules, RULES } from "../../diagnosis/rules/diagnosis.ts";
-import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
 import { actingLeader, type ClusterSnapshot, masterName } from "../../diagnosis/snapshot.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { nodeAcl } from "../../election/services/zookeeper_access.ts";
@@ -16,6 +14,7 @@ import {
   type Announced,
   ChangeDetector,
   describeChange,
+  findingsToReport,
   type Leader,
   type Observation,
   SETTLE_MS,
@@ -43,8 +42,6 @@ export interface NotifierOptions {
 const INTERVAL_MS = 500;
 /** Asking all nodes would compete with a failover, which is normally over by then. */
 const QUIET_MS = 1000;
-/** The failure of a notification must not cause another. */
-const VERDICT_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING);
 
 /**
  * Compares the cluster with what was announced, and runs the notify command for the difference. With ZooKeeper, a master
@@ -214,7 +211,7 @@ export class Notifier {
     const snapshot = reportsVerdict || ageMs >= QUIET_MS ? this.#options.snapshot() : undefined;
     return {
       leadership: leadershipOf(status, snapshot),
-      findings: snapshot && applyRules(snapshot, VERDICT_RULES).findings,
+      findings: snapshot && findingsToReport(snapshot),
       reportsVerdict,
     };
   }

@@ -3,9 +3,19 @@ import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.
 import {
   ChangeDetector,
   describeChange,
+  findingsToReport,
   NOTHING_ANNOUNCED,
   type Observation,
 } from "../../../../src/master/notify/changes.ts";
+import { PAUSE } from "../../diagnosis/rules/situations.ts";
+import {
+  cluster,
+  election,
+  LEADER,
+  master,
+  silent,
+  withStandby,
+} from "../../diagnosis/snapshots.ts";
 
 const leader = (name: string) => ({ sessionId: name, name, epoch: "7" });
 const verdict = (name: string, severity: Severity): Partial<Observation> => ({
@@ -89,4 +99,15 @@ Deno.test("the rate limit skips leaders, but not the last one", () => {
   ) => ({ leadership: { kind: "own", leader: leader(`${name}`) } } as const);
   assert.equal(Array.from({ length: 40 }, (_, name) => see(led(name), 0.5)).flat().length, 20);
   assert.deepEqual(see(led(39), 30), ["leader-7"]);
+});
+
+Deno.test("a pause does not hide a lost standby, and a failed notification causes no other", () => {
+  const names = (facts: Parameters<typeof cluster>[0]) =>
+    findingsToReport(cluster(facts)).map(({ name }) => name);
+  const masters = [LEADER, master("b:8081", silent())];
+  assert.deepEqual(names({ election: election({ pause: PAUSE }), masters }), [
+    "masters-missing",
+    "paused",
+  ]);
+  assert.deepEqual(names(withStandby({ notifyProblem: "down" })), ["well"]);
 });

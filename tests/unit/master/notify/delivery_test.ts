@@ -80,6 +80,12 @@ Deno.test("masterd notify --test follows the exit code of the command", async ()
   assert.deepEqual([(await test("--test")).code, (await test()).code], [78, 64]);
 });
 
+Deno.test("check-config warns of a notify program that does not exist", async () => {
+  const { code, errors } = await runWith(EXAMPLE, ["check-config", "-Dmasterd.notify=/no/such"]);
+  assert.equal(code, 0);
+  assert.match(errors.join("\n"), /masterd\.notify.*cannot run \/no\/such/);
+});
+
 Deno.test("Outbox repeats a failed event a few times, marks the repeats, and is bounded", async () => {
   const sent: NotifyEvent[] = [];
   const outbox = new Outbox({
