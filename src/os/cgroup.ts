@@ -33,6 +33,11 @@ export function isPopulated(path: string): boolean {
   return readKernelFile(`${path}/cgroup.events`)?.includes("populated 1") ?? false;
 }
 
+/** Unlike `isPopulated()`, ignores the cgroups below it. */
+export function hasOwnProcesses(path: string): boolean {
+  return Boolean(readKernelFile(`${path}/cgroup.procs`));
+}
+
 /** Removes a cgroup and those below it, if they are empty. */
 export function removeCgroup(path: string): void {
   for (const name of listKernelDirectory(path)) removeCgroup(`${path}/${name}`);

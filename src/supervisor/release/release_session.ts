@@ -17,7 +17,7 @@ import {
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
 import { removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
-import { ownNamespaces } from "../../os/processes.ts";
+import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "../../base/start_error.ts";
 import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_record.ts";
@@ -185,7 +185,7 @@ async function releaseLocked(
     return { kind: "unusable", reason: error.message };
   }
   if (record === undefined) return { kind: "already-over" };
-  const reason = options.isOutsideUnit ? whyUnitIsNeeded(record) : undefined;
+  const reason = options.isOutsideUnit ? await whyUnitIsNeeded(record, options.signal) : undefined;
   if (reason !== undefined) return { kind: "left-to-unit", reason };
   logger.info("releasing session", {
     session: record.sessions.map(({ id }) => formatSessionId(id)).join(","),
@@ -225,16 +225,6 @@ async function releaseLocked(
   } finally {
     abandoned.abort();
   }
-}
-
-/**
- * ExecStopPost= starts when systemd has emptied the unit, and has the daemon's settings. Another process may act before
- * it only if it has the same proof: it sees the daemon's addresses, and the cgroup that no process of a command can leave.
- */
-function whyUnitIsNeeded({ namespaces, workloads }: SessionRecord): string | undefined {
-  if (namespaces !== ownNamespaces()) return "the daemon may have had other namespaces";
-  if (workloads.some(({ cgroup }) => cgroup === undefined)) return "its command has no cgroup";
-  if (workloads.some(({ afterStop }) => afterStop)) return "its command has an after-stop hook";
 }
 
 async function cleanUp(

@@ -24,8 +24,15 @@ export interface SessionRecord {
   workloads: readonly Workload[];
   /** The addresses that the host may have for this daemon. */
   virtualIps?: readonly VirtualIp[];
-  /** `ownNamespaces()` of the daemon. */
-  namespaces?: string;
+  /** Absent if the daemon has no cgroup of its own. */
+  place?: DaemonPlace;
+}
+
+/** Where a daemon and its guards run. */
+export interface DaemonPlace {
+  /** Its `ownNamespaces()`. */
+  namespaces: string;
+  cgroup: string;
 }
 
 /** Much more than any record needs. */
@@ -42,6 +49,8 @@ const StoredWorkload = v.object({
   afterStop: v.optional(Hook),
 });
 
+const StoredPlace = v.object({ namespaces: v.string(), cgroup: v.string() });
+
 /** Encodes a record as one line. In a file, the rest of an older, longer record may follow. */
 export function encodeRecord(record: SessionRecord): Uint8Array {
   const { quorum, sessions, workloads } = record;
@@ -56,7 +65,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     workloads,
     virtualIps,
     access: record.access,
-    namespaces: record.namespaces,
+    place: record.place,
   });
   return new TextEncoder().encode(`${line}\n`);
 }
@@ -80,7 +89,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     workloads: workloadsOf(value.workloads),
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
     ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
-    ...(typeof value.namespaces === "string" && { namespaces: value.namespaces }),
+    ...(v.is(StoredPlace, value.place) && { place: value.place }),
   };
 }
 

@@ -4,8 +4,10 @@ import type { Configuration } from "../../config/configuration.ts";
 import type { VirtualIp } from "../../config/values/virtual_ip.ts";
 import { takeOverSessionFile } from "./release_session.ts";
 import type { SessionFile } from "./session_file.ts";
+import type { DaemonPlace } from "./session_record.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { delegatedCgroup } from "../../os/cgroup.ts";
 import { ownNamespaces } from "../../os/processes.ts";
 import type { Unfinished } from "../supervisor.ts";
 import type { Workload } from "../workload/workload.ts";
@@ -29,12 +31,13 @@ export async function openSessionRecorder(
   let unfinished: Unfinished | undefined;
   const onHookFailed = (found: Unfinished) => unfinished = found;
   const file = await takeOverSessionFile(path, { logger, signal, onHookFailed });
+  const cgroup = delegatedCgroup();
   return new SessionRecorder(file, {
     path,
     unfinished,
     quorum,
     access: accessOf(configuration.zookeeper),
-    namespaces: ownNamespaces(),
+    place: cgroup === undefined ? undefined : { namespaces: ownNamespaces(), cgroup },
     logger,
   });
 }
@@ -47,7 +50,7 @@ export class SessionRecorder implements AsyncDisposable {
   readonly #file: SessionFile;
   readonly #quorum: string;
   readonly #access: AccessSettings | undefined;
-  readonly #namespaces: string | undefined;
+  readonly #place: DaemonPlace | undefined;
   readonly #logger: Logger;
   #credentials: SessionCredentials | undefined;
   #workload: Workload | undefined;
@@ -60,7 +63,7 @@ export class SessionRecorder implements AsyncDisposable {
       path: string;
       quorum: string;
       access?: AccessSettings;
-      namespaces?: string;
+      place?: DaemonPlace;
       unfinished?: Unfinished;
       logger: Logger;
     },
@@ -71,7 +74,7 @@ export class SessionRecorder implements AsyncDisposable {
     this.#workload = options.unfinished?.workload;
     this.#quorum = options.quorum;
     this.#access = options.access;
-    this.#namespaces = options.namespaces;
+    this.#place = options.place;
     this.#logger = options.logger;
   }
 
@@ -132,7 +135,7 @@ export class SessionRecorder implements AsyncDisposable {
     await this.#file.write({
       quorum: this.#quorum,
       access: this.#access,
-      namespaces: this.#namespaces,
+      place: this.#place,
       sessions: [this.#credentials, ...this.#commandSessions],
       workloads: this.#workload ? [this.#workload] : [],
       virtualIps: this.#virtualIps,

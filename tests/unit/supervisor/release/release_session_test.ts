@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import {
   type ReleaseOptions,
   type ReleaseOutcome,
@@ -259,8 +260,8 @@ for (
   const [name, change] of Object.entries({
     "a command without a cgroup": { workloads: [CONTAINED, { id: "second" }] },
     "an after-stop hook": { workloads: [{ ...CONTAINED, afterStop: HOOK }] },
-    "a daemon in other namespaces": { namespaces: "net:[1] pid:[2] cgroup:[3]" },
-    "the record of an earlier version": { namespaces: undefined },
+    "a daemon in other namespaces": { place: { namespaces: "net:[1]", cgroup: "/gone" } },
+    "the record of an earlier version": { place: undefined },
   })
 ) {
   Deno.test(`releaseSession() outside the daemon's unit leaves ${name} to that unit`, async () => {
@@ -271,6 +272,17 @@ for (
     assert.deepEqual(await crash.left(), ["a.session"]);
   });
 }
+
+Deno.test("releaseSession() outside the daemon's unit does nothing while a guard is alive", async () => {
+  await using crash = await Crash.create();
+  await Deno.writeFile(crash.path, encodeRecord(containedRecord(crash)));
+  await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.procs`, "4711\n");
+  assert.deepEqual(await crash.release({ isOutsideUnit: true }), {
+    kind: "left-to-unit",
+    reason: "its guards are still running",
+  });
+  assert.deepEqual([crash.killed, crash.server.acceptedCount], [[], 0]);
+});
 
 Deno.test("releaseSession() without a limit for the lock uses the last record of the daemon", async () => {
   await using crash = await Crash.create(new Uint8Array());
@@ -283,6 +295,7 @@ Deno.test("releaseSession() without a limit for the lock uses the last record of
   assert.deepEqual([await outcome, crash.killed], [{ kind: "released" }, ["first"]]);
 });
 
-function containedRecord({ server: { address: quorum } }: Crash) {
-  return { quorum, sessions: [SESSION], workloads: [CONTAINED], namespaces: ownNamespaces() };
+function containedRecord({ server: { address: quorum }, path }: Crash) {
+  const place = { namespaces: ownNamespaces(), cgroup: dirname(path) };
+  return { quorum, sessions: [SESSION], workloads: [CONTAINED], place };
 }
