@@ -189,6 +189,9 @@ rest.bind-address: localhost
 # masterd.jobmanager.stop-signal: SIGTERM
 # masterd.jobmanager.stop-timeout: 90 s
 
+# The signal of `masterd program reload`.
+# masterd.jobmanager.reload-signal: SIGHUP
+
 # The time until SIGKILL if the lease is about to end. It must fit into the lease; check-config rejects higher values.
 # Default: a quarter of the session timeout.
 # masterd.jobmanager.stop-grace: 2 s

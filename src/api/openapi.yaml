@@ -143,6 +143,36 @@ paths:
         "409": { $ref: "#/components/responses/Switchover" }
         "413": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Switchover" }
+  /api/v1/program/{action}:
+    parameters:
+      - { name: action, in: path, required: true, schema: { enum: [reload, restart, stop, start] } }
+    post:
+      tags: [status]
+      operationId: controlProgram
+      summary: Reloads, restarts, stops or starts the leader's program
+      description: |
+        Like `masterd program`, on any master. Requires a token with the role `operate`. Takes as long as the program needs to stop and to start.
+      security: [{ token: [operate] }, { tokenHeader: [operate] }]
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                reason: { type: string }
+                force: { type: boolean, description: Like `masterd program --force` }
+      responses:
+        "200": { $ref: "#/components/responses/ProgramResult" }
+        "400": { $ref: "#/components/responses/Error" }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
+        "404": { $ref: "#/components/responses/Error" }
+        "409": { $ref: "#/components/responses/ProgramResult" }
+        "413": { $ref: "#/components/responses/Error" }
+        "502": { $ref: "#/components/responses/ProgramResult" }
+        "503": { $ref: "#/components/responses/ProgramResult" }
   /api/v1/failsafe:
     get:
       tags: [status]
@@ -531,6 +561,17 @@ components:
       description: The result of the switchover
       content:
         application/json: { schema: { $ref: "#/components/schemas/Switchover" } }
+    ProgramResult:
+      description: "`done` (200), `refused` (409), `failed` (502), or `not-completed` if the outcome is unknown (503)"
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [outcome, message]
+            additionalProperties: false
+            properties:
+              outcome: { enum: [done, refused, failed, not-completed] }
+              message: { type: string }
     Error:
       description: The error
       content:
@@ -716,7 +757,8 @@ components:
       description: Further fields describe it in more detail
       required: [kind]
       properties:
-        kind: { enum: [idle, starting, running, standby, stopping, waiting, cooling-down] }
+        kind: { enum: [idle, starting, running, standby, stopping, waiting, cooling-down, stopped] }
+        pid: { type: integer, description: Of its first process }
         memoryBytes: { type: integer, description: Resident memory of its processes }
         reason:
           enum: [crash-loop, cannot-start, not-ready, unhealthy]

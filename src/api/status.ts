@@ -160,7 +160,15 @@ export interface LeaderStatus {
 
 /** The state of the leader's command, and its details. */
 export interface CommandStatus {
-  kind: "idle" | "starting" | "running" | "standby" | "stopping" | "waiting" | "cooling-down";
+  kind:
+    | "idle"
+    | "starting"
+    | "running"
+    | "standby"
+    | "stopping"
+    | "waiting"
+    | "cooling-down"
+    | "stopped";
   /** Resident memory of its processes; absent until it is measured. */
   memoryBytes?: number;
   [detail: string]: unknown;

@@ -5,6 +5,7 @@ import type { PastLeadership } from "../election/history.ts";
 import type { LeaderAddress, LeaderInformation } from "../election/leadership.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
+import type { ProgramStop } from "../election/program/records.ts";
 import type { ConfiguredMaster } from "./collect/configured_cluster.ts";
 import type { Failover } from "./collect/failovers.ts";
 import type { MasterStatus } from "./collect/master_status.ts";
@@ -60,6 +61,7 @@ export interface ElectionFacts {
   /** Newest first. */
   history?: readonly PastLeadership[];
   pause?: Pause;
+  programStop?: ProgramStop;
   /** Absent if no host is in maintenance. */
   maintenance?: readonly Maintenance[];
   /** What ZooKeeper does not allow the configured user to do. */
@@ -93,6 +95,8 @@ export interface Registration {
   version: string | null;
   pid: number | null;
   startedAt: string | null;
+  /** Absent if its version ignores `masterd program`. */
+  controlsProgram?: boolean;
 }
 
 export interface Refusal {

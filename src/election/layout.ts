@@ -12,6 +12,7 @@ export function electionLayout(namespace: string) {
   const component = joinPath(leader, COMPONENT);
   const own = joinPath(namespace, "masterd");
   const switchover = joinPath(own, "switchover");
+  const program = joinPath(own, "program");
   return {
     /** The parent of the candidates' nodes. */
     latch: joinPath(leader, "latch"),
@@ -27,6 +28,12 @@ export function electionLayout(namespace: string) {
     pause: joinPath(own, "pause"),
     /** The hosts that stay out of elections; persistent. */
     maintenance: joinPath(own, "maintenance"),
+    /** While `stop` exists, no master runs the program; see program/records.ts. */
+    program: {
+      stop: joinPath(program, "stop"),
+      requests: joinPath(program, "requests"),
+      masters: joinPath(program, "masters"),
+    },
     /** Recent failbacks; persistent. While it has children, there is no failback. */
     failback: joinPath(own, "failback"),
     /** The masters on whose promises the leader may rely; persistent. */

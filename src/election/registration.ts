@@ -16,7 +16,7 @@ export interface Registration {
   participant: string;
   version: string;
   /** The process of the master. */
-  process?: { pid: number; startedAt: string };
+  process?: { pid: number; startedAt: string; controlsProgram?: boolean };
   /** Identifies the process in failsafe mode; absent in versions without that mode. */
   memberId?: string;
   /** No lease lasts longer than this after the write; absent in versions that must not be evicted. */
@@ -26,6 +26,8 @@ export interface Registration {
 /** A master with a session. */
 export interface RegisteredMaster extends Pick<Registration, "participant" | "memberId"> {
   owner: bigint;
+  /** Absent if its version ignores `masterd program`. */
+  controlsProgram?: boolean;
   path: string;
 }
 
@@ -40,9 +42,12 @@ export async function readRegistrations(
   const nodes = await Promise.all(paths.map((path) => orGone(zk.getData(path, { signal }))));
   return nodes.flatMap((node, index) => {
     if (node === undefined) return [];
-    const { participant, memberId } = parseObject(node.data);
+    const { participant, memberId, controlsProgram } = parseObject(node.data);
     if (typeof participant !== "string") return [];
-    const member = typeof memberId === "string" ? { memberId } : {};
+    const member = {
+      ...(typeof memberId === "string" && { memberId }),
+      ...(controlsProgram === true && { controlsProgram }),
+    };
     return [{ participant, ...member, owner: node.stat.ephemeralOwner, path: paths[index]! }];
   });
 }

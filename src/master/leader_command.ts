@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
+import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { delay } from "../base/async/delay.ts";
@@ -18,7 +19,7 @@ import {
   type LeadershipEnd,
 } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
-import type { Hook } from "../supervisor/command_options.ts";
+import type { Hook, RunContext } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { type Confinement, guardOptions } from "../supervisor/launch/confinement.ts";
 import { CoolDown } from "../supervisor/cool_down.ts";
@@ -27,6 +28,7 @@ import { findForeignListeners, type HealthOptions } from "../supervisor/health/h
 import { HotStandby } from "../supervisor/hot_standby.ts";
 import type { Listener } from "../net/listeners.ts";
 import { describeProbe, probe } from "../supervisor/health/probe.ts";
+import { ProgramSwitch } from "../supervisor/program_switch.ts";
 import { type RestartLoopEnd, runWithRestarts } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
@@ -53,6 +55,8 @@ export interface LeaderCommandOptions {
   onRestart?: () => void;
   /** What the previous daemon has left. */
   unfinished?: Unfinished;
+  /** One that lets the command run by default. */
+  switch?: ProgramSwitch;
   /** The processes of this host by default. */
   system?: GuardSystem;
 }
@@ -84,6 +88,7 @@ const CLOSE_LIMIT_MS = 5000;
 /** The command that is active only while this master leads. */
 export class LeaderCommand implements AsyncDisposable {
   readonly state: LatestValue<CommandState> = new LatestValue<CommandState>({ kind: "idle" });
+  readonly switch: ProgramSwitch;
   #options: LeaderCommandOptions;
   readonly #health = new LatestValue<HealthOptions | undefined>(undefined);
   /** The variables of the last leadership. */
@@ -94,6 +99,10 @@ export class LeaderCommand implements AsyncDisposable {
   #sessions: readonly SessionCredentials[] = [];
   #foreignListeners: readonly Listener[] = [];
   #closing: Promise<void> = Promise.resolve();
+  #isLeading = false;
+  #wasKilled = false;
+  /** The number of reloads in progress. */
+  #excuses = 0;
 
   constructor(options: LeaderCommandOptions) {
     const { command: { argv, stopGraceMs, logMaxBytes, coolDownMs, zookeeperPort } } = options;
@@ -103,6 +112,11 @@ export class LeaderCommand implements AsyncDisposable {
       ? undefined
       : { quorum, port: zookeeperPort, tls: options.access?.tls };
     this.#options = options;
+    this.switch = options.switch ?? new ProgramSwitch();
+    this.switch.onStop = () => {
+      this.#wasKilled = false;
+      this.#hotStandby?.stop();
+    };
     this.#coolDown = new CoolDown(coolDownMs);
     this.#supervisor = new Supervisor({
       guard,
@@ -158,8 +172,50 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** The state, as the HTTP API shows it. */
-  get status(): CommandState & Partial<Protection> {
-    return { ...this.state.value, ...this.#supervisor.protection };
+  get status(): (CommandState | { kind: "stopped" }) & Partial<Protection> {
+    const isStopped = this.switch.isStopped && this.state.value.kind === "idle";
+    return {
+      ...isStopped ? { kind: "stopped" } : this.state.value,
+      ...this.#supervisor.protection,
+    };
+  }
+
+  get settings(): JobmanagerCommand {
+    return this.#options.command;
+  }
+
+  /** Whether this master runs the command for a leadership, or would if it were not stopped. */
+  get isLeading(): boolean {
+    return this.#isLeading;
+  }
+
+  /** Whether the current stop by an operator has needed SIGKILL. */
+  get wasKilled(): boolean {
+    return this.#wasKilled;
+  }
+
+  /** Runs the health check once, if there is one. */
+  async checkHealth(signal: AbortSignal): Promise<void> {
+    const { ready, health: { timeoutMs } } = this.settings;
+    if (ready) await probe(ready, { environment: this.#environment, timeoutMs, signal });
+  }
+
+  /** Until the result is disposed of, a failure of the command is no reason to give up leadership. */
+  excuseExit(): Disposable {
+    this.#excuses++;
+    return { [Symbol.dispose]: () => void this.#excuses-- };
+  }
+
+  /** The next cool-down is the shortest. */
+  forgetFailures(): void {
+    this.#coolDown.reset();
+  }
+
+  /** Returns when the command and the hot standby have followed a stop of the switch. */
+  async untilStopped(signal: AbortSignal): Promise<void> {
+    await this.switch.untilNoRun(signal);
+    await this.#hotStandby?.untilStopped(signal);
+    await abortable(this.#supervisor.untilSettled(), signal);
   }
 
   /** Why the command does not work on this host, while that is known. */
@@ -183,6 +239,7 @@ export class LeaderCommand implements AsyncDisposable {
     this.#hotStandby ??= new HotStandby(this.#supervisor, {
       environment: { MASTERD_ROLE: "standby", ...masterEnvironment(address, confDir) },
       restart: () => this.#options.command.restart,
+      switch: this.switch,
       onState: (state) => this.#show(state),
       logger,
       signal,
@@ -195,28 +252,28 @@ export class LeaderCommand implements AsyncDisposable {
     this.#supervisor.prepare();
   }
 
-  /** Starts or activates the command for this leadership, and restarts it until the signal aborts or it gives up. */
+  /**
+   * Starts or activates the command for this leadership, and restarts it until the signal aborts or it gives up.
+   * A command that an operator has stopped counts as ready, so that the cluster has a leader meanwhile.
+   */
   start(leadership: Leadership, options: StartOptions): StartedCommand {
-    const { logger } = this.#options;
     const context = this.#contextOf(leadership, options);
     this.#environment = context.environment;
     const disposed = new AbortController();
     const ended = new AnySignal([options.signal, disposed.signal]);
     const ready = Promise.withResolvers<boolean>();
-    const starter = this.#hotStandby ?? this.#supervisor;
-    const end = runWithRestarts(starter, context, {
-      restart: () => this.#options.command.restart,
-      health: this.#health,
-      coolDown: this.#coolDown,
-      canAnotherLead: options.canAnotherLead,
-      isOnlyMaster: options.isOnlyMaster,
-      onState: (state) => {
-        this.#show(state);
-        if (state.kind === "running" && state.isReady) ready.resolve(true);
+    const onReady = () => ready.resolve(true);
+    this.#isLeading = true;
+    const end = this.switch.follow({
+      run: (signal) => this.#run(context, { ...options, onReady, signal }),
+      rest: async (signal) => {
+        await this.#hotStandby?.untilStopped(signal);
+        this.state.set({ kind: "idle" });
+        onReady();
+        await this.untilClean(signal);
       },
-      logger,
-      signal: ended.signal,
-    }).then(leadershipEnd);
+    }, ended.signal).then((end): LeadershipEnd => end ?? { kind: "ended" })
+      .finally(() => this.#isLeading = false);
     end.then(() => ready.resolve(false), ready.reject);
     // A caller that fails before it waits for `ready` reports its own error.
     ready.promise.catch(() => {});
@@ -241,6 +298,30 @@ export class LeaderCommand implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#supervisor[Symbol.asyncDispose]();
     await this.#closing;
+  }
+
+  async #run(
+    context: RunContext,
+    { canAnotherLead, isOnlyMaster, onReady, signal }: StartOptions & { onReady: () => void },
+  ): Promise<LeadershipEnd> {
+    const end = leadershipEnd(
+      await runWithRestarts(this.#hotStandby ?? this.#supervisor, context, {
+        restart: () => this.#options.command.restart,
+        health: this.#health,
+        coolDown: this.#coolDown,
+        canAnotherLead: canAnotherLead &&
+          (async (signal) => this.#excuses === 0 && await canAnotherLead(signal)),
+        isOnlyMaster,
+        onState: (state) => {
+          this.#show(state);
+          if (state.kind === "running" && state.isReady) onReady();
+        },
+        logger: this.#options.logger,
+        signal,
+      }),
+    );
+    this.#wasKilled = end.wasKilled ?? false;
+    return end;
   }
 
   async #beforeStart(signal: AbortSignal): Promise<void> {
@@ -369,6 +450,7 @@ export async function openLeaderCommand(
   return new LeaderCommand({
     ...callbacks,
     command,
+    switch: new ProgramSwitch(mode.kind === "zookeeper" ? "unknown" : "running"),
     quorum: mode.kind === "zookeeper" ? quorum : undefined,
     access: configuration.zookeeper,
     confDir,

@@ -4,6 +4,7 @@ import { backoff } from "../base/async/backoff.ts";
 import { delay } from "../base/async/delay.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { LeaderAddress, Leadership, LeadershipEnd } from "../election/leadership.ts";
+import type { ProgramFollower } from "../election/program/follower.ts";
 import type { HighAvailabilityServices } from "../election/services/services.ts";
 import { asError, describeError, type Logger } from "../base/log/logger.ts";
 import type { LeaderCommand } from "./leader_command.ts";
@@ -28,6 +29,8 @@ export interface Candidate {
   state?: Pick<StateService, "open">;
   /** Absent where no command is configured. */
   command?: Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start" | "endCoolDown">;
+  /** Absent without ZooKeeper. */
+  program?: Pick<ProgramFollower, "untilCurrent" | "nextStart">;
   /** Absent where none are configured. */
   virtualIps?: Pick<VirtualIps, "hold">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
@@ -118,6 +121,10 @@ async function lead(
   await using ips = candidate.virtualIps?.hold(leadership, signal);
   if (ips !== undefined && !await ips.ready) return await ips.end;
 
+  if (candidate.command && candidate.program) {
+    await candidate.program.untilCurrent(leadership, signal);
+    if (signal.aborted) return { kind: "ended" };
+  }
   await using command = candidate.command?.start(leadership, {
     address,
     environment: recovery?.environment,
@@ -136,17 +143,19 @@ async function lead(
   return await Promise.race([end, ips?.end ?? end]);
 }
 
-/** Lets the other masters go first. Unless this one has refused to lead, that ends when none of them can. */
+/** Lets the other masters go first. Unless this one has refused to lead, that ends when none of them can. `program start` always ends it. */
 async function coolDown(
   { reason, coolDownMs, retryMs }: LeadershipEnd & { kind: "gave-up" },
-  { services, command, onProblem, logger }: Candidate,
+  { services, command, program, onProblem, logger }: Candidate,
   signal: AbortSignal,
 ): Promise<void> {
   logger.error("gave up leadership", { reason, coolDownMs });
   onProblem?.(`it gave up leadership: ${reason}`);
   const isNeeded = async (signal: AbortSignal) =>
     retryMs !== undefined && await services.canAnotherLead?.(signal) === false;
-  const isEarly = await waitUnless(isNeeded, { ms: coolDownMs, firstCheckMs: retryMs, signal });
+  using ended = new AnySignal(program ? [signal, program.nextStart] : [signal]);
+  const waiting = { ms: coolDownMs, firstCheckMs: retryMs, signal: ended.signal };
+  const isEarly = await waitUnless(isNeeded, waiting);
   signal.throwIfAborted();
   if (isEarly) logger.warn("ending the cool-down because no other master can lead");
   command?.endCoolDown();

@@ -41,6 +41,7 @@ import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 import { describeNode, StartTime } from "./node_status.ts";
 import { Notifications } from "./notify/notifications.ts";
+import type { ProgramService } from "./program/service.ts";
 import { type Obstacle, watchProgram } from "./program_watch.ts";
 import { MasterRole } from "./role.ts";
 import {
@@ -140,6 +141,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       cluster: watch.calls,
       metrics: async () => metrics.read(await watch.findings()),
       switchovers,
+      program: switchovers && { configuration: () => applied.value.configuration, logger, signal },
       member: () => member,
       access,
     }),
@@ -218,6 +220,8 @@ interface Components {
   virtualIps: VirtualIps | undefined;
   /** Writable while this master leads; undefined if no state is stored. */
   state: StateService | undefined;
+  /** Follows `masterd program`; undefined if ZooKeeper is not used. */
+  program: ProgramService | undefined;
   /** Undefined if ZooKeeper is not used. */
   heartbeat: LeaderHeartbeat | undefined;
 }
@@ -253,6 +257,7 @@ async function openComponents(options: MasterOptions, parts: ComponentParts): Pr
       observer: metrics,
       master: member && { member, masterCount },
       eligibility: master.standing,
+      controlsProgram: true,
       startedAt,
     }),
   );
@@ -288,7 +293,13 @@ async function openComponents(options: MasterOptions, parts: ComponentParts): Pr
     onChange: (status) => watch.stateChanged(status),
   }, { webuiPort, stack });
   const heartbeat = zookeeper && await openHeartbeat(zookeeper, options);
-  return { services, command, virtualIps, state, heartbeat };
+  const program = zookeeper && new (await import("./program/service.ts")).ProgramService({
+    ...options,
+    source: zookeeper,
+    address: master.address,
+    command,
+  });
+  return { services, command, virtualIps, state, program, heartbeat };
 }
 
 interface MasterParts extends MasterOptions, Pick<StandingOptions, "settings"> {
@@ -407,6 +418,7 @@ class Master {
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
+      (signal) => components.program?.run(signal) ?? aborted(signal),
       (signal) => this.#watchProgram(signal),
       (signal) => this.#host.run(signal),
       (signal) => announce(ready, leaderAddress(address), signal),

@@ -29,7 +29,7 @@ export interface NodeFacts extends LeaderAddress {
   connection: ConnectionState;
   workers: WorkerStatus[];
   /** The state of the leader's command, if one is configured. */
-  command?: CommandState;
+  command?: CommandState | { kind: "stopped" };
   program?: string;
   virtualIps?: readonly string[];
   /** The resident memory of the command, in bytes. */

@@ -25,6 +25,7 @@ import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
 import { failsafeRoutes } from "./failsafe_calls.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
+import { type ProgramCalls, programRoutes } from "./program/routes.ts";
 import type { StateService } from "../state/service/state_service.ts";
 import type { SwitchoverService } from "../election/switchover/operation/switchover_service.ts";
 import { openFilesLimit } from "../os/processes.ts";
@@ -175,6 +176,8 @@ export interface WebCalls {
   metrics: () => Promise<MetricsText>;
   /** Undefined if switchovers cannot be requested over HTTP. */
   switchovers: Pick<SwitchoverService, "switchOver"> | undefined;
+  /** Undefined if the program cannot be controlled over HTTP. */
+  program?: ProgramCalls;
   /** Undefined if ZooKeeper is not used. */
   member?: () => FailsafeMember | undefined;
   access: AccessControl;
@@ -187,7 +190,7 @@ export function webAnswer(calls: WebCalls): Answer {
 
 /** All routes of the web UI port. */
 export function webRoutes(
-  { status, link, cluster, metrics, switchovers, member, access }: WebCalls,
+  { status, link, cluster, metrics, switchovers, program, member, access }: WebCalls,
 ): Route[] {
   return [
     ...statusRoutes(status),
@@ -201,6 +204,7 @@ export function webRoutes(
           switchovers.switchOver(to, access.actorOf(request), options),
       },
     ),
+    ...programRoutes(program, (request) => access.actorOf(request)),
     ...failsafeRoutes(member),
     ...flinkRoutes(),
   ];

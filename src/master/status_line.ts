@@ -22,6 +22,7 @@ export function statusLine(status: NodeStatus): string {
         "leader",
         `epoch ${leader?.epoch ?? "unknown"}`,
         `${workers.length} ${workers.length === 1 ? "worker" : "workers"}`,
+        ...(status.command?.kind === "stopped" ? ["program stopped"] : []),
         ...(state?.kind === "degraded" ? ["state degraded"] : []),
         ...(isConnected(connection) ? [] : [NOT_CONNECTED]),
       ].join(", ");

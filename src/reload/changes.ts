@@ -22,6 +22,7 @@ const RELOADABLE = new Set([
   KEYS.hostCheckInterval,
   KEYS.hostCheckFailures,
   KEYS.jobmanagerStopTimeout,
+  KEYS.jobmanagerReloadSignal,
   KEYS.jobmanagerBeforeStartTimeout,
   KEYS.jobmanagerRestartDelay,
   KEYS.jobmanagerRestartDelayMax,

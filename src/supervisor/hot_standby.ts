@@ -5,6 +5,7 @@ import { describeError, type Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../os/clock.ts";
 import type { RunContext } from "./command_options.ts";
 import { CommandStartError, type CommandState, type RunEnd } from "./command_state.ts";
+import type { ProgramSwitch } from "./program_switch.ts";
 import { nextRestart, type RestartOptions } from "./restart_policy.ts";
 import type { RunningCommand } from "./running_command.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -13,6 +14,7 @@ export interface HotStandbyOptions {
   /** The variables of the command before its activation. */
   environment: RunContext["environment"];
   restart: () => RestartOptions;
+  switch: ProgramSwitch;
   onState: (state: CommandState) => void;
   logger: Logger;
   /** Aborts when the daemon stops. The supervisor then stops the command. */
@@ -25,6 +27,7 @@ export class HotStandby {
   readonly #options: HotStandbyOptions;
   /** The process that was not activated yet. */
   #idle: Promise<RunningCommand> | undefined;
+  #stopping: Promise<unknown> = Promise.resolve();
 
   constructor(supervisor: Supervisor, options: HotStandbyOptions) {
     this.#supervisor = supervisor;
@@ -35,13 +38,32 @@ export class HotStandby {
   keepRunning(): AsyncDisposable {
     const disposed = new AbortController();
     const ended = new AnySignal([this.#options.signal, disposed.signal]);
-    const restarting = this.#restartUntil(ended.signal);
+    const restarting = this.#options.switch.follow({
+      run: (signal) => this.#restartUntil(signal),
+      rest: async (signal) => {
+        await this.untilStopped(signal);
+        this.#options.onState({ kind: "idle" });
+      },
+    }, ended.signal);
     return {
-      [Symbol.asyncDispose]: () => {
+      [Symbol.asyncDispose]: async () => {
         disposed.abort();
-        return restarting;
+        await restarting;
       },
     };
+  }
+
+  /** Begins to stop the process that was not activated yet. */
+  stop(): void {
+    const idle = this.#idle;
+    if (idle === undefined) return;
+    this.#idle = undefined;
+    // A start that has failed has left nothing to stop.
+    this.#stopping = idle.then((command) => command.stop(command.stopTimeoutMs), () => {});
+  }
+
+  async untilStopped(signal: AbortSignal): Promise<void> {
+    await abortable(this.#stopping, signal);
   }
 
   /** Like `Supervisor.start`. If there is no standby, a new one finds its activation when it is initialized. */
@@ -67,7 +89,9 @@ export class HotStandby {
       deadline: () => Infinity,
       onRenewal: () => () => {},
     };
-    const idle = this.#idle = this.#supervisor.start(context, { signal });
+    const idle = this.#idle = this.#stopping.then(() =>
+      this.#supervisor.start(context, { signal })
+    );
     const forget = () => {
       if (this.#idle === idle) this.#idle = undefined;
     };

@@ -88,7 +88,7 @@ export class Supervisor implements AsyncDisposable {
       !needsProof || !this.#running?.command.isActive,
       "leadership is released only after its command was stopped",
     );
-    if (this.#running?.command.hasEnded) await this.#running.finished;
+    await this.untilSettled();
     if (this.#unfinished === undefined) return undefined;
     const { workload } = this.#unfinished;
     const { logger, onWorkload } = this.#options;
@@ -98,6 +98,11 @@ export class Supervisor implements AsyncDisposable {
     this.#unfinished = isDone ? undefined : { workload, reason: remains.reason };
     if (isDone) onWorkload?.(undefined);
     return this.#unfinished?.reason;
+  }
+
+  /** Returns when `protection` reflects the end of a command that has ended. */
+  async untilSettled(): Promise<void> {
+    if (this.#running?.command.hasEnded) await this.#running.finished;
   }
 
   /** The stop timeout also applies to the running command. */

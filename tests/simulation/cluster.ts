@@ -18,6 +18,7 @@ import { Host } from "./host.ts";
 import { Master, NAMESPACE } from "./master.ts";
 import { PeerNetwork } from "./peer_network.ts";
 import { SavedFiles } from "./saved_files.ts";
+import { ProgramOperator } from "./stopped_program.ts";
 import { Actor, Network, type World } from "./world.ts";
 
 export interface Settings extends LeaseTerms {
@@ -42,6 +43,7 @@ export class Cluster {
   readonly files: SavedFiles | undefined;
   readonly storage = new MemoryStorage();
   readonly peers: PeerNetwork = new PeerNetwork(this);
+  readonly program: ProgramOperator = new ProgramOperator(this);
   /** All that may still run, also those that were replaced; the youngest first. */
   hosts: Host[] = [];
   /** The latest process at each address. */
@@ -154,6 +156,7 @@ export class Cluster {
   /** The operator has stopped all masters, and has imported the state. */
   dataRecovered(): void {
     this.lostDataAt = undefined;
+    this.program.isStopped = false;
     this.counterName += "x";
     this.counter = 0;
     this.#epoch = 0n;
@@ -190,13 +193,14 @@ export class Cluster {
     if (rival) {
       world.violate(`two commands are active, on ${rival.host.node} and ${master.host.node}`);
     }
+    this.program.check(master);
     if (isRestart) return;
     if (this.lostDataAt === undefined && command!.epoch <= this.#epoch) {
       world.violate(`epoch ${command!.epoch} follows ${this.#epoch}`);
     }
     if ((this.#pausedWith ?? name) !== name) world.violate(`${name} took over during a pause`);
     if (this.inMaintenance.has(name) && !isOld) world.violate(`${name} leads in maintenance`);
-    this.#commandStartedAt = world.now;
+    this.#commandStartedAt = master.restarts.restingSince ?? world.now;
     this.#epoch = command!.epoch;
     this.commandCount++;
   }

@@ -13,6 +13,7 @@ import { Evacuation } from "../../src/election/switchover/evacuation.ts";
 import { Failback } from "../../src/election/switchover/failback.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
+import { followProgram } from "../../src/master/program/service.ts";
 import { MasterRole } from "../../src/master/role.ts";
 import {
   changesAt,
@@ -28,6 +29,7 @@ import { SERVERS } from "./ensemble.ts";
 import type { Host } from "./host.ts";
 import { openHostCheck } from "./host_checks.ts";
 import { Restarts } from "./restarts.ts";
+import { openFollower } from "./stopped_program.ts";
 import { Actor, type Clock } from "./world.ts";
 import { LatestValue } from "../../src/base/async/latest_value.ts";
 
@@ -157,8 +159,14 @@ export class Master {
       }
     }
     const state = this.cluster.files?.open(this, this.#logger);
+    const program = this.isOld ? undefined : openFollower(this, this.#logger);
+    if (program) {
+      followProgram(program, { source: services.zookeeper!, logger: this.#logger }, signal)
+        .catch((error) => this.#failed(error));
+    }
     await takePartInElections({
       services,
+      program,
       state,
       address: { host: this.name, webuiPort: PORT, rpcPort: 1 },
       role: this.#role,
@@ -186,7 +194,8 @@ export class Master {
       layout: electionLayout(NAMESPACE),
       acl: OPEN_ACL,
       participant: `${name}:${PORT}`,
-      leadership: () => this.#role.state.kind === "leading" ? this.leadership : undefined,
+      leadership: () =>
+        this.#role.state.kind === "leading" ? this.#role.state.leadership : undefined,
       settings: () => ({ priority: cluster.priorities[name] ?? 0, delayMs }),
       switchOver: (to, options) => cluster.failBack(this, to, options),
       logger: this.#logger,
@@ -235,6 +244,7 @@ export class Master {
     return openZooKeeperServices({ zookeeper }, {
       logger: this.#logger,
       startedAt: new Date(0),
+      controlsProgram: !this.isOld,
       openSocket: ensemble.socketsFor(this.actor),
       onSession: ({ id }) => this.#sessionId = id,
       eligibility: this.isOld ? undefined : { rank: () => this.#rank(), onMaintenance() {} },

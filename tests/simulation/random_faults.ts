@@ -6,6 +6,7 @@ import { FILES_FAULTS } from "./files_faults.ts";
 import { FAILING_COMMANDS, tryLastingDefects } from "./failing_commands.ts";
 import { expectPassingChecks, FAILING_CHECKS } from "./host_checks.ts";
 import { expectRecovery, RECOVERY_LIMIT, tidyUp } from "./recovery.ts";
+import { PROGRAM_FAULTS } from "./stopped_program.ts";
 import { World } from "./world.ts";
 
 const TIMINGS = [[1500, 125], [2000, 200], [3300, 250], [4000, 250], [4000, 2000], [10_000, 2000], [
@@ -75,6 +76,7 @@ const OUTAGES: Readonly<Record<string, Fault>> = {
 const FAULTS: Readonly<Record<string, Fault>> = {
   ...OUTAGES,
   ...FAILING_COMMANDS,
+  ...PROGRAM_FAULTS,
   ...FAILING_CHECKS,
   "HOST is killed": restarting("kill"),
   "HOST loses power": restarting("powerOff"),

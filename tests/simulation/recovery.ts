@@ -21,6 +21,7 @@ export async function expectRecovery(cluster: Cluster): Promise<void> {
   const { world, settings: { sessionTimeoutMs } } = cluster;
   world.actor.log("all faults have ended");
   if (cluster.lostDataAt !== undefined) await recoverData(cluster);
+  await cluster.program.endStop();
   // An older version does not yield to the leader of a pause.
   if (cluster.processes.some(({ isOld }) => isOld)) cluster.resume();
   for (let step = 0;; step++) {

@@ -7,6 +7,7 @@ import {
 } from "../../src/master/leader_command.ts";
 import { CommandStartError, type CommandState } from "../../src/supervisor/command_state.ts";
 import { CoolDown } from "../../src/supervisor/cool_down.ts";
+import { ProgramSwitch } from "../../src/supervisor/program_switch.ts";
 import { runWithRestarts } from "../../src/supervisor/restart_loop.ts";
 import type { RunningCommand } from "../../src/supervisor/running_command.ts";
 import type { Master } from "./master.ts";
@@ -37,6 +38,9 @@ export class Restarts {
   /** How often this master has tried to start the command. */
   attempts = 0;
   isCoolingDown = false;
+  readonly switch = new ProgramSwitch();
+  /** Since when the current leadership has waited for `program start`, if it has begun so. */
+  restingSince: number | undefined;
   readonly #coolDown = new CoolDown(COOL_DOWN_MS);
   #hasCrashed = false;
 
@@ -51,18 +55,22 @@ export class Restarts {
     const over = new AbortController();
     const ended = new AnySignal([signal, over.signal]);
     const ready = Promise.withResolvers<boolean>();
-    const start = () => this.#run(() => launch(ended.signal));
-    const end = runWithRestarts({ start }, CONTEXT, {
-      restart: () => RESTART,
-      coolDown: this.#coolDown,
-      canAnotherLead,
-      onState: (state: CommandState) => {
-        if (state.kind === "running" && state.isReady) ready.resolve(true);
-        this.isCoolingDown = state.kind === "cooling-down";
-      },
-      logger: this.logger,
-      signal: ended.signal,
-    }).then(leadershipEnd).finally(() => ready.resolve(false));
+    const run = (signal: AbortSignal) =>
+      runWithRestarts({ start: () => this.#run(() => launch(signal)) }, CONTEXT, {
+        restart: () => RESTART,
+        coolDown: this.#coolDown,
+        canAnotherLead,
+        onState: (state: CommandState) => {
+          if (state.kind === "running" && state.isReady) ready.resolve(true);
+          this.isCoolingDown = state.kind === "cooling-down";
+        },
+        logger: this.logger,
+        signal,
+      }).then(leadershipEnd);
+    this.restingSince = this.switch.isStopped ? this.master.cluster.world.now : undefined;
+    const rest = () => Promise.resolve(ready.resolve(true));
+    const end = this.switch.follow({ run, rest }, ended.signal)
+      .then((end) => end ?? { kind: "ended" as const }).finally(() => ready.resolve(false));
     return {
       ready: ready.promise,
       end,

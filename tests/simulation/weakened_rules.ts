@@ -67,6 +67,11 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ['this.#knowledge = { kind: "unread" };', ""],
     scenario: "a backup lists a removed member",
   },
+  "a stop does not wait for a leader in failsafe mode": {
+    file: "program/control.ts",
+    replace: ["leader === undefined ||", "true ||"],
+    scenario: "a stop is not confirmed",
+  },
   "members do not attest": {
     file: "failsafe/attestation.ts",
     replace: ["if (first === undefined) return", "return"],

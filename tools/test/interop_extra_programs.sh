@@ -43,6 +43,8 @@ needed_flink() { # VERSION
   rm -rf -- "${work}"
 }
 
+needed_program() { needed_baseline; }
+
 needed_baseline() {
   [[ ! -e "${CACHE}/masterd-${BASELINE}" ]] || return 0
   local work="${CACHE}/baseline.unfinished"
@@ -109,7 +111,7 @@ main() {
     return
   fi
   local name version names=("${@:2}")
-  ((${#names[@]} > 0)) || names=(kafka spark patroni flink flink_failover flink2_failover
+  ((${#names[@]} > 0)) || names=(kafka spark patroni program_baseline flink flink_failover flink2_failover
     flink_{health,secure,files,taskmanager,lease,example,restart,application,hosts})
   [[ -n "${MASTERD_BIN:-}" ]] || stage "binary" "${tools}/build/binary.sh"
   export MASTERD_TEST_ROUNDS="${1:-1}" MASTERD_BIN="${MASTERD_BIN:-${PWD}/dist/masterd}"

@@ -19,6 +19,7 @@ export * from "./logs/command.ts";
 export * from "./maintenance/command.ts";
 export * from "./notify/command.ts";
 export * from "./pause/command.ts";
+export * from "./program/command.ts";
 export * from "./quorum_status/command.ts";
 export * from "./release/command.ts";
 export * from "./reload/command.ts";

@@ -84,6 +84,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "maintenance": { refusal: OWN_ELECTION },
   "notify": { refusal: "only masterd's own masters send notifications; use the metrics" },
   "pause": { refusal: OWN_ELECTION },
+  "program": { refusal: OWN_ELECTION },
   "resume": { refusal: OWN_ELECTION },
   "reset-failsafe": { refusal: OWN_ELECTION },
   "reload": { refusal: "Flink reads its configuration only at its start" },

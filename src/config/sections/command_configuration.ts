@@ -56,8 +56,20 @@ const STOP_SIGNALS = [
 ] as const;
 
 export function parseStopSignal(text: string): Deno.Signal {
+  return parseSignal(text, "stop", STOP_SIGNALS);
+}
+
+export function parseReloadSignal(text: string): Deno.Signal {
+  return parseSignal(text, "reload", STOP_SIGNALS.filter((name) => name !== "KILL"));
+}
+
+function parseSignal(
+  text: string,
+  purpose: string,
+  names: readonly typeof STOP_SIGNALS[number][],
+): Deno.Signal {
   const given = text.trim().toUpperCase().replace(/^SIG/, "");
-  const name = STOP_SIGNALS.find((name) => name === given);
+  const name = names.find((name) => name === given);
   if (name !== undefined) return `SIG${name}`;
-  throw invalidText(text, `is not a stop signal; write one of SIG${STOP_SIGNALS.join(", SIG")}`);
+  throw invalidText(text, `is not a ${purpose} signal; write one of SIG${names.join(", SIG")}`);
 }

@@ -13,6 +13,7 @@ import { parseProbeTarget } from "../values/probe_target.ts";
 import {
   type CommandConfiguration,
   longestStopMs,
+  parseReloadSignal,
   parseStopSignal,
   resolveDelays,
   STOP_TIMEOUT_MS,
@@ -70,6 +71,10 @@ export const KEYS = {
   jobmanagerStopSignal: defineKey("masterd.jobmanager.stop-signal", parseStopSignal, {
     default: "SIGTERM",
     description: "Signal that asks the leader's command to stop.",
+  }),
+  jobmanagerReloadSignal: defineKey("masterd.jobmanager.reload-signal", parseReloadSignal, {
+    default: "SIGHUP",
+    description: "Signal that `masterd program reload` sends to the leader's command.",
   }),
   jobmanagerBeforeStart: defineKey("masterd.jobmanager.before-start", ARGV, {
     description:
@@ -145,6 +150,7 @@ export interface JobmanagerCommand extends CommandConfiguration {
   /** The health check. Without it the command is ready as soon as it is started. */
   readonly ready?: ProbeTarget;
   readonly readyTimeoutMs: number;
+  readonly reloadSignal: Deno.Signal;
   readonly health: Readonly<Pick<HealthOptions, "intervalMs" | "timeoutMs" | "failures">>;
   /** How long this master stays out of the election after it gave up leadership. */
   readonly coolDownMs: number;
@@ -173,6 +179,7 @@ export function resolveJobmanager(
       resolver.isSet(KEYS.jobmanagerStopGrace) ? stopGraceMs : STOP_TIMEOUT_MS,
     ),
     stopSignal: resolver.get(KEYS.jobmanagerStopSignal),
+    reloadSignal: resolver.get(KEYS.jobmanagerReloadSignal),
     beforeStart: resolveHook(
       resolver,
       KEYS.jobmanagerBeforeStart,

@@ -14,6 +14,7 @@ import { parseObject } from "../../base/json_document.ts";
 import { latchQueue } from "../../election/latch_order.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
 import { readMaintenance } from "../../election/maintenance.ts";
+import { readProgramStop } from "../../election/program/records.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
 import { shortText } from "../../base/text/printable.ts";
@@ -23,7 +24,7 @@ export type Candidates =
   & Required<
     Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
   >
-  & Pick<ElectionFacts, "maintenance">;
+  & Pick<ElectionFacts, "maintenance" | "programStop">;
 
 /** More nodes than any cluster has; limits the reads if another program creates many nodes there. */
 const MAX_READ = 200;
@@ -68,13 +69,15 @@ export class ElectionReader implements Disposable {
     const { latch, masters, connectionInfo, history: historyPath } = this.#layout;
     const options = { watch: this.#listener.notify, signal };
     const refusals: Refusal[] = [];
-    const [latchNames, masterNames, information, history, maintenance] = await Promise.all([
-      this.#children(latch, refusals, options),
-      this.#children(masters, refusals, options),
-      this.#zk.exists(connectionInfo, options),
-      permitted("read", historyPath, refusals, () => readHistory(this.#zk, historyPath, options)),
-      readMaintenance(this.#zk, { layout: this.#layout, ...options }),
-    ]);
+    const [latchNames, masterNames, information, history, maintenance, programStop] = await Promise
+      .all([
+        this.#children(latch, refusals, options),
+        this.#children(masters, refusals, options),
+        this.#zk.exists(connectionInfo, options),
+        permitted("read", historyPath, refusals, () => readHistory(this.#zk, historyPath, options)),
+        readMaintenance(this.#zk, { layout: this.#layout, ...options }),
+        readProgramStop(this.#zk, { layout: this.#layout, ...options }),
+      ]);
     const places = latchQueue(latchNames).candidates.slice(0, MAX_READ);
     this.#latchNodes = await this.#readNew(latch, places, this.#latchNodes, refusals, signal);
     const known = masterNames.slice(0, MAX_READ);
@@ -103,6 +106,7 @@ export class ElectionReader implements Disposable {
       history: history ?? [],
       refusals,
       ...(maintenance.length > 0 && { maintenance }),
+      ...(programStop && { programStop }),
     };
   }
 
@@ -182,7 +186,9 @@ function newestRegistrations(nodes: readonly (Node | undefined)[]): Registration
 }
 
 function parseRegistration({ data, stat }: Node): Registration | undefined {
-  const { participant, version, pid, startedAt } = parseObject(data ?? new Uint8Array());
+  const { participant, version, pid, startedAt, controlsProgram } = parseObject(
+    data ?? new Uint8Array(),
+  );
   const name = textOf(participant);
   // No master creates a persistent node.
   if (stat.ephemeralOwner === 0n || name === null) return undefined;
@@ -192,6 +198,7 @@ function parseRegistration({ data, stat }: Node): Registration | undefined {
     version: textOf(version),
     pid: typeof pid === "number" && Number.isSafeInteger(pid) ? pid : null,
     startedAt: textOf(startedAt),
+    ...(controlsProgram === true && { controlsProgram }),
   };
 }
 

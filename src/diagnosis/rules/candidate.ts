@@ -107,7 +107,7 @@ function ownObstacle(
     return no(
       "cooling-down",
       `${name} does not take part in the election: its command failed, and it is cooling down`,
-      `${commandAdvice({ name, status })}. Restarting the master ends the cool-down`,
+      `${commandAdvice({ name, status })}. \`masterd program start\` ends the cool-down`,
     );
   }
   if (stateAccess?.kind === "unreadable" && stateAccess.isNeeded) {

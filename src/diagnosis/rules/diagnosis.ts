@@ -11,6 +11,7 @@ import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
 import { NOTIFY_FAILING } from "./notify_rules.ts";
+import { PROGRAM_RULES } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
@@ -27,6 +28,7 @@ export const RULES: readonly Rule[] = [
   FAILSAFE_ACTIVE,
   ...ZOOKEEPER_RULES,
   FAILSAFE_UNCONFIRMED,
+  ...PROGRAM_RULES,
   ...ELECTION_RULES,
   ...LEADER_RULES,
   HOST_CHECK_FAILING,

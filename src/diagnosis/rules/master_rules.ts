@@ -119,7 +119,7 @@ export const MASTER_RULES: readonly Rule[] = [
     sentence: (masters) =>
       `${listed(masters.map(failure))}: it does not take part in the election until its ` +
       "cool-down ends",
-    advice: ([first]) => `${commandAdvice(first!)}. Restarting that master ends the cool-down`,
+    advice: ([first]) => `${commandAdvice(first!)}. \`masterd program start\` ends the cool-down`,
   }),
   rule({
     name: "virtual-ip-unusable",

@@ -56,6 +56,8 @@ export interface OpenOptions {
   master?: { member: FailsafeMember; masterCount: LatestValue<number> };
   /** Lets a master follow its priority and maintenance. */
   eligibility?: CampaignOptions["eligibility"];
+  /** Whether this master follows `masterd program`; its registration says so. */
+  controlsProgram?: boolean;
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */
   openSocket?: ClientOptions["openSocket"];
   /** The start time that this process reports; now by default. */

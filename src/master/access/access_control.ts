@@ -18,6 +18,7 @@ export interface AccessOptions {
 const ROLES: Readonly<Record<Exclude<Access, "public">, TokenRole>> = {
   "status": "read",
   "switchover": "operate",
+  "program": "operate",
   "workers": "worker",
   "read-state": "read",
   "write-state": "operate",

@@ -25,6 +25,7 @@ const COMMANDS: readonly CommandStatus["kind"][] = [
   "stopping",
   "waiting",
   "cooling-down",
+  "stopped",
 ];
 const HEALTHS: readonly StateStatus["kind"][] = ["recovering", "healthy", "degraded"];
 

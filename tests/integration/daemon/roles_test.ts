@@ -54,6 +54,7 @@ function allowedOn({ method, path }: Route, setup: Setup): readonly string[] {
     "GET /api/v1/failsafe": setup.status,
     "GET /metrics": setup.status,
     "POST /api/v1/switchover": named(),
+    "POST /api/v1/program/:action": named(),
     // No token replaces the signature.
     "POST /api/v1/failsafe": [],
     "POST /rpc/v1/workers": setup.workers,

@@ -13,6 +13,8 @@ import { type NodeStatus, statusRoutes } from "../../../src/api/status.ts";
 import { switchoverRoutes } from "../../../src/election/switchover/operation/switchover_routes.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
+import { programRoutes } from "../../../src/master/program/routes.ts";
+import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
 import project from "../../../deno.json" with { type: "json" };
 import { STATUS as EXAMPLE } from "../api/node_status.ts";
 import {
@@ -118,6 +120,10 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   metricsRoutes: metricsRoutes(() => Promise.resolve({ contentType: "text/plain", text: "" })),
   failsafeRoutes: failsafeRoutes(),
   openapiRoutes: openapiRoutes(),
+  programRoutes: programRoutes(
+    { configuration: () => assert.fail(), logger: SILENT_LOGGER, signal: AbortSignal.abort() },
+    () => ({ by: "ann", from: "here" }),
+  ),
   switchoverRoutes: switchoverRoutes({
     switchOver: (to) =>
       Promise.resolve({ outcome: to === "a:1" ? "done" : "refused", message: "x" }),

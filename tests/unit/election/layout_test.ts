@@ -12,6 +12,11 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
       ready: "/flink/cluster_one/masterd/switchover/ready",
     },
     pause: "/flink/cluster_one/masterd/pause",
+    program: {
+      stop: "/flink/cluster_one/masterd/program/stop",
+      requests: "/flink/cluster_one/masterd/program/requests",
+      masters: "/flink/cluster_one/masterd/program/masters",
+    },
     maintenance: "/flink/cluster_one/masterd/maintenance",
     failback: "/flink/cluster_one/masterd/failback",
     failsafe: "/flink/cluster_one/masterd/failsafe",

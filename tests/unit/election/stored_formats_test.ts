@@ -4,6 +4,7 @@ import { encodeHistory } from "../../../src/election/history.ts";
 import { encodeDetails } from "../../../src/election/leader_format.ts";
 import { encodeMaintenance } from "../../../src/election/maintenance.ts";
 import { encodePause } from "../../../src/election/pause.ts";
+import { encodeRecord } from "../../../src/election/program/records.ts";
 import { encodeRegistration } from "../../../src/election/registration.ts";
 import { encodeReady, encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { encodeAttempts } from "../../../src/election/switchover/failback.ts";
@@ -57,6 +58,26 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
   maintenance: [
     encodeMaintenance([{ name: "a", since: "s", by: "u@h", reason: null }]),
     '{"format":1,"hosts":[{"name":"a","since":"s","by":"u@h","reason":null}]}',
+  ],
+  "registration of a master that controls its program": [
+    encodeRegistration({
+      participant: "a:8081",
+      version: "0.1.0",
+      process: { pid: 7, startedAt: "now", controlsProgram: true },
+    }),
+    '{"participant":"a:8081","version":"0.1.0","pid":7,"startedAt":"now","controlsProgram":true}',
+  ],
+  "request for the program": [
+    encodeRecord({ action: "reload", sessions: ["17"], isForced: false }),
+    '{"format":1,"action":"reload","sessions":["17"],"isForced":false}',
+  ],
+  "replies about the program": [
+    encodeRecord({
+      hasCommand: true,
+      replies: [{ id: "i", session: "17", outcome: "done", message: "m", isLeader: true }],
+    }),
+    '{"format":1,"hasCommand":true,"replies":[{"id":"i","session":"17","outcome":"done",' +
+    '"message":"m","isLeader":true}]}',
   ],
   "record of failbacks": [encodeAttempts(["a:8081"]), '{"format":1,"attempts":["a:8081"]}'],
   history: [

@@ -103,6 +103,7 @@ function obstacleOf({ snapshot, obstacles: [first, ...more] }: ClusterStatus): s
       more.length === 0 ? "" : `, and ${more.length} more`
     }`;
   }
+  if (snapshot.election.programStop) return "the program is stopped, so a failover proves nothing";
   if (actingLeader(snapshot) === undefined) return "no leader was found";
   const standbys = answering(snapshot).filter(({ status }) => status.role === "standby");
   return standbys.length > 0 ? undefined : "there is no standby that could take over";

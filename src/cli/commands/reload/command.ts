@@ -10,6 +10,7 @@ export const RELOAD: Declaration = {
     "Each master and worker reads the files of its own host, so deploy them first. Other hosts are called over SSH.",
     "Prints what each daemon has applied, and which changes need a restart. Daemons keep their own -D and -z.",
     "Exits with 78 if a configuration was rejected, and with 1 if a daemon was not reached.",
+    "To make your program read its own configuration again, use `masterd program reload`.",
   ],
   options: {
     "local": flag("Reloads only the daemons of this host"),

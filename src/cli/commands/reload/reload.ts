@@ -14,22 +14,36 @@ export async function reload(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
+  const hasCommand = configuration.jobmanager.command !== undefined;
   return await runOperation(context, configuration, async (operation) => {
     if (pid === undefined && !context.options.flag("local")) {
-      return report({ daemons: await reloadCluster(configuration, operation) }, context);
+      return report(
+        { daemons: await reloadCluster(configuration, operation) },
+        context,
+        hasCommand,
+      );
     }
     const { installation: { homeDir }, signal } = operation;
     const local = await reloadThisHost(configuration, { homeDir, pid, signal });
     const daemons = local.daemons.map((daemon) => ({ host: Deno.hostname(), ...daemon }));
-    return report({ ...local, daemons }, context);
+    return report({ ...local, daemons }, context, hasCommand);
   });
 }
 
-function report(document: { daemons: readonly ReloadRow[] }, context: CommandContext): number {
+function report(
+  document: { daemons: readonly ReloadRow[] },
+  context: CommandContext,
+  hasCommand: boolean,
+): number {
   const { daemons } = document;
   if (context.options.flag("json")) context.print(JSON.stringify(document));
   else if (daemons.length > 0) context.print(formatRows(daemons));
   else context.printError(`masterd: No daemon of this user was found: it is ${NOT_FOUND}.`);
+  if (hasCommand && !context.options.flag("json")) {
+    context.printError(
+      "masterd: note: this does not reload the program; `masterd program reload` does",
+    );
+  }
   const kinds = daemons.map(({ result }) => result.kind);
   if (kinds.includes("rejected")) return EXIT_CONFIGURATION;
   return kinds.length === 0 || kinds.includes("failed") ? EXIT_FAILED : EXIT_OK;

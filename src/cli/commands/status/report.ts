@@ -101,6 +101,7 @@ export function formatJson(status: ClusterStatus): string {
     isWell: isWell(status),
     paused: pause ?? null,
     maintenance: snapshot.election.maintenance,
+    programStopped: snapshot.election.programStop,
     failback: actingLeader(snapshot)?.status.failback,
     clusterId,
     highAvailability: mode,
@@ -164,9 +165,10 @@ export function notesOf(snapshot: ClusterSnapshot): string[] {
 }
 
 function serviceLine(snapshot: ClusterSnapshot): string[] {
-  const { program, virtualIps } = actingLeader(snapshot)?.status ?? {};
+  const { program, command, virtualIps } = actingLeader(snapshot)?.status ?? {};
+  const pid = command?.pid === undefined ? "" : ` (PID ${command.pid})`;
   const parts = [
-    program && `program: ${program}`,
+    program && `program: ${program}${pid}`,
     virtualIps && `virtual IP: ${virtualIps.join(", ")}`,
   ].filter(Boolean);
   return parts.length === 0 ? [] : [parts.join("; ")];
@@ -310,6 +312,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     hostCheck: answer.status.hostCheck,
     connection: connection.kind,
     command: command?.kind ?? null,
+    commandPid: command?.pid,
     protection: command?.protection,
     commandMemoryBytes: command?.memoryBytes,
     ...facts,

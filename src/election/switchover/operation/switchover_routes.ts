@@ -1,4 +1,4 @@
-import { readJson } from "../../../net/http/server/request_body.ts";
+import { readOptionalJson } from "../../../net/http/server/request_body.ts";
 import { jsonResponse, RequestError } from "../../../net/http/server/responses.ts";
 import type { Route } from "../../../net/http/server/router.ts";
 
@@ -40,18 +40,11 @@ export function switchoverRoutes(calls: SwitchoverCalls | undefined): Route[] {
         const message = "Switchovers over HTTP require masterd.token-file and ZooKeeper";
         throw new RequestError(403, message);
       }
-      const { to, isForced } = parseBody(await body(request));
+      const { to, isForced } = parseBody(await readOptionalJson(request, BODY_LIMITS));
       const { outcome, message } = await calls.switchOver(to, request, { isForced });
       return jsonResponse(STATUSES[outcome], { outcome, message });
     },
   }];
-}
-
-async function body(request: Request): Promise<unknown> {
-  const { headers } = request;
-  // Deno's server provides an empty body for a request without one.
-  const isEmpty = !headers.has("transfer-encoding") && !Number(headers.get("content-length"));
-  return isEmpty ? {} : await readJson(request, BODY_LIMITS);
 }
 
 function parseBody(body: unknown): { to: string | undefined; isForced: boolean } {

@@ -24,6 +24,14 @@ export async function readJson(
   return body;
 }
 
+/** Like `readJson`, but a request without a body counts as `{}`. */
+export async function readOptionalJson(request: Request, limits: BodyLimits): Promise<unknown> {
+  const { headers } = request;
+  // Deno's server provides an empty body for a request without one.
+  const isEmpty = !headers.has("transfer-encoding") && !Number(headers.get("content-length"));
+  return isEmpty ? {} : await readJson(request, limits);
+}
+
 async function readBytes(request: Request, limits: BodyLimits): Promise<Uint8Array> {
   if (!request.body) throw new RequestError(400, "The body is empty: JSON is expected");
   const reader = request.body.getReader();

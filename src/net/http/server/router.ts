@@ -6,7 +6,14 @@ export type Method = "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
 export type PathParameters = Readonly<Record<string, string>>;
 
 /** What a route gives access to, which decides who may use it. */
-export type Access = "public" | "status" | "switchover" | "workers" | "read-state" | "write-state";
+export type Access =
+  | "public"
+  | "status"
+  | "switchover"
+  | "program"
+  | "workers"
+  | "read-state"
+  | "write-state";
 
 export interface Route {
   method: Method;

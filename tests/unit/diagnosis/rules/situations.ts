@@ -538,6 +538,38 @@ export const SITUATIONS: readonly [
     /may still be active on b:8081 \(busy\)$/,
   ],
   [
+    "program-stopped",
+    { election: election({ programStop: PAUSE, registrations: [] }) },
+    /^The program is stopped since 2025-\S+ by root@host \(disk\): no master starts it until/,
+  ],
+  [
+    "program-stopped",
+    withStandby({ command: { kind: "stopped" } }),
+    /^The program is stopped by an operator: no master/,
+  ],
+  [
+    "program-stop-ignored",
+    {
+      election: election({
+        programStop: PAUSE,
+        registrations: [
+          { participant: "a:8081", session: "0xa", version: null, pid: null, startedAt: null },
+        ],
+      }),
+    },
+    /but the older version of masterd on a:8081 ignores that: a:8081 runs it$/,
+  ],
+  [
+    "program-starting",
+    {
+      masters: [
+        master("a:8081", reports({ role: "leader", command: { kind: "starting", restarts: 0 } })),
+        master("b:8081"),
+      ],
+    },
+    /^The program on a:8081 was started on request, and is not ready yet$/,
+  ],
+  [
     "command-untracked",
     withStandby({ command: { kind: "standby", untracked: "sudo" } }),
     /could survive a crash on b:8081 \(sudo\)$/,

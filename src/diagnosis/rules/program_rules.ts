@@ -1,0 +1,61 @@
+import { listed } from "../../base/text/phrases.ts";
+import { actingLeader, answering, type ClusterSnapshot, leaderName } from "../snapshot.ts";
+import { describePause } from "../text.ts";
+import { commandLog, commandOf } from "./command.ts";
+import { type Rule, rule, some, WAIT } from "./finding.ts";
+
+/** Findings about what operators have done with `masterd program`. */
+export const PROGRAM_RULES: readonly Rule[] = [
+  rule({
+    name: "program-stop-ignored",
+    severity: "critical",
+    when: ({ election: { programStop, registrations = [] } }) =>
+      programStop &&
+      some(registrations.filter((one) => !one.controlsProgram).map((one) => one.participant)),
+    onlyWarns: (names, snapshot) => !names.includes(leaderName(snapshot) ?? ""),
+    sentence: (names, snapshot) => {
+      const leader = names.find((name) => name === leaderName(snapshot));
+      const risk = leader ? `${leader} runs it` : "it starts as soon as such a master leads";
+      return `The program should be stopped ${
+        describePause(snapshot.election.programStop!)
+      }, but ` +
+        `the older version of masterd on ${listed(names)} ignores that: ${risk}`;
+    },
+    advice: () => "Stop that master and upgrade it, or run `masterd program start`",
+    explains: ["program-stopped"],
+  }),
+  rule({
+    name: "program-stopped",
+    severity: "warning",
+    isTolerated: true,
+    // Without ZooKeeper, only the masters remember the stop.
+    when: (snapshot) =>
+      snapshot.election.programStop || namesWith(snapshot, ["stopped"]).length > 0 || undefined,
+    sentence: (_, snapshot) => {
+      const { programStop: stop } = snapshot.election;
+      const active = namesWith(snapshot, ["starting", "running", "stopping"]);
+      return `The program is stopped ${stop ? describePause(stop) : "by an operator"}` +
+        (active.length > 0 ? `, but has not exited yet on ${listed(active)}` : "") +
+        ": no master starts it until `masterd program start`";
+    },
+    advice: () => "Run `masterd program start` when it should run again",
+  }),
+  rule({
+    name: "program-starting",
+    severity: "warning",
+    isTransient: true,
+    // A new leader is published only when its program is ready, and a restart after a failure is counted.
+    when: (snapshot) => {
+      const leader = actingLeader(snapshot);
+      const { kind, isReady, restarts } = (leader && commandOf(leader.status)) ?? {};
+      return restarts === 0 && (kind === "starting" || isReady === false) ? leader : undefined;
+    },
+    sentence: ({ name }) => `The program on ${name} was started on request, and is not ready yet`,
+    advice: ({ name }) => `${WAIT} read ${commandLog(name)}`,
+  }),
+];
+
+function namesWith(snapshot: ClusterSnapshot, kinds: readonly string[]): string[] {
+  return answering(snapshot).filter(({ status }) => kinds.includes(status.command?.kind ?? ""))
+    .map(({ name }) => name);
+}

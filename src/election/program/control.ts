@@ -1,0 +1,248 @@
+import {
+  isFinal,
+  isZkError,
+  joinPath,
+  orGone,
+  parentPath,
+  retryOnConnectionLoss,
+  type ZooKeeper,
+} from "zookeeper";
+import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
+import { delay, poll } from "../../base/async/delay.ts";
+import { listed } from "../../base/text/phrases.ts";
+import { monotonicNow } from "../../os/clock.ts";
+import { readChildren } from "../candidates.ts";
+import { isSameMember, readRecord } from "../failsafe/record.ts";
+import { encodePause } from "../pause.ts";
+import type { RegisteredMaster } from "../registration.ts";
+import { decodeReplies, type ProgramAction, type ProgramStop, readProgramStop } from "./records.ts";
+import { type Answer, ask, type Masters, readMasters, type RequestOptions } from "./requests.ts";
+
+export interface ControlOptions extends Omit<RequestOptions, "onWait"> {
+  /** What a stop records. */
+  stop: ProgramStop;
+  /** The lines of conf/masters. */
+  configured: readonly { name: string; matches: (participant: string) => boolean }[];
+  /** Whether the configuration of this host has a command. */
+  hasCommand: boolean;
+  /** For the whole operation. */
+  timeoutMs: number;
+  /** How long it can take to replace a lost leader. */
+  electionMs: number;
+}
+
+/** `refused`: nothing was changed. `not-completed`: the outcome is unknown, or still to come. */
+export interface ProgramResult {
+  outcome: "done" | "refused" | "failed" | "not-completed";
+  /** One line for each master that has something to say. */
+  message: string;
+}
+
+type Options = ControlOptions & RequestOptions & { onRecorded: () => void };
+
+const INTERVAL_MS = 200;
+const CHECK = "check the result with `masterd status`";
+const OPERATIONS = { reload, restart, stop, start };
+
+/** Reloads, restarts, stops or starts the program. Close the session afterwards, which withdraws an open request. */
+export async function controlProgram(
+  zk: ZooKeeper,
+  action: ProgramAction,
+  options: ControlOptions,
+): Promise<ProgramResult> {
+  const { timeoutMs, signal } = options;
+  let awaited: readonly string[] = [];
+  let recorded = "";
+  const progress = {
+    onWait: (names: readonly string[]) => awaited = names,
+    onRecorded: () => recorded = `the ${action} is recorded, but `,
+  };
+  const operate = (signal: AbortSignal) =>
+    OPERATIONS[action](zk, { ...options, ...progress, signal });
+  try {
+    return await withLimit(operate, { act: `The ${action}`, timeoutMs, signal });
+  } catch (error) {
+    if (signal.aborted || !isTimeoutError(error) && !isFinal(zk.state)) throw error;
+    const fact = zk.state.kind !== "connected"
+      ? "the connection to ZooKeeper was lost"
+      : `${listed(awaited) || "the cluster"} did not finish within ${timeoutMs / 1000} s`;
+    return { outcome: "not-completed", message: `${recorded}${fact}; ${CHECK}` };
+  }
+}
+
+async function reload(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
+  const masters = await readMasters(zk, options);
+  const problem = await leaderProblem(zk, masters, options);
+  if (problem !== undefined) return { outcome: "refused", message: problem };
+  const answers = await ask(zk, { action: "reload", masters: masters.all.filter(isNew) }, options);
+  const leader = masters.elected!.participant;
+  // The next process of a standby that is gone reads the new configuration anyway.
+  const result = resultOf(answers.filter((one) => one.reply || one.participant === leader));
+  const skipped = namesOf(masters.all.filter(isOld)).map((name) =>
+    `${name}: has an older version; a hot standby there was not reloaded`
+  );
+  if (result.outcome === "done" && !answers.some(({ reply }) => reply?.isLeader)) {
+    return { outcome: "failed", message: `${leader} is not running the program; ${CHECK}` };
+  }
+  return { ...result, message: [result.message, ...skipped].join("\n") };
+}
+
+async function restart(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
+  const masters = await readMasters(zk, options);
+  const problem = await leaderProblem(zk, masters, options);
+  if (problem !== undefined) return { outcome: "refused", message: problem };
+  return resultOf(await ask(zk, { action: "restart", masters: [masters.elected!] }, options));
+}
+
+async function leaderProblem(
+  zk: ZooKeeper,
+  { elected }: Masters,
+  options: Options,
+): Promise<string | undefined> {
+  if (await retryOnConnectionLoss(() => readProgramStop(zk, options), options)) {
+    return "the program is stopped: start it with `masterd program start`";
+  }
+  if (elected === undefined) return "no master leads: run `masterd doctor`";
+  return isOld(elected) ? `${elected.participant} has an older version: upgrade it` : undefined;
+}
+
+/**
+ * A master that registers after the node was written reads it before it starts the program. All earlier ones
+ * must reply or lose their session, and only failsafe mode lets a program outlive that.
+ */
+async function stop(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
+  const { layout, electionMs, signal } = options;
+  const problem = await retryOnConnectionLoss(() => stopProblem(zk, options), options);
+  if (problem !== undefined) return { outcome: "refused", message: problem };
+  await retryOnConnectionLoss(() => writeStop(zk, options), options);
+  options.onRecorded();
+  const doubt = (fact: string) =>
+    ({ outcome: "not-completed", message: `the stop is recorded, but ${fact}` }) as const;
+  const said: Answer[] = [];
+  let deadline: number | undefined;
+  while (true) {
+    const { all } = await readMasters(zk, options);
+    const answers = await ask(zk, { action: "stop", masters: all.filter(isNew) }, options);
+    said.push(...answers.filter(({ reply }) => reply));
+    const result = resultOf(said);
+    if (result.outcome !== "done") return { ...result, outcome: "failed" };
+    if (all.some(isOld)) return doubt(tooOld(all));
+    const read = () => readRecord(zk, layout.failsafe, { signal });
+    const { record } = await retryOnConnectionLoss(read, options);
+    const leader = record?.members.find(({ participant }) => participant === record.leader);
+    if (leader === undefined || answers.some((one) => one.reply && isSameMember(one, leader))) {
+      const message = "the program is stopped on all hosts until `masterd program start`";
+      return { ...result, message: [result.message, message].filter(Boolean).join("\n") };
+    }
+    if (monotonicNow() >= (deadline ??= monotonicNow() + electionMs)) {
+      return doubt(
+        `${leader.participant} may still run the program in failsafe mode, without ZooKeeper`,
+      );
+    }
+    await delay(INTERVAL_MS, options);
+  }
+}
+
+async function stopProblem(zk: ZooKeeper, options: Options): Promise<string | undefined> {
+  const { layout: { program: { masters: parent } }, configured, isForced, signal } = options;
+  const { all } = await readMasters(zk, options);
+  // After a rollback, its node would vouch for the master as soon as it is down.
+  for (const name of namesOf(all.filter(isOld))) {
+    await orGone(zk.delete(joinPath(parent, name), { signal }));
+  }
+  if (all.some(isOld)) return `${tooOld(all)}. Upgrade all masters first`;
+  const known = await readChildren(zk, parent, { signal });
+  const unknown = configured.filter(({ matches }) => ![...known, ...namesOf(all)].some(matches));
+  if (unknown.length > 0 && !isForced) {
+    return `${listed(unknown.map(({ name }) => name))} ${unknown.length > 1 ? "are" : "is"} not ` +
+      "running, and may have an older version that would start the program. Start it with this " +
+      "version, remove it from conf/masters, or use --force";
+  }
+  if (options.hasCommand) return undefined;
+  for (const name of known) {
+    const node = await orGone(zk.getData(joinPath(parent, name), { signal }));
+    if (node && decodeReplies(node.data)?.hasCommand) return undefined;
+  }
+  return "there is no program to stop: masterd.jobmanager.command is not set";
+}
+
+/** A repeated stop only replaces the reason. */
+async function writeStop(zk: ZooKeeper, options: Options): Promise<void> {
+  const { layout: { program: { stop: path } }, stop, acl, signal } = options;
+  while (true) {
+    const before = await readProgramStop(zk, options);
+    if (before && (stop.reason === null || stop.reason === before.reason)) return;
+    const data = encodePause({ id: crypto.randomUUID(), ...stop, ...before, reason: stop.reason });
+    try {
+      await zk.createPath(parentPath(path), { acl, signal });
+      if (before) await zk.setData(path, data, { signal });
+      else await zk.create(path, data, { acl, signal });
+      return;
+    } catch (error) {
+      if (!isZkError(error, "NoNode", "NodeExists")) throw error;
+    }
+  }
+}
+
+/** Follows failovers until a leader has started the program, or has failed to. */
+async function start(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
+  const { layout, electionMs: timeoutMs, signal } = options;
+  await retryOnConnectionLoss(() => orGone(zk.delete(layout.program.stop, { signal })), options);
+  options.onRecorded();
+  const pending = (fact: string) =>
+    ({ outcome: "not-completed", message: `the program may run again, but ${fact}` }) as const;
+  let masters = (await readMasters(zk, options)).all;
+  if (masters.length === 0) return pending("no master is running: run `masterd start-cluster`");
+  const deadline = monotonicNow() + timeoutMs;
+  while (true) {
+    const answers = await ask(zk, { action: "start", masters: masters.filter(isNew) }, options);
+    const final = answers.filter(({ reply }) =>
+      reply && (reply.isLeader || reply.outcome !== "done")
+    );
+    if (final.length > 0) return resultOf(final);
+    await delay(INTERVAL_MS, options);
+    const { elected, isPublished } = await poll(
+      () => readMasters(zk, options),
+      ({ elected }) => elected !== undefined,
+      { timeoutMs, intervalMs: INTERVAL_MS, signal },
+    );
+    if (elected && isOld(elected) && isPublished) {
+      return { outcome: "done", message: `${elected.participant}: runs the program` };
+    }
+    const hasFailover = answers.some(({ reply }) => reply === undefined);
+    if (elected === undefined || !isPublished && !hasFailover && monotonicNow() >= deadline) {
+      return pending("no master has started it yet: run `masterd doctor`");
+    }
+    masters = [elected];
+  }
+}
+
+function resultOf(answers: readonly Answer[]): ProgramResult {
+  const lines = answers.filter(({ reply }) => reply?.message !== "").map(({ participant, reply }) =>
+    `${participant}: ${reply?.message ?? `left the cluster before it replied; ${CHECK}`}`
+  );
+  const outcomes = answers.filter(({ reply }) => reply?.outcome !== "done" || reply.message)
+    .map(({ reply }) => reply?.outcome ?? "not-completed");
+  const [first = "done"] = outcomes;
+  const mixed = outcomes.includes("not-completed") ? "not-completed" : "failed";
+  const outcome = outcomes.every((one) => one === first) ? first : mixed;
+  return { outcome, message: [...new Set(lines)].join("\n") };
+}
+
+function tooOld(masters: readonly RegisteredMaster[]): string {
+  const names = namesOf(masters.filter(isOld));
+  return `${listed(names)} ${names.length > 1 ? "have" : "has"} an older version that cannot ` +
+    "keep the program stopped";
+}
+
+function isNew({ controlsProgram }: RegisteredMaster): boolean {
+  return controlsProgram === true;
+}
+
+function isOld(master: RegisteredMaster): boolean {
+  return !isNew(master);
+}
+
+function namesOf(masters: readonly RegisteredMaster[]): string[] {
+  return masters.map(({ participant }) => participant);
+}

@@ -1,0 +1,192 @@
+import {
+  type Acl,
+  ChangeListener,
+  isFinal,
+  isZkError,
+  joinPath,
+  orGone,
+  retryOnConnectionLoss,
+  type Watcher,
+  type ZooKeeper,
+} from "zookeeper";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
+import { readChildren } from "../candidates.ts";
+import type { ElectionLayout } from "../layout.ts";
+import type { Leadership } from "../leadership.ts";
+import {
+  decodeRequest,
+  encodeRecord,
+  MAX_REQUESTS,
+  type ProgramReply,
+  type ProgramRequest,
+  readProgramStop,
+} from "./records.ts";
+
+export interface FollowerOptions {
+  layout: ElectionLayout;
+  acl: readonly Acl[];
+  participant: string;
+  hasCommand: boolean;
+  onWanted: (wanted: "running" | "stopped") => void;
+  /** Called once for each request. The signal aborts when nobody waits for the reply any more. */
+  act: (request: ProgramRequest, signal: AbortSignal) => Promise<ProgramReply>;
+  logger: Logger;
+}
+
+interface Task {
+  readonly session: string;
+  readonly withdrawn: AbortController;
+  reply?: ProgramReply;
+}
+
+/** The part of a master in records.ts: it follows whether the program is stopped, and executes requests. */
+export class ProgramFollower {
+  readonly #options: FollowerOptions;
+  /** The session on which the node has not changed since it was read. */
+  readonly #current = new LatestValue<ZooKeeper | undefined>(undefined);
+  /** By the ID of their request. They outlast a session, so that none is executed twice. */
+  readonly #tasks = new Map<string, Task>();
+  #start = new AbortController();
+  #isStopped = false;
+  #onReply = () => {};
+
+  constructor(options: FollowerOptions) {
+    this.#options = options;
+  }
+
+  /** Aborts at the next `program start`. */
+  get nextStart(): AbortSignal {
+    return this.#start.signal;
+  }
+
+  /**
+   * Returns when each stop from before the election has been reported, or the signal aborts. That normally takes no request: ZooKeeper
+   * sends the event of a watch before any later reply, such as the one that has confirmed the leadership.
+   */
+  async untilCurrent(leadership: Pick<Leadership, "fence">, signal: AbortSignal): Promise<void> {
+    for await (const zk of this.#current.changes({ signal })) {
+      if (zk === leadership.fence?.zk) return;
+    }
+  }
+
+  /** Runs until the signal aborts; rejects when the session ends. */
+  async followStop(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
+    const { layout, onWanted, logger } = this.#options;
+    using changes = new ChangeListener(zk);
+    const watch = () => {
+      if (this.#current.value === zk) this.#current.set(undefined);
+      changes.notify();
+    };
+    await repeatAtEachChange(zk, changes, async () => {
+      const stop = await readProgramStop(zk, { layout, watch, signal });
+      if (stop && !this.#isStopped) {
+        logger.warn("an operator has stopped the program", {
+          by: stop.by,
+          reason: stop.reason ?? undefined,
+        });
+      } else if (!stop && this.#isStopped) logger.info("the program may run again");
+      this.#isStopped = stop !== undefined;
+      onWanted(stop ? "stopped" : "running");
+      if (!changes.hasChanged) this.#current.set(zk);
+    }, signal);
+  }
+
+  /** Runs until the signal aborts; rejects when the session ends. */
+  async followRequests(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
+    const { hasCommand } = this.#options;
+    using changes = new ChangeListener(zk);
+    this.#onReply = changes.notify;
+    let written: string | undefined;
+    await repeatAtEachChange(zk, changes, async () => {
+      await this.#readRequests(zk, { watch: changes.notify, signal });
+      const replies = [...this.#tasks].flatMap(([id, { session, reply }]) =>
+        reply ? [{ id, session, ...reply }] : []
+      );
+      const ids = replies.map(({ id }) => id).join();
+      if (ids !== written) await this.#write(zk, encodeRecord({ hasCommand, replies }), signal);
+      written = ids;
+    }, signal);
+  }
+
+  async #readRequests(
+    zk: ZooKeeper,
+    watching: { watch: Watcher; signal: AbortSignal },
+  ): Promise<void> {
+    const { requests } = this.#options.layout.program;
+    const { signal } = watching;
+    const ids = await zk.exists(requests, watching)
+      ? await readChildren(zk, requests, watching)
+      : [];
+    for (const [id, { withdrawn }] of this.#tasks) {
+      if (ids.includes(id)) continue;
+      withdrawn.abort();
+      this.#tasks.delete(id);
+    }
+    for (const id of ids.filter((id) => !this.#tasks.has(id))) {
+      if (this.#tasks.size >= MAX_REQUESTS) return;
+      const node = await zk.getData(joinPath(requests, id), { signal }).catch((error) => {
+        if (!isZkError(error, "NoNode", "NoAuth")) throw error;
+      });
+      const request = node ? decodeRequest(node.data) : undefined;
+      const task = { session: String(zk.credentials.id), withdrawn: new AbortController() };
+      this.#tasks.set(id, task);
+      if (!request?.sessions.includes(task.session)) continue;
+      void this.#execute(request, task, { zk, signal });
+    }
+  }
+
+  /** Never rejects, and ends with the signal. */
+  async #execute(
+    request: ProgramRequest,
+    task: Task,
+    { zk, signal }: { zk: ZooKeeper; signal: AbortSignal },
+  ): Promise<void> {
+    const { act, logger } = this.#options;
+    using ended = new AnySignal([signal, task.withdrawn.signal]);
+    try {
+      await this.#current.until((current) => current === zk, ended);
+      if (request.action === "start") {
+        this.#start.abort();
+        this.#start = new AbortController();
+      }
+      task.reply = await act(request, ended.signal);
+    } catch (error) {
+      if (ended.signal.aborted) return;
+      task.reply = { outcome: "failed", message: describeError(error), isLeader: false };
+    }
+    const { outcome, message } = task.reply;
+    if (message) {
+      logger[outcome === "done" ? "info" : "warn"]("request answered", {
+        action: request.action,
+        outcome,
+        result: message,
+      });
+    }
+    this.#onReply();
+  }
+
+  async #write(zk: ZooKeeper, data: Uint8Array, signal: AbortSignal): Promise<void> {
+    const { layout: { program: { masters } }, participant, acl } = this.#options;
+    const path = joinPath(masters, participant);
+    if (await orGone(zk.setData(path, data, { signal }))) return;
+    await zk.createPath(masters, { acl, signal });
+    await zk.create(path, data, { acl, signal });
+  }
+}
+
+async function repeatAtEachChange(
+  zk: ZooKeeper,
+  changes: ChangeListener,
+  update: () => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  while (true) {
+    changes.reset();
+    await retryOnConnectionLoss(update, { signal });
+    // Throws if the session has ended, because its watches no longer exist.
+    if (isFinal(zk.state)) await zk.connected({ signal });
+    await changes.next(signal);
+  }
+}

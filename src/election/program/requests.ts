@@ -1,0 +1,112 @@
+import {
+  type Acl,
+  ChangeListener,
+  getDataIfExists,
+  isZkError,
+  joinPath,
+  orGone,
+  retryOnConnectionLoss,
+  type Watcher,
+  type ZooKeeper,
+} from "zookeeper";
+import { readCandidates } from "../candidates.ts";
+import type { ElectionLayout } from "../layout.ts";
+import { readRegistrations, type RegisteredMaster } from "../registration.ts";
+import { decodeReplies, encodeRecord, type ProgramAction, type ProgramReply } from "./records.ts";
+
+export interface RequestOptions {
+  layout: ElectionLayout;
+  acl: readonly Acl[];
+  isForced: boolean;
+  /** Called with the masters that have not replied yet. */
+  onWait: (names: readonly string[]) => void;
+  signal: AbortSignal;
+}
+
+/** `reply` is undefined if the session of the master has ended first. It may have acted. */
+export interface Answer extends RegisteredMaster {
+  reply: ProgramReply | undefined;
+}
+
+export interface Masters {
+  all: readonly RegisteredMaster[];
+  /** The first in the queue. */
+  elected: RegisteredMaster | undefined;
+  isPublished: boolean;
+}
+
+/** The running masters, including all that have registered before this call. */
+export function readMasters(
+  zk: ZooKeeper,
+  { layout, signal }: RequestOptions,
+): Promise<Masters> {
+  return retryOnConnectionLoss(async () => {
+    await zk.sync(layout.masters, { signal });
+    const [[first], published, all] = await Promise.all([
+      readCandidates(zk, layout, { signal }),
+      zk.exists(layout.connectionInfo, { signal }),
+      readRegistrations(zk, layout.masters, { signal }),
+    ]);
+    const elected = all.find(({ owner }) => owner === first?.owner);
+    const isPublished = elected !== undefined && elected.owner === published?.ephemeralOwner;
+    return { all, elected, isPublished };
+  }, { signal });
+}
+
+/** Asks masters to act, and waits until each has replied or is gone. After an error, the caller must close the session. */
+export async function ask(
+  zk: ZooKeeper,
+  { action, masters }: { action: ProgramAction; masters: readonly RegisteredMaster[] },
+  options: RequestOptions,
+): Promise<Answer[]> {
+  const { layout: { program: { requests } }, acl, isForced, signal } = options;
+  if (masters.length === 0) return [];
+  const id = crypto.randomUUID();
+  const path = joinPath(requests, id);
+  const sessions = masters.map(({ owner }) => String(owner));
+  await retryOnConnectionLoss(async () => {
+    await zk.createPath(requests, { acl, signal });
+    const data = encodeRecord({ action, sessions, isForced });
+    await zk.create(path, data, { mode: "ephemeral", acl, signal }).catch((error) => {
+      // The reply to an earlier attempt was lost.
+      if (!isZkError(error, "NodeExists")) throw error;
+    });
+  }, { signal });
+  const answers = await waitForAnswers(zk, { id, masters }, options);
+  await retryOnConnectionLoss(() => orGone(zk.delete(path, { signal })), { signal });
+  return answers;
+}
+
+async function waitForAnswers(
+  zk: ZooKeeper,
+  { id, masters }: { id: string; masters: readonly RegisteredMaster[] },
+  { layout, onWait, signal }: RequestOptions,
+): Promise<Answer[]> {
+  const answers = new Map<RegisteredMaster, Answer>();
+  const missing = () => masters.filter((master) => !answers.has(master));
+  const read = async (watching: { watch: Watcher; signal: AbortSignal }) => {
+    // In this order, because a master may reply and then exit.
+    const running = await readRegistrations(zk, layout.masters, watching);
+    await Promise.all(
+      missing().map(async (master) => {
+        const { participant, owner } = master;
+        const path = joinPath(layout.program.masters, participant);
+        const node = await getDataIfExists(zk, path, watching);
+        const reply = node &&
+          decodeReplies(node.data)?.replies.find((reply) =>
+            reply.id === id && reply.session === String(owner)
+          );
+        const isGone = !running.some((one) => one.owner === owner);
+        if (reply || isGone) answers.set(master, { ...master, reply });
+      }),
+    );
+  };
+  using changes = new ChangeListener(zk);
+  while (true) {
+    changes.reset();
+    await retryOnConnectionLoss(() => read({ watch: changes.notify, signal }), { signal });
+    onWait(missing().map(({ participant }) => participant));
+    if (missing().length === 0) return masters.map((master) => answers.get(master)!);
+    await changes.next(signal);
+  }
+}

@@ -1,0 +1,156 @@
+import { delay } from "../../base/async/delay.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import { describeError } from "../../base/log/logger.ts";
+import { listed } from "../../base/text/phrases.ts";
+import { commandFailure, commandLog, commandOf } from "../../diagnosis/rules/command.ts";
+import type { ProgramReply, ProgramRequest } from "../../election/program/records.ts";
+import { readProcess } from "../../os/processes.ts";
+import type { CommandState } from "../../supervisor/command_state.ts";
+import { findSignalTargets } from "../../supervisor/workload/signal_targets.ts";
+import type { LeaderCommand } from "../leader_command.ts";
+
+type Result = Pick<ProgramReply, "outcome" | "message">;
+type Action = (
+  command: LeaderCommand,
+  options: { isForced: boolean; signal: AbortSignal },
+) => Promise<Result>;
+
+/** How long a program gets to show the effect of a reload, or of a start without a health check. */
+const SETTLE_MS = 1000;
+const NOTHING: Result = { outcome: "done", message: "" };
+
+const reload: Action = async (command, { isForced, signal }) => {
+  const { value: state } = command.state;
+  if (state.kind !== "standby" && !(state.kind === "running" && state.isReady)) {
+    if (!command.isLeading) return NOTHING;
+    return { outcome: "refused", message: "the program is not ready; try again when it is" };
+  }
+  const { reloadSignal: name, ready } = command.settings;
+  const targets = findSignalTargets(state.pid, name);
+  const own = isForced && targets.length === 0 && readProcess(state.pid);
+  if (own) targets.push(own);
+  if (targets.length === 0) {
+    const message = `the program does not handle ${name}. Set masterd.jobmanager.reload-signal, ` +
+      "use `masterd program restart`, or send it anyway with --force";
+    return { outcome: "refused", message };
+  }
+  using _ = command.excuseExit();
+  for (const { pid } of targets) Deno.kill(pid, name);
+  const sent = `sent ${name} to ${listed(targets.map(({ name, pid }) => `${name} (PID ${pid})`))}`;
+  const hasSurvived = await keepsRunning(command, state.pid, signal);
+  if (hasSurvived && state.kind === "standby") return done(`${sent}, a hot standby`);
+  if (hasSurvived && ready === undefined) return done(`${sent}; it has no health check`);
+  const problem = hasSurvived ? await healthProblem(command, signal) : "it has exited";
+  if (problem === undefined) return done(`${sent}; the health check passes`);
+  if (command.state.value.kind === "waiting") command.switch.restart();
+  return { outcome: "failed", message: `${sent}, but ${problem}` };
+};
+
+const restart: Action = async (command, { signal }) => {
+  if (command.switch.isStopped || !command.isLeading) {
+    return { outcome: "refused", message: "is not running the program; see `masterd status`" };
+  }
+  const before = command.state.value;
+  command.switch.restart();
+  return await untilStarted(command, { before, signal });
+};
+
+const stop: Action = async (command, { signal }) => {
+  if (command.switch.isStopped) await command.untilStopped(signal);
+  if (!command.switch.isStopped) return failed("the program was started again meanwhile");
+  const { unfinished } = command.status;
+  if (unfinished !== undefined) return failed(`the program may still be active: ${unfinished}`);
+  return command.wasKilled ? done("the program did not stop in time, and was killed") : NOTHING;
+};
+
+const start: Action = async (command, { signal }) => {
+  if (command.switch.isStopped) return failed("the program was stopped again meanwhile");
+  command.forgetFailures();
+  const before = command.state.value.kind === "waiting" ? command.state.value : undefined;
+  if (before) command.switch.restart();
+  return command.isLeading ? await untilStarted(command, { before, signal }) : NOTHING;
+};
+
+const ACTIONS = { reload, restart, stop, start };
+
+/** Does on this master what an operator has requested. */
+export async function actOn(
+  command: LeaderCommand | undefined,
+  { action, isForced }: ProgramRequest,
+  signal: AbortSignal,
+): Promise<ProgramReply> {
+  if (command === undefined) {
+    if (action === "stop") return { ...NOTHING, isLeader: false };
+    // A start ends the cool-down of such a master, too, and has no leader to wait for.
+    const outcome = action === "start" ? "done" : "refused";
+    return { outcome, message: "masterd.jobmanager.command is not set", isLeader: true };
+  }
+  const { isLeading: isLeader } = command;
+  return { ...await ACTIONS[action](command, { isForced, signal }), isLeader };
+}
+
+/** Waits for the result of the first start after the state `before`. */
+async function untilStarted(
+  command: LeaderCommand,
+  { before, signal }: { before: CommandState | undefined; signal: AbortSignal },
+): Promise<Result> {
+  const isOver = () => !command.isLeading || command.switch.isStopped;
+  const isResult = (state: CommandState) =>
+    state !== before && (state.kind === "running" && state.isReady ||
+      state.kind === "waiting" || state.kind === "cooling-down" || isOver());
+  let state = await command.state.until(isResult, { signal });
+  if (state.kind === "running" && state.isReady) {
+    const { pid } = state;
+    if (command.settings.ready || await keepsRunning(command, pid, signal)) {
+      return done(`the program is running (PID ${pid})`);
+    }
+    state = command.state.value;
+  }
+  if (command.switch.isStopped) return failed("the program was stopped meanwhile");
+  if (state.kind !== "waiting" && state.kind !== "cooling-down") {
+    return failed("was interrupted, for example by a failover; see `masterd status`");
+  }
+  const failure = commandFailure(commandOf({ command: { ...state } })!);
+  return failed(`the program fails (${failure}); read ${commandLog("")}`);
+}
+
+/** Whether this process is still the program after a moment. */
+async function keepsRunning(
+  command: LeaderCommand,
+  pid: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const isOther = (state: CommandState) => !("pid" in state) || state.pid !== pid;
+  await runTogether([
+    (signal) => delay(SETTLE_MS, { signal }),
+    (signal) => command.state.until(isOther, { signal }),
+  ], signal);
+  signal.throwIfAborted();
+  return !isOther(command.state.value);
+}
+
+/** Tolerates as many failures as the regular checks do. */
+async function healthProblem(
+  command: LeaderCommand,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { settings: { health: { failures } }, state: { value: before } } = command;
+  for (let attempt = 1;; attempt++) {
+    const error = await command.checkHealth(signal).then(() => undefined, (error) => error);
+    signal.throwIfAborted();
+    if (error === undefined) return undefined;
+    if (attempt < failures) await delay(SETTLE_MS, { signal });
+    // The next check could be answered by a new process.
+    if (attempt >= failures || command.state.value !== before) {
+      return `the health check fails: ${describeError(error)}`;
+    }
+  }
+}
+
+function done(message: string): Result {
+  return { outcome: "done", message };
+}
+
+function failed(message: string): Result {
+  return { outcome: "failed", message };
+}

@@ -1,0 +1,63 @@
+import { type Actor, recordAction } from "../../api/access/audit_records.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { switchoverTimeoutMs } from "../../config/sections/leader_command.ts";
+import { loadConfiguredCluster } from "../../diagnosis/collect/configured_cluster.ts";
+import { parsePlace } from "../../diagnosis/collect/master_snapshot.ts";
+import { nameOf } from "../../diagnosis/snapshot.ts";
+import { isSameName } from "../../diagnosis/text.ts";
+import { electionLayout } from "../../election/layout.ts";
+import { controlProgram, type ProgramResult } from "../../election/program/control.ts";
+import type { ProgramAction } from "../../election/program/records.ts";
+import { openZooKeeper } from "../../election/services/command_session.ts";
+import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+
+export interface OperationOptions {
+  action: ProgramAction;
+  reason: string | undefined;
+  isForced: boolean;
+  actor: Actor;
+  timeoutMs?: number;
+  logger?: Logger;
+  signal: AbortSignal;
+}
+
+const MAX_REASON = 300;
+
+/**
+ * Executes `masterd program ACTION` with a session of its own, and leaves an audit record.
+ * @throws {StateError} `unavailable`: ZooKeeper is unreachable, and nothing was changed
+ */
+export async function operateProgram(
+  configuration: Configuration,
+  { action, reason, isForced, actor, timeoutMs, logger, signal }: OperationOptions,
+): Promise<ProgramResult> {
+  const { zookeeper, jobmanager: { command }, rest: { bindPort } } = configuration;
+  const { masters } = await loadConfiguredCluster(configuration);
+  const configured = masters.map(({ host, ports }) => ({
+    name: nameOf({ host, port: ports[0] }),
+    matches(participant: string) {
+      const place = parsePlace(participant);
+      const hasPort = bindPort !== undefined || ports.length === 0 || ports.includes(place.port!);
+      return hasPort && isSameName(place.host, host);
+    },
+  }));
+  await using zk = await openZooKeeper(zookeeper, { signal });
+  await recordAction(zk, `program ${action}`, { zookeeper, detail: reason, actor, logger, signal });
+  const electionMs = 2 * (zookeeper.sessionTimeoutMs + zookeeper.tickTimeMs);
+  return await controlProgram(zk, action, {
+    layout: electionLayout(zookeeper.namespace),
+    acl: nodeAcl(zookeeper),
+    stop: {
+      since: new Date().toISOString(),
+      by: `${actor.by}@${actor.from}`,
+      reason: reason?.slice(0, MAX_REASON) || null,
+    },
+    configured,
+    hasCommand: command !== undefined,
+    isForced,
+    timeoutMs: timeoutMs ?? switchoverTimeoutMs(command) + electionMs,
+    electionMs,
+    signal,
+  });
+}

@@ -1,0 +1,63 @@
+import { runTogether } from "../../base/async/run_together.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { electionLayout } from "../../election/layout.ts";
+import type { LeaderAddress } from "../../election/leadership.ts";
+import { ProgramFollower } from "../../election/program/follower.ts";
+import type { SessionSource } from "../../election/services/services.ts";
+import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+import { followByEachSession } from "../cluster_feed/election_watch.ts";
+import type { LeaderCommand } from "../leader_command.ts";
+import { actOn } from "./actions.ts";
+
+export interface ProgramServiceOptions {
+  configuration: Configuration;
+  source: SessionSource;
+  address: LeaderAddress;
+  command: LeaderCommand | undefined;
+  logger: Logger;
+}
+
+/** Applies `masterd program` to the command of this master. */
+export class ProgramService extends ProgramFollower {
+  readonly run: (signal: AbortSignal) => Promise<void>;
+
+  constructor(
+    { configuration: { zookeeper }, source, address, command, ...rest }: ProgramServiceOptions,
+  ) {
+    const logger = rest.logger.named("program");
+    super({
+      layout: electionLayout(zookeeper.namespace),
+      acl: nodeAcl(zookeeper),
+      participant: formatHostPort({ host: address.host, port: address.webuiPort }),
+      hasCommand: command !== undefined,
+      onWanted: (wanted) => command?.switch.set(wanted),
+      act: (request, signal) => actOn(command, request, signal),
+      logger,
+    });
+    this.run = (signal) => followProgram(this, { source, logger }, signal);
+  }
+}
+
+/** Runs the follower with each session, until the signal aborts. A takeover depends only on its first half. */
+export function followProgram(
+  follower: ProgramFollower,
+  parts: { source: SessionSource; logger: Logger },
+  signal: AbortSignal,
+): Promise<void> {
+  return runTogether([
+    (signal) =>
+      followByEachSession({
+        ...parts,
+        follow: (zk, signal) => follower.followStop(zk, signal),
+        failure: "cannot read whether the program is stopped",
+      }, signal),
+    (signal) =>
+      followByEachSession({
+        ...parts,
+        follow: (zk, signal) => follower.followRequests(zk, signal),
+        failure: "cannot answer requests for the program",
+      }, signal),
+  ], signal);
+}

@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import { SERVERS } from "./ensemble.ts";
+import { breakCommand } from "./failing_commands.ts";
+import { expectLeader } from "./recovery.ts";
+import { LONG_MS, scenario, SESSION_MS } from "./scenario.ts";
+
+scenario("a stopped program stays so after a power failure", async (cluster, world) => {
+  cluster.program.request("stop");
+  await world.run(LONG_MS);
+  assert.ok(cluster.program.isStopped);
+  for (const master of cluster.processes) master.powerOff();
+  for (const host of cluster.hosts) cluster.boot(host);
+  await world.run(2 * LONG_MS);
+  await cluster.program.endStop();
+  await expectLeader(cluster);
+});
+
+scenario("a stop holds at each moment of a takeover", async (cluster, world) => {
+  for (let delayMs = 0; delayMs < 60; delayMs += 3) {
+    const leader = cluster.leader!;
+    cluster.program.request("stop");
+    await world.run(delayMs);
+    leader.kill();
+    cluster.boot(leader.host);
+    await world.run(LONG_MS);
+    assert.ok(cluster.program.isStopped);
+    await cluster.program.endStop();
+    await expectLeader(cluster);
+  }
+});
+
+scenario(
+  "a stop is not confirmed while a leader runs without ZooKeeper",
+  async (cluster, world, { a }) => {
+    for (const node of cluster.nodes) cluster.separate(node, SERVERS, 3 * LONG_MS);
+    await world.run(3 * SESSION_MS);
+    cluster.program.request("stop");
+    await world.run(LONG_MS);
+    assert.equal(cluster.program.outcome, "not-completed");
+    assert.ok(a.isLeading);
+    await world.run(3 * LONG_MS);
+    assert.ok(cluster.processes.every(({ command }) => !command?.isActive));
+  },
+);
+
+scenario("restarts do not count as failures", async (cluster, world, { a }) => {
+  const { leadership, restarts: { attempts } } = a;
+  for (let round = 0; round < 10; round++) {
+    cluster.program.request("restart");
+    await world.run(SESSION_MS);
+  }
+  assert.ok(a.isLeading && a.leadership === leadership);
+  assert.equal(a.restarts.attempts, attempts + 10);
+});
+
+scenario("a start ends a cool-down", async (cluster, world, { a }) => {
+  breakCommand(a, { ms: LONG_MS });
+  await world.run(LONG_MS);
+  assert.ok(a.restarts.isCoolingDown);
+  cluster.program.request("start");
+  await world.run(SESSION_MS);
+  assert.ok(!a.restarts.isCoolingDown);
+});
