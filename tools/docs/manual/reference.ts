@@ -96,6 +96,7 @@ export const FILES: readonly (readonly [path: string, meaning: string])[] = [
   ["conf/flink-conf.yaml", "Configuration. If it does not exist, conf/config.yaml is read."],
   ["conf/masters", "Masters, one per line: host:web-ui-port."],
   ["conf/workers", "Workers, one host per line."],
+  ["conf/witnesses", "Hosts that run only a ZooKeeper server, one per line. Optional."],
   [
     "conf/zoo.cfg",
     "Configuration of the ZooKeeper servers that bin/start-zookeeper-quorum.sh starts.",
