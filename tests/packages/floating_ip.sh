@@ -19,7 +19,8 @@ masterd() { on "${operator}" "cd /opt/masterd && ./masterd $*"; }
 is_healthy() { masterd status --wait=120 >/dev/null; }
 get() { curl --noproxy '*' -fs -m "${2:-1}" "http://$1"; } # URL [TIMEOUT]
 is_served_by() { [[ "$(get "${ADDRESS}" 0.2)" == "host$1" ]]; }
-leader() { get "${ADDRESS}" | tr -dc 0-9; }
+leader() { wait_for 30 get "${ADDRESS}" | tr -dc 0-9; }
+server_state() { masterd status | awk "/^host$1:2181/ { print \$2 }"; }
 now_ms() { echo "$((${EPOCHREALTIME/./} / 1000))"; }
 reports() { [[ "$(masterd doctor 2>&1 || true)" == *$1* ]]; } # PATTERN
 
@@ -44,7 +45,7 @@ follow_recipe() {
   for n in 1 2; do grep '^systemctl ' "${RECIPE}" | on "${n}" sh -e; done
   output="$(on 1 "set -e; cd /opt/masterd; $(grep -E '^(\./masterd|curl) ' "${RECIPE}")" 2>&1 && masterd doctor)"
   echo "${output}"
-  [[ "${output}" != *"runs no "* && "${output}" == *"3:2181 "*witness*"0 expected"*"All is well"* ]]
+  [[ "${output}" != *warning* && "${output}" != *"runs no "* && "${output}" == *"3:2181 "*witness*"0 expected"*"All is well"* ]]
   [[ "$(on 3 'systemctl list-units --plain --no-legend "masterd*"')" =~ ^masterd[^\ ]*-zookeeper-3.service[^$'\n']*$ ]]
 }
 
@@ -65,7 +66,7 @@ longest_gap_ms() {
 
 lose_host() { # N ROLE
   local gap_ms before server client
-  before="$(leader)" server="$(masterd status | awk "/^host$1:2181/ { print \$2 }")"
+  before="$(leader)" server="$(server_state "$1")"
   longest_gap_ms >"${hosts_dir}/gap" &
   client=$!
   power_off "$1"
@@ -113,8 +114,7 @@ lose_client_network() {
   wait_for 60 reports "host${a}:8081 cannot lead: it fails its host check"
   power_off 4
   wait_for 60 reports "critical: The leader host$((3 - a))"
-  masterd doctor || true
-  is_served_by $((3 - a))
+  wait_for 10 is_served_by $((3 - a))
   on "${a}" "ip neighbour delete ${GATEWAY} dev eth0"
   boot 4
   is_healthy
@@ -123,7 +123,7 @@ lose_client_network() {
 operate_witness() {
   masterd maintenance on host3
   shut_down 3
-  masterd status
+  is_healthy
   boot 3
   masterd maintenance off host3
   is_healthy
@@ -138,6 +138,8 @@ main() {
   follow_recipe
   stop_nginx
   lose_host 3 witness
+  # The hardest case: the leader gets no promise from the standby, and ZooKeeper has to elect, too.
+  [[ "$(server_state "$(leader)")" != leader ]] || masterd switchover
   lose_host $((3 - $(leader))) standby
   lose_host "$(leader)" leader
   lose_client_network

@@ -50,7 +50,7 @@ scenario(
 );
 
 scenario(
-  "each relapse doubles the recovery, which only a passing standby can use",
+  "each relapse doubles the recovery, which is skipped while no other master passes",
   async (cluster, world, { a, b, c }) => {
     for (const recoveryMs of [RECOVERY_MS, 2 * RECOVERY_MS]) {
       breakCheck(b, OUTAGE);

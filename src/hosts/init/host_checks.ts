@@ -117,7 +117,7 @@ function* checkResources(host: InspectedHost): Findings {
 }
 
 function* checkUser(
-  { uid, user, changesUser, unwritable, storageDir }: InspectedHost,
+  { uid, user, changesUser, needsNoCommand, unwritable, storageDir }: InspectedHost,
   all: readonly InspectedHost[],
 ): Findings {
   const topmost = unwritable.filter((path) =>
@@ -130,7 +130,7 @@ function* checkUser(
       `run as root: install -d -o ${user} ${quoted(path)}`,
     );
   }
-  if (uid === 0 && !changesUser) {
+  if (uid === 0 && !changesUser && !needsNoCommand) {
     yield warning("root-user", "your commands will run as root", "prefer an unprivileged user");
   }
   const first = all.find((other) => other.storageDir !== undefined);

@@ -19,6 +19,8 @@ export interface HostNeeds {
   readonly usesUnits?: boolean;
   /** Whether no command runs here as the user of the daemons, because of masterd.jobmanager.user. */
   readonly changesUser?: boolean;
+  /** Whether no command is meant to run here: on a witness, or if a host check is all that is configured. */
+  readonly needsNoCommand?: boolean;
   /** The hosts to which they connect. */
   readonly names: readonly string[];
   readonly ports: readonly { readonly port: number; readonly remedy: string }[];

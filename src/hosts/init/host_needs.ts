@@ -73,6 +73,8 @@ export async function hostNeeds(
       usesUnits: options.usesUnits,
       changesUser: jobmanager.command?.user !== undefined &&
         !(taskmanager.command && workers.some(isHere)),
+      needsNoCommand: !commands.some(Boolean) &&
+        (check !== undefined || ![...masters, ...workers].some(isHere)),
       names: [...names],
       ports: [
         ...masters.filter(isHere).map(({ port }) => ({

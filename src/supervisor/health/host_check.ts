@@ -4,7 +4,7 @@ import { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { CoolDown } from "../cool_down.ts";
-import { probe, type ProbeTarget } from "./probe.ts";
+import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
 
 export interface HostCheckSettings {
   readonly target: ProbeTarget;
@@ -92,8 +92,9 @@ export class HostCheck {
       const options = { environment: {}, timeoutMs, onSurvivor, signal };
       await (this.#options.probe ?? probe)(target, options);
     } catch (error) {
-      // The error itself names the target, whose arguments or URL can contain passwords.
-      return describeError((error as Error)?.cause ?? error);
+      // The error itself names the target, but arguments and URLs can contain passwords.
+      const cause = describeError((error as Error)?.cause ?? error);
+      return target.kind === "tcp" ? `${describeProbe(target)}: ${cause}` : cause;
     }
   }
 
