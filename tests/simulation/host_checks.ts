@@ -1,7 +1,6 @@
 /** Hosts that fail their check, and where leadership must go then. */
 import { delay } from "../../src/base/async/delay.ts";
 import type { Logger } from "../../src/base/log/logger.ts";
-import { LONGEST_PAUSE_MS } from "../../src/election/switchover/evacuation.ts";
 import { HostCheck, RECOVERY_MS } from "../../src/supervisor/health/host_check.ts";
 import type { Fault } from "./bad_days.ts";
 import type { Cluster } from "./cluster.ts";
@@ -60,11 +59,13 @@ export async function failChecksEverywhere(
   const { world, processes, settings: { sessionTimeoutMs } } = cluster;
   const settlingMs = DETECTION_MS + RECOVERY_LIMIT * sessionTimeoutMs;
   for (const master of processes) breakCheck(master);
-  await world.run(settlingMs + LONGEST_PAUSE_MS);
+  await world.run(2 * settlingMs);
   const { leader } = cluster;
   if (leader === undefined || await world.run(settlingMs, () => !leader.isLeading)) {
     throw new Error("a host check that fails everywhere stops the service");
   }
+  // A host with files that were never saved refuses to lead, and only the real leader asks for that in advance.
+  if (cluster.files) return;
   const repaired = world.pick(queue);
   repaired.host.checkFailure = undefined;
   if (!await world.run(settlingMs, () => repaired.isLeading)) {

@@ -104,6 +104,24 @@ scenario("a failing standby replaces a leader whose command fails", async (_, wo
   assert.ok(await world.run(LONG_MS, () => b.isLeading));
 }, PAIR);
 
+scenario(
+  "switchovers to a standby that hands leadership back become rare",
+  async (cluster, world, { a, b }) => {
+    breakCheck(a);
+    const end = world.now + 20 * LONG_MS;
+    while (await world.run(end - world.now, () => b.isLeading)) {
+      b.kill();
+      b = cluster.boot(b.host);
+      await world.run(1000);
+    }
+    assert.ok(
+      cluster.commandCount > 4 && cluster.commandCount < 20,
+      `${cluster.commandCount} starts`,
+    );
+  },
+  PAIR,
+);
+
 scenario("failback waits until the preferred host has recovered", async (_, world, { a, b }) => {
   breakCheck(a, { ms: DETECTION_MS });
   assert.ok(await world.run(DETECTION_MS, () => b.isLeading));

@@ -22,7 +22,8 @@ export interface EvacuationOptions
 const INTERVAL_MS = 500;
 const REQUEST_LIMIT_MS = 10_000;
 const FIRST_PAUSE_MS = 2000;
-export const LONGEST_PAUSE_MS = 30_000;
+/** After a refusal, and after an attempt, which interrupts the service even if the target hands leadership back. */
+const LONGEST_PAUSE_MS = { refused: 30_000, attempted: 600_000 };
 
 /**
  * Moves leadership away from a host that fails its check, to a standby that passes. That is a switchover, so the
@@ -68,14 +69,17 @@ export class Evacuation {
     const { to, problem } = await withLimit((signal) => this.#choose(zk, signal), limit);
     if (to === undefined) return problem;
     logger.info("switching over because the host check fails", { to });
+    let longestMs = LONGEST_PAUSE_MS.refused;
     // What all hosts share, such as a gateway, is back for the target first half of the time.
     const onPlan = async () => {
       if (!await check.failsAgain(signal)) throw new Error("The check passes again");
+      longestMs = LONGEST_PAUSE_MS.attempted;
     };
     try {
       logger.info("the switchover has ended", { result: await switchOver(to, { onPlan, signal }) });
     } finally {
-      const ms = Math.min(2 * (this.#pauses.get(to)?.ms ?? FIRST_PAUSE_MS / 2), LONGEST_PAUSE_MS);
+      const lastMs = this.#pauses.get(to)?.ms ?? FIRST_PAUSE_MS / 2;
+      const ms = Math.min(2 * lastMs, Math.max(lastMs, longestMs));
       this.#pauses.set(to, { ms, until: monotonicNow() + ms });
     }
   }
