@@ -20,7 +20,7 @@ export interface EvictorOptions {
 }
 
 /** After an outage of ZooKeeper, a living leader gets this time to return, and so keeps its place as in plain Flink. */
-const AFTER_CONNECT_MS = 1500;
+const AFTER_CONNECT_MS = 1000;
 /** Where Flink 1 and 2 lock jobs and checkpoints. */
 const LOCKS = ["jobgraphs/*/locks/*", "execution-plans/*/locks/*", "jobs/*/checkpoints/*/locks/*"];
 const PARALLEL_REQUESTS = 8;

@@ -48,7 +48,9 @@ const BUFFER_BYTES = 64 * 1024;
 const CONNECT_LIMIT_MS = 5000;
 const OPENING_LIMIT_MS = 2000;
 /** After an outage, the lease returns a moment after ZooKeeper. A refused client would pause for longer. */
-const LEASE_WAIT_MS = 2000;
+const LEASE_WAIT_MS = 5000;
+/** With a silence limit, the next server is tried after this time. */
+const QUICK_CONNECT_MS = 750;
 /** For the replies to a client that has finished sending. */
 const HALF_CLOSED_LIMIT_MS = 10_000;
 const MAX_FAILED_ADDRESSES = 64;
@@ -174,7 +176,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
   async #serve(client: Deno.TcpConn, target: Server, term?: AbortSignal): Promise<boolean> {
     const { signal } = this.#stop;
     client.setNoDelay(true);
-    const { socket: server, address = "" } = await this.#connect(target) ?? {};
+    const { socket: server, address = "" } = await this.#connectFirst(target) ?? {};
     if (server === undefined || signal.aborted || term?.aborted) {
       client.close();
       server?.close();
@@ -251,7 +253,23 @@ export class ZooKeeperRelay implements AsyncDisposable {
     if (error !== undefined) this.#warnOnce(error.message);
   }
 
-  async #connect(server: Server): Promise<{ socket: Socket; address: string } | undefined> {
+  /** The client may choose the silent host again. A slow network still gets the full time, at the last server. */
+  async #connectFirst(target: Server): Promise<{ socket: Socket; address: string } | undefined> {
+    const { ensemble: { servers }, silenceLimitMs } = this.#options;
+    const index = servers.indexOf(target);
+    const inTurn = [...servers.slice(index), ...servers.slice(0, index)];
+    const quick = silenceLimitMs === undefined ? 0 : servers.length - 1;
+    for (const server of inTurn.slice(0, quick)) {
+      const connection = await this.#connect(server, QUICK_CONNECT_MS);
+      if (connection !== undefined) return connection;
+    }
+    return await this.#connect(inTurn[quick]!, CONNECT_LIMIT_MS);
+  }
+
+  async #connect(
+    server: Server,
+    timeoutMs: number,
+  ): Promise<{ socket: Socket; address: string } | undefined> {
     const { logger } = this.#options;
     const name = formatServer(server);
     try {
@@ -259,7 +277,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
       const { openSocket = openTcpSocket } = this.#access;
       let address = "";
       const socket = await openServer(server, {
-        timeoutMs: CONNECT_LIMIT_MS,
+        timeoutMs,
         resolve: () => this.#addressesOf(server),
         openSocket: (resolved, options) => {
           address = formatServer(resolved);

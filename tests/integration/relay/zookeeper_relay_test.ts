@@ -253,6 +253,19 @@ Deno.test("a relay connects its program only within a term of the lease", async 
     }));
 });
 
+Deno.test("a relay with a silence limit passes a connection to the next server if one is down", async () => {
+  await using server = await EmbeddedServer.start();
+  await using relay = new ZooKeeperRelay({
+    ensemble: parseConnectString(`127.0.0.1:${freePort()},${server.address}`),
+    port: 0,
+    logger: createLogger("relay", { level: "off" }),
+    silenceLimitMs: 8000,
+  });
+  using client = await Deno.connect({ port: Number(relay.connectString.split(":").at(-1)) });
+  await client.write(new TextEncoder().encode("ruok"));
+  assert.equal(await client.read(new Uint8Array(4)), 4);
+});
+
 Deno.test("a relay tries the next address of a name if a server accepts, but grants no session", async () => {
   await using server = await EmbeddedServer.start();
   using withoutQuorum = Deno.listen({ hostname: "127.0.0.2", port: server.port });
