@@ -64,7 +64,10 @@ export interface LeaseHolder {
   /** The session of the latch node. */
   owner: bigint;
   heartbeatPath: string;
-  /** Nodes that are deleted with the latch node if they belong to the same session, as its expiry would do. */
+  /**
+   * Nodes that are deleted with the latch node if they belong to the same session, as its expiry would do. The heartbeat
+   * node may belong to another one.
+   */
   ephemerals: readonly string[];
 }
 
@@ -190,9 +193,12 @@ class Evictor implements Disposable {
   }
 
   /** No other session replaces these nodes while the latch node exists. */
-  async #ownedBy({ ephemerals, owner }: LeaseHolder, signal: AbortSignal): Promise<string[]> {
+  async #ownedBy(holder: LeaseHolder, signal: AbortSignal): Promise<string[]> {
+    const { ephemerals, owner, heartbeatPath } = holder;
     const stats = await Promise.all(ephemerals.map((path) => this.#zk.exists(path, { signal })));
-    return ephemerals.filter((_, index) => stats[index]?.ephemeralOwner === owner);
+    return ephemerals.filter((path, index) =>
+      path === heartbeatPath || stats[index]?.ephemeralOwner === owner
+    );
   }
 }
 

@@ -80,12 +80,12 @@ async function findLeader(
   if (found === undefined) return undefined;
   const components = await childPaths(zk, parentPath(latch), watching);
   const ephemerals = components.map((path) => joinPath(path, "connection_info"));
-  return { ...found, latchPath, owner, ephemerals };
+  return { ...found, latchPath, owner, ephemerals: [found.heartbeatPath, ...ephemerals] };
 }
 
 /**
  * Until the session expires, its locks would prevent the next leader from removing a finished job. An outdated checkpoint
- * would even stay, because Flink tries only once. Each leadership has other names for its locks.
+ * would even stay, because Flink tries only once.
  */
 async function removeLocks(
   zk: ZooKeeper,

@@ -7,20 +7,22 @@
  *    JobManager has opened through a leased relay.
  * 2. If a heartbeat that was sent at t is acknowledged, the relay may run until t + T - margin. At that deadline, the
  *    guard resets its connections, before it accepts a later deadline or passes on another byte (relay_lease.ts).
- * 3. The supervisor takes a new node, with a new name, only after a write has shown that the previous one is gone.
+ * 3. The supervisor takes a new node, with a new name, only after a write has shown that the previous one is gone. If
+ *    the deadline has passed by then, it first kills the JobManager.
  * 4. Another supervisor reads version v of that node, and has the reply at the time s. If v names the session of the
- *    first latch node, it evicts that no earlier than s + T, in a transaction that requires v (election/eviction.ts).
+ *    first latch node, it deletes both nodes no earlier than s + T, in a transaction that requires v (election/eviction.ts).
  *
- * Claim: when an eviction is committed, the JobManager has been without a connection for the margin.
- * a. The node exists with version v. By rule 3, each heartbeat that was committed until then has written v, an earlier
- *    version, or an earlier node. So it was sent before s, and its deadline is before s + T - margin.
- * b. All other heartbeats are acknowledged after the eviction, so by rule 2 they cannot prevent the reset.
- * c. Curator's LeaderLatch gives up leadership when it loses its connection. After a later heartbeat has opened the relay
- *    again, it reads the queue, misses its node, and joins at the end.
+ * Claim: from the margin before an eviction on, the JobManager never has a connection to ZooKeeper.
+ * a. The eviction finds version v. So each heartbeat that was committed before has written v, an earlier version, or an
+ *    earlier node. It was sent before s, and its deadline is before s + T - margin.
+ * b. Each later write to the node fails, after that deadline. By rule 3, there is no further renewal for this JVM.
+ * Curator's LeaderLatch gives up leadership when it loses its connection, so Flink has one leader at a time. The JVM must
+ * not return, because Curator would retry its writes: an old checkpoint could displace the one that the next leader uses.
  *
  * Nothing depends on the supervisor's own session, or on ZooKeeper's timeouts and leaders:
- * - A new session continues to write the node of the previous one. If that expires, nobody is evicted until the next node
- *   exists, and the relay's deadline passes as before.
+ * - If the lease ends without an eviction, as in an outage of ZooKeeper, the next heartbeat succeeds and prevents one. The
+ *   JobManager reconnects, and still has its place.
+ * - A new session of the supervisor continues to write the node of the previous one, until that expires.
  * - A session that no heartbeat has named yet is not evicted, and neither is one of a JobManager without a lease, under an
  *   older supervisor, or without any. They expire as in plain Flink.
  * - A frozen supervisor is treated like a lost host. A paused JVM is not, because the heartbeats continue.
@@ -29,16 +31,14 @@
  * - The JobManager reaches ZooKeeper only through the relay, and does not tolerate suspended connections. Its command
  *   line enforces both (launch.ts, lease_terms.ts).
  * - Its JVM and the guard run during the margin. Otherwise the JobManager considers itself the leader until both have
- *   continued, or its client times out. It cannot reach ZooKeeper meanwhile, so it completes no checkpoint, and
- *   TaskManagers reject its fencing token. Plain Flink relies on the same after a pause beyond the session timeout.
+ *   continued, its client times out, or it is killed. It completes no checkpoint, but can make TaskManagers disconnect,
+ *   which restarts their jobs. Plain Flink has the same after a pause beyond the session timeout.
  * - The network does not deliver a request later than the margin after the reset. The session would still accept it.
- * - A server that has resumed a session has applied what the ensemble's leader had committed before it confirmed that
- *   session. Otherwise the JobManager could see its deleted node; jobmanager_watch.ts then kills it.
  * - The rates of the clocks differ by less than 0.1 %, and nobody else writes a lease node.
  * @module
  */
 import * as v from "valibot";
-import { type Acl, isFinal, isZkError, joinPath, type ZooKeeper } from "zookeeper";
+import { type Acl, isFinal, isZkError, joinPath, orGone, type ZooKeeper } from "zookeeper";
 import { delay } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
@@ -65,6 +65,8 @@ export interface LeaseOptions {
   /** `<root>/<cluster-id>` */
   namespace: string;
   acl: readonly Acl[];
+  /** Resolves when no JobManager with one of the published sessions is alive. */
+  killJobManager: (signal: AbortSignal) => Promise<void>;
   logger: Logger;
 }
 
@@ -123,6 +125,16 @@ export class JobManagerLease {
   }
 
   async #beat(zk: ZooKeeper, sessions: readonly string[], signal: AbortSignal): Promise<void> {
+    if (await this.#write(zk, sessions, signal)) return;
+    const mayBeEvicted = monotonicNow() >= this.#deadline;
+    if (mayBeEvicted) await this.#options.killJobManager(signal);
+    this.#node = this.#newNode();
+    // Otherwise Flink is deleting all its nodes, and cannot finish if they return immediately.
+    if (mayBeEvicted) await this.#write(zk, this.sessions.value, signal);
+  }
+
+  /** Returns false if the node is gone. */
+  async #write(zk: ZooKeeper, sessions: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { name, leaseMs, acl } = this.#options;
     const { validMs, answerLimitMs } = this.timing;
     const { path, isCreated } = this.#node;
@@ -135,14 +147,10 @@ export class JobManagerLease {
       if (!isCreated) await register(zk, { path, data: new Uint8Array(), acl }, signal);
       this.#node.isCreated = true;
       const sentAt = monotonicNow();
-      await zk.setData(path, encodeJson({ name, leaseMs, sessions }), { signal });
+      const data = encodeJson({ name, leaseMs, sessions });
+      if (await orGone(zk.setData(path, data, { signal })) === undefined) return false;
       this.#renew(sentAt + validMs);
-    } catch (error) {
-      if (!isZkError(error, "NoNode")) throw error;
-      this.#node = this.#newNode();
-      // Flink cannot finish deleting its nodes if they return immediately, so that waits for the interval. After a
-      // long outage, however, the JobManager is waiting for this lease.
-      if (isCreated && monotonicNow() >= this.#deadline) await this.#beat(zk, sessions, signal);
+      return true;
     } finally {
       clearTimeout(timer);
     }

@@ -122,6 +122,8 @@ class FlinkProcess implements AsyncDisposable {
   readonly #launch: Launch;
   readonly #crashes: Crashes;
   readonly #supervisor: Supervisor;
+  /** Whether the lease has named a session of a run that may be alive. */
+  readonly #hasPublishedRun = new LatestValue(false);
   #ownSessions: readonly SessionCredentials[] = [];
   #sessions: readonly SessionCredentials[] = [];
   #workload: Workload | undefined;
@@ -151,6 +153,7 @@ class FlinkProcess implements AsyncDisposable {
       leaseMs,
       namespace,
       acl: nodeAcl(zookeeper),
+      killJobManager: (signal) => this.#killEvicted(signal),
       logger,
     });
     this.#crashes = new Crashes(this.report, options);
@@ -186,7 +189,10 @@ class FlinkProcess implements AsyncDisposable {
       onWorkload: (workload) => {
         const isNew = workload?.id !== this.#workload?.id;
         this.#workload = workload;
-        if (workload === undefined) return void (this.#closing = this.#closeSessions());
+        if (workload === undefined) {
+          this.#hasPublishedRun.set(false);
+          return void (this.#closing = this.#closeSessions());
+        }
         // Only the record of a new command must succeed.
         return isNew ? this.#write() : this.#tryWrite();
       },
@@ -283,8 +289,16 @@ class FlinkProcess implements AsyncDisposable {
     this.#sessionsChanged([]);
   }
 
+  async #killEvicted(signal: AbortSignal): Promise<void> {
+    if (!this.#hasPublishedRun.value) return;
+    this.#options.logger.error("killing the JobManager, because its lease is lost");
+    this.kill("killed after the loss of its lease");
+    await this.#hasPublishedRun.until((isAlive) => !isAlive, { signal });
+  }
+
   /** The sessions of a dead run stay published until the next run has one, because closing them can fail. */
   #publishLease(sessions: readonly SessionCredentials[]): void {
+    if (sessions.length > 0) this.#hasPublishedRun.set(true);
     this.lease?.sessions.set(sessions.map(({ id }) => formatSessionId(id)));
     this.#update({ leaseMs: sessions.length > 0 ? this.#launch.leaseMs : undefined });
   }

@@ -2,13 +2,14 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import type { Host } from "../cluster/host.ts";
-import { ENDLESS_RESTARTS, FlinkCluster, QUICK_JVMS } from "./flink_cluster.ts";
+import { until } from "../support/until.ts";
+import { ENDLESS_RESTARTS, FlinkCluster, LIMITS, QUICK_JVMS } from "./flink_cluster.ts";
 
 const ROUNDS = Number(Deno.env.get("MASTERD_TEST_ROUNDS") ?? 1);
-/** Longer than the lease, and shorter than the session timeout. */
-const FAULT_MS = 20_000;
-/** ZooKeeper's client pauses for up to 2 s between its attempts, and the servers start in varying times. */
-const OUTAGE_SPREAD_MS = 5000;
+const LEASE_MS = 8000;
+const PAUSE_MS = 20_000;
+/** ZooKeeper's client pauses for up to 2 s between its attempts; JobManager and TaskManager each have one. */
+const OUTAGE_SPREAD_MS = 3000;
 
 function median(times: readonly number[]): number {
   const sorted = times.toSorted((one, other) => one - other);
@@ -33,6 +34,11 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     return lines.join("\n");
   };
   const startZooKeeper = (host: Host) => runOn(host, `bin/zookeeper.sh start ${host.name.at(-1)}`);
+  /** Undefined without a quorum. */
+  const modeOf = async (host: Host) => {
+    const answer = await runOn(host, "exec 3<>/dev/tcp/localhost/2181 && echo srvr >&3 && cat <&3");
+    return /Mode: (\w+)/.exec(answer)?.[1];
+  };
   const leaderOf = ({ jobManagers }: FlinkSnapshot) =>
     jobManagers.find(({ role }) => role === "leader")!;
   const leadingHost = (status: FlinkSnapshot) =>
@@ -49,12 +55,8 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     const times: number[] = [];
     while (times.length < ROUNDS) {
       const host = leadingHost(await cluster.settled());
-      const answer = await runOn(
-        host,
-        "exec 3<>/dev/tcp/localhost/2181 && echo srvr >&3 && cat <&3",
-      );
+      const mode = await modeOf(host);
       times.push(await cluster.resumesAfter(() => host.kill()));
-      const mode = /Mode: (\w+)/.exec(answer)?.[1];
       console.log(
         `${title}: ${times.at(-1)} ms, with a ZooKeeper ${mode}; load ${Deno.loadavg()[0]}`,
       );
@@ -71,12 +73,15 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     let outageMs = 0;
     const totalMs = await cluster.resumesAfter(async () => {
       const startMs = Date.now();
-      await Promise.all(servers.map((host) => runOn(host, "bin/zookeeper.sh stop")));
-      await sleep(FAULT_MS);
+      for (const [pid, words] of servers.flatMap((host) => [...host.processes()])) {
+        if (words.includes("FlinkZooKeeperQuorumPeer")) Deno.kill(pid, "SIGKILL");
+      }
+      await sleep(LEASE_MS);
       await Promise.all(servers.map(startZooKeeper));
+      await until(() => modeOf(cluster.hosts[0]!), Boolean, { ...LIMITS, intervalMs: 100 });
       outageMs = Date.now() - startMs;
     });
-    console.log(`${title}: ${totalMs - outageMs} ms after the start of the ZooKeeper servers`);
+    console.log(`${title}: ${totalMs - outageMs} ms after ${outageMs} ms without ZooKeeper`);
     return totalMs - outageMs;
   };
 
@@ -87,11 +92,11 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
   await test.step("a paused JVM keeps its leadership", async () => {
     const [status, count] = [await cluster.settled(), runs()];
     signalLeader(status, "SIGSTOP");
-    await sleep(FAULT_MS);
+    await sleep(PAUSE_MS);
     signalLeader(status, "SIGCONT");
     assert.deepEqual([(await cluster.settled()).leader, runs()], [status.leader, count]);
   });
-  await test.step("one that is also cut off returns as a standby, without disturbing the job", async () => {
+  await test.step("one that is also cut off is replaced, and is killed when its host returns", async () => {
     const [status, count] = [await cluster.settled(), runs()];
     const host = leadingHost(status);
     await cluster.resumesAfter(async () => {
@@ -99,11 +104,11 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
       await host.isolate();
     });
     await host.plug();
-    await sleep(3000);
-    signalLeader(status, "SIGCONT");
     const after = await cluster.settled();
     assert.notEqual(leaderOf(after).name, leaderOf(status).name);
-    assert.deepEqual([pidsOf(after), runs()], [pidsOf(status), count + 1]);
+    const { supervisor } = after.jobManagers.find(({ name }) => name === leaderOf(status).name)!;
+    assert.match(supervisor!.lastExit!, /loss of its lease/);
+    assert.equal(runs(), count + 1);
   });
   let outageMs = 0;
   await test.step("an outage of ZooKeeper changes neither the leader nor a process", async () => {

@@ -1,10 +1,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "zookeeper";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { argumentsOf } from "../faults/process_tree.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
-import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { fakeFlink } from "./fake_flink.ts";
@@ -54,8 +52,7 @@ Deno.test("the lease of a JobManager", async (test) => {
     await sleep(3000);
     assert.deepEqual(await status(), before);
   });
-  await test.step("behind a frozen supervisor, it is cut off before the next one leads", async () => {
-    await using zk = await connect(server.address, { signal: testTimeout() });
+  await test.step("behind a frozen supervisor, it is cut off before the next one leads, and restarted later", async () => {
     const { length } = roles();
     const supervisor = supervisorOf(leader.pid!);
     Deno.kill(supervisor, "SIGSTOP");
@@ -63,7 +60,8 @@ Deno.test("the lease of a JobManager", async (test) => {
     thaw.defer(() => Deno.kill(supervisor, "SIGCONT"));
     await until(roles, (lines) => lines.includes(`${standby.port} leads`));
     assert.deepEqual(roles().slice(length), [`${leader.port} suspended`, `${standby.port} leads`]);
-    // No session has expired.
-    assert.equal((await zk.getChildren("/flink/default/masterd-leases")).children.length, 2);
+    thaw.dispose();
+    const [, former] = await status();
+    assert.match(former!.lastExit!, /loss of its lease/);
   });
 });

@@ -43,11 +43,13 @@ Deno.test("a supervisor evicts only a session whose lease was published and has 
   );
   const existing = async (paths: readonly string[]) =>
     (await Promise.all(paths.map((path) => standby.exists(path)))).filter(Boolean).length;
-  const lease = new JobManagerLease({
+  const deadlinesAtKills: number[] = [];
+  const lease: JobManagerLease = new JobManagerLease({
     name: "a:1",
     leaseMs: LEASE_MS,
     namespace,
     acl: OPEN_ACL,
+    killJobManager: () => Promise.resolve(void deadlinesAtKills.push(lease.deadline())),
     logger,
   });
   /** Renews the lease in this session of the supervisor while the action runs. */
@@ -92,6 +94,10 @@ Deno.test("a supervisor evicts only a session whose lease was published and has 
       assert.ok(monotonicNow() > lease.deadline());
       await until(() => existing(owned), (count) => count === 0);
       assert.equal(await existing(others), others.length);
+
+      const lastDeadline = lease.deadline();
+      await renew(second, renewal);
+      assert.equal(deadlinesAtKills.at(-1), lastDeadline, "it is killed before any renewal");
     },
   ], testTimeout());
 });
