@@ -17,7 +17,8 @@ Deno.test("a leader survives a hang-up, names its program, and the history inclu
   const { out } = await cluster.status("--wait", "60");
   assert.ok(out.at(-1)!.includes(`${cluster.names[0]} leads`));
   assert.ok(
-    out.includes("program: sh") && out.includes(`${cluster.server.address}  standalone`),
+    out.some((line) => line.startsWith("program: sh (PID ")) &&
+      out.includes(`${cluster.server.address}  standalone`),
     out.join("\n"),
   );
   const document = await cluster.document(cluster.ports[1]);
