@@ -130,6 +130,7 @@ operate_witness() {
   cat "${packages}"/masterd-*-linux-*.tar.gz | on 1 'cat >/tmp/new.tar.gz'
   masterd upgrade --zookeeper /tmp/new.tar.gz | grep 'Restarting ZooKeeper server 3 on host3'
   operator=3 masterd doctor
+  masterd logs --lines 1
 }
 
 main() {

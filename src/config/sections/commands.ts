@@ -84,7 +84,13 @@ function warnOfUnusedKeys(resolver: SettingResolver): void {
   const hasJobmanager = resolver.isSet(LEADER_KEYS.jobmanagerCommand);
   const hasTaskmanager = resolver.isSet(WORKER_KEYS.taskmanagerCommand);
   if (!hasJobmanager) {
-    resolver.warnOfUnused(Object.values(LEADER_KEYS), LEADER_KEYS.jobmanagerCommand.name);
+    // init writes these as a part of the timing, for a command that may be added later.
+    const timing: Key<unknown>[] = [
+      LEADER_KEYS.jobmanagerStopGrace,
+      LEADER_KEYS.jobmanagerStopTimeout,
+    ];
+    const keys = Object.values(LEADER_KEYS).filter((key) => !timing.includes(key));
+    resolver.warnOfUnused(keys, LEADER_KEYS.jobmanagerCommand.name);
   } else if (!resolver.isSet(LEADER_KEYS.jobmanagerReady)) {
     resolver.warnOfUnused(HEALTH_CHECK_KEYS, LEADER_KEYS.jobmanagerReady.name);
   }

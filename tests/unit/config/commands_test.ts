@@ -223,7 +223,6 @@ masterd.command.log-size: 1 mb
   assert.deepEqual((await warningsOf(text)).toSorted(), [
     without(1, "jobmanager.ready", "masterd.jobmanager.command"),
     without(2, "jobmanager.health-interval", "masterd.jobmanager.command"),
-    without(3, "jobmanager.stop-grace", "masterd.jobmanager.command"),
     without(4, "taskmanager.on-leader-change", "masterd.taskmanager.command"),
     without(5, "command.log-size", "a command"),
   ]);

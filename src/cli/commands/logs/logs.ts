@@ -69,10 +69,12 @@ export async function logs(context: CommandContext): Promise<number> {
   });
 }
 
-/** The named hosts, or all that the configuration lists. */
+/** The named hosts, or all hosts in conf/masters and conf/workers. The server of a witness may log to the journal only. */
 async function hostsFor(options: Options, confDir: string): Promise<SshHost[]> {
+  if (options.operands.length === 0) {
+    return [...(await loadSshHosts(confDir, ["masters", "workers"])).values()];
+  }
   const listed = await loadSshHosts(confDir);
-  if (options.operands.length === 0) return [...listed.values()];
   return options.operands.map((name) => {
     const host = parseHost(name);
     return listed.get(normalHost(host)) ?? { host };
