@@ -1,5 +1,5 @@
 /** How a supervisor evicts the leading JobManager of a lost host. The proof is in jobmanager_lease.ts. */
-import { joinPath, orGone, parentPath, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, parentPath, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { readChildren } from "../election/candidates.ts";
@@ -19,7 +19,10 @@ export interface EvictorOptions {
   logger: Logger;
 }
 
-/** After an outage of ZooKeeper, a living leader gets this time to return, and so keeps its place as in plain Flink. */
+/**
+ * After an outage of ZooKeeper, a living leader gets this time to return. If it needs longer, the jobs resume under the
+ * next one instead; they restart in any case.
+ */
 const AFTER_CONNECT_MS = 1000;
 /** Where Flink 1 and 2 lock jobs and checkpoints. */
 const LOCKS = ["jobgraphs/*/locks/*", "execution-plans/*/locks/*", "jobs/*/checkpoints/*/locks/*"];
@@ -43,9 +46,10 @@ export async function evictLostLeaders(
         return Promise.resolve(monotonicNow() < time ? time : undefined);
       },
       onEvicted: ({ owner }) =>
-        removeLocks(zk, { namespace, owner }, signal).catch((error) =>
-          logger.warn("cannot remove the locks of the evicted JobManager", { error })
-        ),
+        retryOnConnectionLoss(() => removeLocks(zk, { namespace, owner }, signal), { signal })
+          .catch((error) =>
+            logger.warn("cannot remove the locks of the evicted JobManager", { error })
+          ),
       logger,
     }, signal);
     unsubscribe();

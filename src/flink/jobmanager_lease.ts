@@ -59,6 +59,8 @@ const PublishedLease = v.object({
   sessions: v.array(v.string()),
 });
 
+const MAX_DOUBLINGS = 2;
+
 export interface LeaseOptions {
   name: string;
   leaseMs: number;
@@ -79,6 +81,8 @@ export class JobManagerLease {
   readonly #renewals = new Set<() => void>();
   #node: { path: string; isCreated: boolean };
   #deadline = -Infinity;
+  /** Since the last quick reply. */
+  #timeouts = 0;
 
   constructor(options: LeaseOptions) {
     this.#options = options;
@@ -111,9 +115,10 @@ export class JobManagerLease {
         // The session logs its outages, and the next connection must renew the lease immediately.
         if (isZkError(error, "ConnectionLoss") || isFinal(zk.state)) continue;
         if (problem !== String(error)) {
-          this.#options.logger.warn("cannot renew the lease of the JobManager", {
-            error: asError(error),
-          });
+          this.#options.logger.error(
+            "cannot renew the lease, without which the JobManager cannot reach ZooKeeper (masterd.flink.lease: 0 turns it off)",
+            { error: asError(error) },
+          );
         }
         problem = String(error);
       }
@@ -138,10 +143,13 @@ export class JobManagerLease {
     const { name, leaseMs, acl } = this.#options;
     const { validMs, answerLimitMs } = this.timing;
     const { path, isCreated } = this.#node;
-    // The timeouts of the long session would find a dead server too late.
+    // The timeouts of the long session would find a dead server too late. But if all servers are slow, the same limit
+    // would discard each reply.
+    const limitMs = Math.round(answerLimitMs * 2 ** Math.min(this.#timeouts, MAX_DOUBLINGS));
     const timer = setTimeout(() => {
-      zk.reconnect(new Error(`No heartbeat was acknowledged for ${Math.round(answerLimitMs)} ms`));
-    }, answerLimitMs);
+      this.#timeouts++;
+      zk.reconnect(new Error(`No heartbeat was acknowledged for ${limitMs} ms`));
+    }, limitMs);
     try {
       // Without data, because a late create must not publish a lease that nobody renews.
       if (!isCreated) await register(zk, { path, data: new Uint8Array(), acl }, signal);
@@ -149,6 +157,7 @@ export class JobManagerLease {
       const sentAt = monotonicNow();
       const data = encodeJson({ name, leaseMs, sessions });
       if (await orGone(zk.setData(path, data, { signal })) === undefined) return false;
+      if (monotonicNow() - sentAt < answerLimitMs) this.#timeouts = 0;
       this.#renew(sentAt + validMs);
       return true;
     } finally {

@@ -48,8 +48,6 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     Deno.kill(cluster.pids("jobmanager").find((pid) => processes.has(pid))!, signal);
   };
   const runs = () => Deno.readTextFileSync(`${cluster.shared}/runs`).trim().split("\n").length;
-  const pidsOf = ({ jobManagers }: FlinkSnapshot) =>
-    jobManagers.map(({ supervisor }) => supervisor!.pid);
 
   const loseHosts = async (title: string, startDaemons: (host: Host) => Promise<unknown>) => {
     const times: number[] = [];
@@ -96,7 +94,15 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     signalLeader(status, "SIGCONT");
     assert.deepEqual([(await cluster.settled()).leader, runs()], [status.leader, count]);
   });
-  await test.step("one that is also cut off is replaced, and is killed when its host returns", async () => {
+  let outageMs = 0;
+  // Flink itself may exit when Curator has used up its retries.
+  await test.step("an outage of ZooKeeper evicts nobody", async () => {
+    outageMs = await loseQuorum("with masterd");
+    for (const { supervisor } of (await cluster.settled()).jobManagers) {
+      assert.doesNotMatch(supervisor!.lastExit ?? "", /killed/);
+    }
+  });
+  await test.step("a JVM that is paused and cut off is replaced, and is killed when its host returns", async () => {
     const [status, count] = [await cluster.settled(), runs()];
     const host = leadingHost(status);
     await cluster.resumesAfter(async () => {
@@ -110,24 +116,14 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     assert.match(supervisor!.lastExit!, /loss of its lease/);
     assert.equal(runs(), count + 1);
   });
-  let outageMs = 0;
-  await test.step("an outage of ZooKeeper changes neither the leader nor a process", async () => {
-    const before = await cluster.settled();
-    outageMs = await loseQuorum("with masterd");
-    const after = await cluster.settled();
-    assert.deepEqual([leaderOf(after).name, pidsOf(after)], [
-      leaderOf(before).name,
-      pidsOf(before),
-    ]);
-  });
 
   await cluster.masterd("stop-cluster");
   await cluster.run("bin/start-cluster.sh");
-  const plainOutageMs = await loseQuorum("without masterd");
   const plainMs = await loseHosts(
     "without masterd",
     (host) => runOn(host, `bin/jobmanager.sh start ${host.name} 8081 && bin/taskmanager.sh start`),
   );
+  const plainOutageMs = await loseQuorum("without masterd");
   assert.ok(lostMs <= plainMs / 3, `${lostMs} ms is more than a third of ${plainMs} ms`);
   assert.ok(outageMs <= plainOutageMs + OUTAGE_SPREAD_MS);
 });

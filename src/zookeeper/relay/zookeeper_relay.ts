@@ -165,9 +165,12 @@ export class ZooKeeperRelay implements AsyncDisposable {
     const { lease } = this.#options;
     if (lease === undefined) return await this.#serve(client, target);
     const limit = { act: "Waiting", timeoutMs: LEASE_WAIT_MS, signal: this.#stop.signal };
-    // The end of the lease was logged when it cut the previous connection.
+    // It fails only if the time is over, or the relay is closed.
     const term = await withLimit((signal) => lease.term(signal), limit).catch(() => undefined);
     if (term !== undefined) return await this.#serve(client, target, term);
+    if (!this.#stop.signal.aborted) {
+      this.#warnOnce("refusing the command's connections to ZooKeeper while it has no lease");
+    }
     client.close();
     return true;
   }
