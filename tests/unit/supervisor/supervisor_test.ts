@@ -275,3 +275,13 @@ for (const act of ["run", "activate"] as const) {
     assert.equal(recorded.at(-1), undefined);
   });
 }
+
+for (const [stopTimeoutMs, graceMs] of [[90_000, 1000], [250, 250]] as const) {
+  Deno.test(`a short grace period and a stop-timeout of ${stopTimeoutMs} ms give ${graceMs} ms after failed checks`, async () => {
+    await using own = supervised({ command: { ...SLOW_TO_STOP, stopGraceMs: 250, stopTimeoutMs } });
+    const running = await own.supervisor.start(new FakeRunContext(Infinity), LIMIT);
+    const [guard, stopped] = [own.system.guards[0]!, running.stop()];
+    assert.equal((await guard.order("stop")).graceMs, graceMs);
+    await stopped;
+  });
+}
