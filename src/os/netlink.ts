@@ -58,17 +58,17 @@ export function change(type: number, message: Message, { isNew = false } = {}): 
 }
 
 /**
- * Reads one object, or with `isDump` all of a type. It uses another thread, because a driver can hold the lock of the
+ * Reads or deletes one object, or with `isDump` reads all of a type. It uses another thread, because a driver can hold the lock of the
  * network configuration for seconds.
  */
-export async function query(
+export async function request(
   type: number,
   message: Message,
-  { isDump }: { isDump: boolean },
+  { isDump = false } = {},
 ): Promise<Message[]> {
-  const request = encode(type, isDump ? FLAGS.dump : FLAGS.acknowledge, message);
+  const bytes = encode(type, isDump ? FLAGS.dump : FLAGS.acknowledge, message);
   for (let attempt = 0; attempt < DUMP_ATTEMPTS; attempt++) {
-    const replies = await exchange(request);
+    const replies = await exchange(bytes);
     // A change during a dump can hide objects.
     if (replies.some((reply) => reply.readUInt16LE(6) & FLAGS.interrupted)) continue;
     const end = HEADER_BYTES + message.header.length;

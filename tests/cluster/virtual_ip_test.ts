@@ -250,6 +250,11 @@ Deno.test({
       assert.match(await ip(one, "route get 10.78.0.5"), /dev front src 10.78.0.99/);
       assert.match(await ip(one, "route get fd78::5"), /dev front src fd/);
       assert.match(await ip(one, "-6 route"), /^fd78::\/64 dev front .*expires \d+sec/m);
+      const recreate =
+        "link delete front\\nlink add front up type veth peer name back\\nlink set back up";
+      await one.root("sh", "-c", `printf '${recreate}\\n' | ip -batch -`);
+      await until(() => ip(one, "address show dev front"), (text) => text.includes("10.78.0.99"));
+      assert.doesNotMatch(master.text, /gave up/);
       await one.root("ip", "link", "set", "back", "down");
       await logs(master, "cannot hold the virtual IP address: The link of front is down");
       await until(() => ip(one, "route"), (routes) => !routes.includes("10.78."));
@@ -328,9 +333,11 @@ Deno.test({
       });
     }
 
-    await test.step("the guard of a killed daemon removes them", async () => {
+    await test.step("the guard of a killed daemon removes them, and a frozen one of a standby is replaced", async () => {
+      signalProcess(standby.guard()!, "SIGSTOP");
       signalProcess(leader.daemon(), "SIGKILL");
       await assertMove(leader.host, standby.host);
+      assert.doesNotMatch(standby.process.text, /cannot hold/);
     });
   },
 });

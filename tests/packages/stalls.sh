@@ -22,8 +22,9 @@ has_standbys() { [[ "$(masterd status --json || true)" == *'"standby"'*'"standby
 set_up() { # INIT_OPTIONS
   masterd init "host{1,2,3} --no-workers --virtual-ip ${ADDRESS}/24 $1" | grep 'A lost host'
   masterd deploy-cluster >/dev/null
-  masterd install-units >/dev/null
-  masterd start-cluster >/dev/null
+  # It reports a command that fails.
+  masterd install-units >/dev/null || true
+  masterd start-cluster >/dev/null || true
 }
 
 # The host is also cut off, so that nothing but the end of the lease lets another master lead.

@@ -20,6 +20,7 @@ const WANTED_TOLERANCE_MS = 2500;
 const DEFAULT_FAILOVER_MS = 3300;
 /** A shorter time cannot outlast an election among the servers, and is accepted with a warning. */
 const ELECTION_PROOF_MS = 2000;
+const KERNEL_REMOVAL_FROM_MS = 6000;
 const STOP_GRACE_MS = 250;
 /** What versions without a short grace period wrote by default. */
 const FORMER_FAILOVER_MS = 4000;
@@ -50,12 +51,14 @@ export function planTiming(
   const defaultMs = keepsDefaults ? FORMER_FAILOVER_MS : DEFAULT_FAILOVER_MS;
   const wantedMs = failoverMs ?? sessionMs ??
     (hasOwnServers ? defaultMs : USUAL_TIMING.sessionTimeoutMs);
-  const stopGraceMs = keepsDefaults || own.stopGraceMs !== undefined
+  const graceMs = keepsDefaults || own.stopGraceMs !== undefined
     ? undefined
     : Math.min(STOP_GRACE_MS, Math.floor(wantedMs / 10));
+  // Without a command, the key would cause a warning.
+  const stopGraceMs = given.has(KEYS.jobmanagerCommand.name) ? graceMs : undefined;
   const needs: StopNeeds = {
     ...own,
-    stopGraceMs: own.stopGraceMs ?? stopGraceMs,
+    stopGraceMs: own.stopGraceMs ?? graceMs,
     addressRemoval: hasVirtualIp ? removal ?? (keepsDefaults ? "kernel" : "guard") : undefined,
   };
   let timing = hasOwnServers
@@ -83,7 +86,10 @@ export function planTiming(
   }
   // The kernel needs no process, so it is preferred wherever the lease can afford it.
   const withKernelMs = toleratedMs(timing, { ...needs, addressRemoval: "kernel" });
-  return withKernelMs >= Math.max(WANTED_TOLERANCE_MS, hasOwnServers ? outageMs(timing) : 0)
+  const isAffordable = timing.sessionTimeoutMs >= KERNEL_REMOVAL_FROM_MS &&
+    leavesTimeToStop(timing, { ...needs, addressRemoval: "kernel" }) &&
+    (!hasOwnServers || withKernelMs >= outageMs(timing));
+  return isAffordable
     ? { ...timing, stopGraceMs, toleratedMs: withKernelMs }
     : { ...timing, stopGraceMs, addressRemoval: "guard", toleratedMs: toleratedMs(timing, needs) };
 }

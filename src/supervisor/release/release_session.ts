@@ -15,7 +15,7 @@ import {
   prefetchTickets,
 } from "../../zookeeper/access/options.ts";
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
-import { removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
+import { KILL_WAIT_MS, removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { SessionFile } from "./session_file.ts";
@@ -208,22 +208,34 @@ async function releaseLocked(
   const closed = record.workloads.some(({ afterStop }) => afterStop) ? undefined : close();
   closed?.catch(() => {});
   try {
-    for (const workload of record.workloads) {
-      const remains = await cleanUp(workload, options);
-      options.signal.throwIfAborted();
-      if (remains !== undefined) return { ...remains, workload };
-    }
-    try {
-      // After the kill, so that clients still receive the end of their connections.
-      await removeOrphanedAddresses(record.virtualIps ?? []);
-    } catch (error) {
-      return { kind: "address-left", error: error as Error };
-    }
+    const cleaned = cleanUpAll(record.workloads, options);
+    // After the kill, so that clients still receive the end of their connections. But the addresses may outlast the
+    // lease, so a hook or a surviving process must not keep them.
+    const removal = Promise.race([
+      Promise.allSettled([cleaned]),
+      sleep(KILL_WAIT_MS, either.signal),
+    ])
+      .then(() => removeOrphanedAddresses(record.virtualIps ?? []));
+    const [left, removed] = await Promise.allSettled([cleaned, removal]);
+    if (left.status === "rejected") throw left.reason;
+    if (left.value !== undefined) return left.value;
+    if (removed.status === "rejected") return { kind: "address-left", error: removed.reason };
     isDead = true;
     dead.resolve();
     return await (closed ?? close());
   } finally {
     abandoned.abort();
+  }
+}
+
+async function cleanUpAll(
+  workloads: readonly Workload[],
+  options: ReleaseOptions,
+): Promise<Remains & { workload: Workload } | undefined> {
+  for (const workload of workloads) {
+    const remains = await cleanUp(workload, options);
+    options.signal.throwIfAborted();
+    if (remains !== undefined) return { ...remains, workload };
   }
 }
 

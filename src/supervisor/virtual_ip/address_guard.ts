@@ -4,12 +4,13 @@
  * deadline, adds and removes, so no renewal by a daemon that was frozen can restore an address.
  * @module
  */
+import { sleep } from "../../base/async/delay.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { type LineWriter, readLines } from "../../base/text/lines.ts";
 import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
 import { Alarm } from "../../os/alarm.ts";
 import { monotonicNow, sinceBootMs } from "../../os/clock.ts";
-import { addAddress, removeAddress } from "./addresses.ts";
+import { addAddress, KILL_WAIT_MS, removeAddress } from "./addresses.ts";
 import { MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
 
 /**
@@ -30,7 +31,13 @@ const RETRY_MS = 20;
 
 /** One line of JSON from the daemon. A deadline is the end of the lease, as a time of `sinceBootMs()`. */
 export type AddressOrder =
-  | { kind: "add"; ips: readonly PlacedIp[]; deadline: number; removal: AddressRemoval }
+  | {
+    kind: "add";
+    ips: readonly PlacedIp[];
+    deadline: number;
+    removal: AddressRemoval;
+    daemonPid: number;
+  }
   | { kind: "deadline"; deadline: number }
   // The daemon has removed them.
   | { kind: "forget" };
@@ -58,10 +65,10 @@ export async function runAddressGuard(
     const reply = guard.execute(JSON.parse(line));
     if (reply !== undefined) output.write(`${JSON.stringify(reply)}\n`);
   }
+  await guard.untilKilled();
 }
 
 class AddressGuard implements Disposable {
-  readonly #daemonPid = Deno.ppid;
   readonly #alarm = new Alarm(() => this.#enforce());
   #held: readonly PlacedIp[] = [];
   #removeAt = -Infinity;
@@ -82,18 +89,21 @@ class AddressGuard implements Disposable {
     }
   }
 
+  /** Gives the guard of the command a moment. The deadline still applies. */
+  async untilKilled(): Promise<void> {
+    if (this.#held.length > 0) await sleep(KILL_WAIT_MS, new AbortController().signal);
+  }
+
   [Symbol.dispose](): void {
     this.#alarm[Symbol.dispose]();
     this.#remove();
   }
 
-  #add({ ips, deadline, removal }: AddressOrder & { kind: "add" }): number {
+  #add({ ips, deadline, removal, daemonPid }: AddressOrder & { kind: "add" }): number {
     let lifetimeS = 0;
     for (const ip of ips) {
       // The order may have waited in the pipe while the daemon died and its session was released.
-      lifetimeS = Deno.ppid === this.#daemonPid
-        ? lifetimeFor(deadline - sinceBootMs(), removal)
-        : 0;
+      lifetimeS = Deno.ppid === daemonPid ? lifetimeFor(deadline - sinceBootMs(), removal) : 0;
       if (lifetimeS === 0) break;
       this.#held = ips;
       try {

@@ -7,13 +7,17 @@ import type { AddressOrder, AddressReply } from "./address_guard.ts";
 /** A guard that takes longer is considered frozen. */
 const REPLY_LIMIT_MS = 2000;
 
+export class AddressGuardGoneError extends Error {
+  override readonly name = "AddressGuardGoneError";
+}
+
 /** The daemon's end of the pipes to one address guard. */
 export class AddressGuardLink implements AsyncDisposable {
   /** Resolves when the process has exited, and can therefore add no address any more. */
   readonly exited: Promise<void>;
   readonly #process: GuardProcess;
   readonly #orders: WritableStreamDefaultWriter<Uint8Array<ArrayBuffer>>;
-  readonly #waiting: ((reply: AddressReply) => void)[] = [];
+  readonly #waiting: ((reply?: AddressReply) => void)[] = [];
   readonly #gone = new AbortController();
   #hasReplied = false;
 
@@ -39,17 +43,14 @@ export class AddressGuardLink implements AsyncDisposable {
     this.#orders.write(new TextEncoder().encode(`${JSON.stringify(order)}\n`)).catch(() => {});
   }
 
-  /** Returns the lifetime of the addresses in seconds. A guard that does not reply in time is killed. */
+  /** Returns the lifetime of the addresses in seconds. A guard that does not reply in time is killed. It must not be `gone`. */
   async add(order: AddressOrder & { kind: "add" }): Promise<number> {
-    if (this.gone.aborted) throw new Error("The address guard has exited");
-    const replied = new Promise<AddressReply>((resolve) => this.#waiting.push(resolve));
+    const replied = new Promise<AddressReply | undefined>((resolve) => this.#waiting.push(resolve));
     this.send(order);
     const timeoutMs = this.#hasReplied ? REPLY_LIMIT_MS : HOST.limits.readyMs;
     const reply = await withLimit(() => replied, { act: "The address guard", timeoutMs })
-      .catch((error) => {
-        this.kill();
-        throw error;
-      });
+      .catch(() => this.kill());
+    if (!reply) throw new AddressGuardGoneError("The address guard has exited or does not reply");
     if ("error" in reply) throw new Error(reply.error);
     return reply.lifetimeS;
   }
@@ -79,6 +80,6 @@ export class AddressGuardLink implements AsyncDisposable {
     await this.#process.status;
     // Discards orders that were not written.
     await this.#orders.abort().catch(() => {});
-    for (const resolve of this.#waiting) resolve({ error: "The address guard has exited" });
+    for (const resolve of this.#waiting) resolve();
   }
 }

@@ -16,7 +16,7 @@ import {
   decodeAttributes,
   type Message,
   NetlinkError,
-  query,
+  request,
   uint32,
 } from "../../os/netlink.ts";
 import { listProcesses, readLockLimit, readProcess } from "../../os/processes.ts";
@@ -40,6 +40,8 @@ const RTA = { destination: 1, device: 4, metric: 6, source: 7, expires: 23 };
 const RT = { mainTable: 254, boot: 3, globalScope: 0, linkScope: 253, unicast: 1 };
 const [AF_INET, AF_INET6, ARPHRD_ETHER, SKIP_STATISTICS] = [2, 10, 1, 8];
 
+/** How long the addresses of a dead daemon stay for the last packets of its command. */
+export const KILL_WAIT_MS = 50;
 const LIMIT_MS = 5000;
 /** The RLIMIT_LOCKS of a script with which a daemon of an earlier release adds addresses. */
 const ADDING_MARK = 1009;
@@ -69,13 +71,19 @@ export function addAddress(ip: PlacedIp, lifetimeS: number): void {
 
 /** Removes an address that `addAddress` has added, unless it is gone. */
 export function removeAddress(ip: PlacedIp): void {
-  deleteAddress({ ...asAdded(ip), index: ip.link.index });
+  try {
+    change(RTM.deleteAddress, addressMessage({ ...asAdded(ip), index: ip.link.index }));
+  } catch (error) {
+    throwUnlessGone(ip, error);
+  }
 }
 
 /** Removes those of the addresses that masterd has added; rejects if one may still exist. */
 export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> {
   for (const found of await limited(readAddresses)) {
-    if (found.isVirtual && ips.some((ip) => isSameAddress(ip, found))) deleteAddress(found);
+    if (!found.isVirtual || !ips.some((ip) => isSameAddress(ip, found))) continue;
+    await limited(() => request(RTM.deleteAddress, addressMessage(found)))
+      .catch((error) => throwUnlessGone(found, error));
   }
 }
 
@@ -116,13 +124,9 @@ export function missingCapabilities(): string[] {
 
 type Added = Pick<HostAddress, "address" | "prefixLength" | "index">;
 
-function deleteAddress(added: Added): void {
-  try {
-    change(RTM.deleteAddress, addressMessage(added));
-  } catch (cause) {
-    if (isError(cause, "EADDRNOTAVAIL", "ENODEV", "ENXIO")) return;
-    throw new Error(`Cannot remove ${added.address}`, { cause });
-  }
+function throwUnlessGone({ address }: VirtualIp, cause: unknown): void {
+  if (isError(cause, "EADDRNOTAVAIL", "ENODEV", "ENXIO")) return;
+  throw new Error(`Cannot remove ${address}`, { cause });
 }
 
 function addressMessage({ address, prefixLength, index }: Added, more: Attribute[] = []): Message {
@@ -160,7 +164,7 @@ function routeMessage({ address, prefixLength, link }: PlacedIp, lifetimeS: numb
 
 /** In the order of the kernel. */
 async function readAddresses(): Promise<HostAddress[]> {
-  const found = await query(RTM.getAddress, { header: Buffer.alloc(8), attributes: [] }, {
+  const found = await request(RTM.getAddress, { header: Buffer.alloc(8), attributes: [] }, {
     isDump: true,
   });
   return found.flatMap((message) => {
@@ -184,7 +188,7 @@ async function readAddresses(): Promise<HostAddress[]> {
 async function readLinks(name?: string): Promise<Link[]> {
   const attributes: Attribute[] = [[IFLA.extMask, uint32(SKIP_STATISTICS)]];
   if (name !== undefined) attributes.push([IFLA.name, Buffer.from(`${name}\0`)]);
-  const found = await query(RTM.getLink, { header: Buffer.alloc(16), attributes }, {
+  const found = await request(RTM.getLink, { header: Buffer.alloc(16), attributes }, {
     isDump: name === undefined,
   }).catch((error) => isError(error, "ENODEV") ? [] : Promise.reject(error));
   return found.map((message) => {
@@ -204,7 +208,7 @@ async function readLinks(name?: string): Promise<Link[]> {
 }
 
 function limited<T>(read: () => Promise<T>): Promise<T> {
-  return withLimit(read, { act: "Reading the network configuration", timeoutMs: LIMIT_MS });
+  return withLimit(read, { act: "A request to the kernel", timeoutMs: LIMIT_MS });
 }
 
 function familyOf(address: string): number {

@@ -1,5 +1,5 @@
 import type { VirtualIpConflict } from "../../api/status.ts";
-import { aborted, withLimit } from "../../base/async/abortable.ts";
+import { abortable, aborted, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, sleep } from "../../base/async/delay.ts";
 import {
@@ -9,7 +9,7 @@ import {
 } from "../../config/values/virtual_ip.ts";
 import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor, RENEWAL_INTERVAL_MS } from "./address_guard.ts";
-import { AddressGuardLink } from "./address_guard_link.ts";
+import { AddressGuardGoneError, AddressGuardLink } from "./address_guard_link.ts";
 import { missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow, sinceBootMs } from "../../os/clock.ts";
@@ -61,6 +61,7 @@ export class VirtualIps implements AsyncDisposable {
   #goneAt = -Infinity;
   #problem: string | undefined;
   #canAdd = true;
+  #isClosed = false;
   /** Set while they are held: the interfaces stay the same, even if the host loses its own addresses. */
   #placed: readonly PlacedIp[] = [];
   #announcementProblem: string | undefined;
@@ -90,7 +91,9 @@ export class VirtualIps implements AsyncDisposable {
     while (true) {
       let canAdd = false;
       try {
-        if (this.#placed.length === 0) this.#runningGuard();
+        if (this.#placed.length === 0) {
+          await abortable(this.#withRetry(() => this.#order([], 0)), signal);
+        }
         const placed = await placeAddresses(
           this.#placed.length > 0 ? this.#placed : this.#options.ips,
         );
@@ -146,6 +149,7 @@ export class VirtualIps implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#isClosed = true;
     await this.#guard?.[Symbol.asyncDispose]();
   }
 
@@ -153,7 +157,7 @@ export class VirtualIps implements AsyncDisposable {
     const { ips, onHeld, logger } = this.#options;
     this.#placed = await placeAddresses(ips);
     await onHeld?.(this.#placed.map(asAdded));
-    await this.#renew(lease, signal);
+    await this.#withRetry(() => this.#renew(lease, signal));
     logger.info("virtual IP address added", {
       addresses: this.#placed.map(formatVirtualIp).join(", "),
     });
@@ -166,8 +170,8 @@ export class VirtualIps implements AsyncDisposable {
     let lifetimeMs = 1000;
     let failures = 0;
     while (true) {
-      await this.#untilRenewal(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), signal);
       try {
+        await this.#untilRenewal(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), signal);
         lifetimeMs = await this.#renew(lease, signal);
         this.#placed = await placeAddresses(this.#placed);
         if (this.#placed.some(({ isAhead }) => isAhead)) {
@@ -178,6 +182,8 @@ export class VirtualIps implements AsyncDisposable {
       } catch (error) {
         if (signal.aborted || ++failures === MAX_FAILURES) throw error;
         logger.warn("cannot renew the virtual IP address", { failures, error: asError(error) });
+        // An interface that was created again has another index. The next renewal reports a failure of this.
+        this.#placed = await placeAddresses(this.#placed).catch(() => this.#placed);
       }
     }
   }
@@ -199,24 +205,29 @@ export class VirtualIps implements AsyncDisposable {
   async #add(lease: Lease): Promise<number> {
     const ips = this.#placed;
     this.#placed = ips.map((ip) => ({ ...ip, isAhead: false }));
-    const { removal } = this.#options;
-    const order = { kind: "add", ips, removal, deadline: guardDeadline(lease) } as const;
-    const lifetimeS = lifetimeFor(lease.deadline() - monotonicNow(), removal);
+    const lifetimeS = lifetimeFor(lease.deadline() - monotonicNow(), this.#options.removal);
     // Until the reply, the address may be added at any time.
     const goneAt = this.#goneAt;
     this.#goneAt = Infinity;
     try {
-      return 1000 * await this.#runningGuard().add(order);
+      return 1000 * await this.#order(ips, guardDeadline(lease));
     } finally {
       this.#goneAt = Math.max(goneAt, monotonicNow() + 1000 * lifetimeS + EXPIRY_SLACK_MS);
     }
   }
 
-  #runningGuard(): AddressGuardLink {
-    if (this.#guard?.gone.aborted !== false) {
-      this.#guard = new AddressGuardLink(this.#options.guard);
-    }
-    return this.#guard;
+  /** Starts a guard if there is none. Without addresses, this only tests it. */
+  #order(ips: readonly PlacedIp[], deadline: number): Promise<number> {
+    const { guard, removal } = this.#options;
+    if (this.#guard?.gone.aborted !== false) this.#guard = new AddressGuardLink(guard);
+    return this.#guard.add({ kind: "add", ips, deadline, removal, daemonPid: Deno.pid });
+  }
+
+  /** Repeats an order once if the guard turns out to be dead or frozen. */
+  #withRetry<T>(order: () => Promise<T>): Promise<T> {
+    return order().catch((error) =>
+      error instanceof AddressGuardGoneError && !this.#isClosed ? order() : Promise.reject(error)
+    );
   }
 
   /** Waits, unless the guard is gone. The host must then not keep addresses that could outlast the lease. */
