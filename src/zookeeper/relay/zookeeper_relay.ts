@@ -9,16 +9,14 @@ import {
   type Server,
   type SessionCredentials,
   type Socket,
-  writeAll,
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { type Addresses, resetConnection } from "../../net/tcp_reset.ts";
-import { watchSilence } from "../../net/tcp_silence.ts";
 import type { AccessSettings } from "../access/settings.ts";
 import { accessOptions } from "../access/options.ts";
 import { type ConnectionEvents, ConnectionWatch } from "./connection_watch.ts";
+import { closeBoth, cutWhenDue, halfClose, passOn } from "./exchange.ts";
 import { listenOnLoopback } from "./loopback.ts";
 import type { RelayLease } from "./relay_lease.ts";
 import { formatSessionId } from "./session_text.ts";
@@ -43,16 +41,12 @@ export interface RelayOptions {
   onSessions?: (sessions: readonly SessionCredentials[]) => void | Promise<void>;
 }
 
-const BUFFER_BYTES = 64 * 1024;
 // Clients with a short session timeout give up earlier, and then try the next address.
 const CONNECT_LIMIT_MS = 5000;
-const OPENING_LIMIT_MS = 2000;
 /** After an outage, the lease returns a moment after ZooKeeper. A refused client would pause for longer. */
 const LEASE_WAIT_MS = 5000;
 /** With a silence limit, the next server is tried after this time. */
 const QUICK_CONNECT_MS = 750;
-/** For the replies to a client that has finished sending. */
-const HALF_CLOSED_LIMIT_MS = 10_000;
 const MAX_FAILED_ADDRESSES = 64;
 const ACCEPT_PAUSE_MS = 100;
 
@@ -187,7 +181,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
     }
     const watch = new ConnectionWatch(this.#events);
     const broken = new Set<Socket>();
-    using cut = this.#cutWhenDue({ client, server, address }, { watch, term });
+    using cut = cutWhenDue({ client, server, address }, { ...this.#options, watch, term });
     const passing = { broken, isCut: cut.isDone };
     const requests = passOn(client, server, { ...passing, observe: (chunk) => watch.sent(chunk) });
     const replies = passOn(server, client, {
@@ -212,37 +206,6 @@ export class ZooKeeperRelay implements AsyncDisposable {
     watch.closed();
     if (watch.isConnecting) this.#failed = [...this.#failed, address].slice(-MAX_FAILED_ADDRESSES);
     return !watch.isConnecting;
-  }
-
-  /** Cuts a connection at the end of its term, or if the host of the server is silent. */
-  #cutWhenDue(
-    { client, server, address }: { client: Deno.TcpConn; server: Socket; address: string },
-    { watch, term }: { watch: ConnectionWatch; term: AbortSignal | undefined },
-  ): Disposable & { isDone: () => boolean } {
-    const { lease, silenceLimitMs: limitMs, logger } = this.#options;
-    const stack = new DisposableStack();
-    let isDone = false;
-    const cut = (reason: string) => {
-      isDone = true;
-      // After a normal close, the kernel would still deliver old requests when the network returns.
-      for (const side of [server, client]) if (isTcp(side)) resetConnection(side);
-      // Ends the exchange even if a reset has not found its connection.
-      client[Symbol.dispose]();
-      logger.warn("cutting the command's connection to ZooKeeper", { reason, server: address });
-    };
-    // Nobody relies on the lease for a session that the relay cannot know.
-    const onEnd = () => void (watch.isReadable && cut("the lease has ended"));
-    term?.addEventListener("abort", onEnd);
-    stack.defer(() => term?.removeEventListener("abort", onEnd));
-    if (limitMs !== undefined && isTcp(server)) {
-      stack.use(watchSilence(server, { limitMs, onSilent: () => cut("the host is silent") }));
-    }
-    return Object.assign(stack, {
-      isDone: () => {
-        lease?.check();
-        return isDone;
-      },
-    });
   }
 
   /** Reports a wrong port or a refused certificate, of which the program sees only closed connections. */
@@ -340,64 +303,4 @@ export function withConnectString<T extends readonly string[]>(argv: T, connectS
     word.replaceAll("{zookeeper}", () => connectString)
   );
   return words as T;
-}
-
-interface Exchange {
-  watch: ConnectionWatch;
-  replies: Promise<void>;
-  /** The sides at which a read or a write has failed. */
-  broken: Set<Socket>;
-}
-
-/** Passes on that the client has finished sending, and waits for the remaining replies. */
-async function halfClose(server: Socket, exchange: Exchange): Promise<void> {
-  await untilSessionKnown(exchange);
-  const finish = () => Promise.all([server.closeWrite?.().catch(() => {}), exchange.replies]);
-  await withLimit(finish, { act: "Closing", timeoutMs: HALF_CLOSED_LIMIT_MS }).catch(() => {});
-}
-
-/** Closes the connection of the client, and then that to the server; if one was reset, so is the other. */
-async function closeBoth(client: Deno.TcpConn, server: Socket, exchange: Exchange): Promise<void> {
-  const isClientBroken = exchange.broken.has(client);
-  if (exchange.broken.has(server)) resetConnection(client);
-  client[Symbol.dispose]();
-  await untilSessionKnown(exchange);
-  if (isClientBroken && isTcp(server)) resetConnection(server);
-  server.close();
-}
-
-function isTcp(socket: Socket): socket is Socket & Addresses {
-  return "localAddr" in socket;
-}
-
-/** A server that is opening a session may also execute requests that the client sent in advance. */
-async function untilSessionKnown({ watch, replies }: Exchange): Promise<void> {
-  if (!watch.isOpeningSession) return;
-  const limit = { act: "Opening a session", timeoutMs: OPENING_LIMIT_MS };
-  await withLimit(() => replies, limit).catch(() => {});
-}
-
-/** Passes bytes on until they end or a side fails. A slow receiver slows down the sender. */
-async function passOn(
-  from: Socket,
-  to: Socket,
-  { broken, isCut, observe }: {
-    broken: Set<Socket>;
-    isCut: () => boolean;
-    observe: (chunk: Uint8Array) => void | Promise<void>;
-  },
-): Promise<void> {
-  const buffer = new Uint8Array(BUFFER_BYTES);
-  let side = from;
-  try {
-    for (let count; (count = await from.read(buffer)) !== null; side = from) {
-      const chunk = buffer.subarray(0, count);
-      await observe(chunk);
-      side = to;
-      if (isCut()) throw new Error("The connection is cut");
-      await writeAll(to, chunk);
-    }
-  } catch {
-    broken.add(side);
-  }
 }
