@@ -1,6 +1,7 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `runtime`, `relay`, `tls` or `quorum`. The ZooKeeper clients are measured on the same server in alternating rounds, so that
+ * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host` or `versions`.
+ * The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
 import { connect } from "zookeeper";
@@ -14,6 +15,7 @@ import { measureDaemon } from "./daemon.ts";
 import { printPhases } from "./failover/phases.ts";
 import { printFailovers } from "./failover/run.ts";
 import { measureHandovers } from "./handover.ts";
+import { printLostHost } from "./lost_host/run.ts";
 import { printRelay } from "./relay/run.ts";
 import { printRuntimes } from "./runtimes.ts";
 import { printQuorum } from "./zookeeper_server/run.ts";
@@ -79,6 +81,7 @@ const ROWS: readonly Row[] = [
 
 async function main(): Promise<void> {
   if (Deno.args[0] === "versions") return await printVersions(Deno.args.slice(1));
+  if (Deno.args[0] === "lost-host") return await printLostHost(Deno.args.slice(1));
   if (Deno.args.includes("state")) return await printOnlyState();
   if (Deno.args.includes("storage")) return await printStorage();
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);
@@ -110,6 +113,7 @@ async function main(): Promise<void> {
   await printTls();
   if (await isBuilt()) await printClusterStarts(BINARY);
   await printQuorumIfBuilt();
+  if (await isBuilt()) await printLostHost(["--runs", "3"]);
 }
 
 async function printOnlyState(): Promise<void> {

@@ -12,12 +12,16 @@ install_compiler() {
   fi
 }
 
-main() {
-  "${tools}/zookeeper.sh" ensure
+install_clients() {
   install_compiler
   "${tools}/apt.sh" javac=default-jdk-headless /usr/lib/python3/dist-packages/kazoo=python3-kazoo \
-    /usr/share/java/curator-recipes.jar=libcurator-recipes-java \
-    /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 /usr/bin/time=time
+    /usr/share/java/curator-recipes.jar=libcurator-recipes-java /usr/bin/time=time
+}
+
+main() {
+  "${tools}/zookeeper.sh" ensure
+  "${tools}/apt.sh" /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 curl=curl /usr/sbin/keepalived=keepalived
+  [[ "${1:-}" == @(lost-host|versions) ]] || install_clients
   exec "${tools}/deno.sh" run --allow-all "${tools}/../bench/run.ts" "$@"
 }
 

@@ -18,6 +18,9 @@ const POLL = { intervalMs: 300 };
 export interface ClusterOptions {
   hasVirtualIp?: boolean;
   failoverTime?: string;
+  /** A Perl program instead of the recorder, which `observe` needs. */
+  command?: readonly string[];
+  initOptions?: readonly string[];
 }
 
 /** What happened to the command and the virtual IP address. */
@@ -43,11 +46,14 @@ export class InitCluster {
     const { hosts } = cluster;
     await install(hosts[0]!, HOME, { conf: {} });
     await cp(BUILT_PROGRAM[0]!, hosts[0]!.path(`${HOME}/masterd`));
+    const { command = ["perl", RECORDER, cluster.#log.path, "beat=20"], initOptions = [] } =
+      options;
     const words = [
       ...hosts.map(({ name }) => name),
-      ...["--command", JSON.stringify(["perl", RECORDER, cluster.#log.path, "beat=20"])],
+      ...["--command", JSON.stringify(command)],
       ...options.hasVirtualIp ? ["--virtual-ip", `${VIRTUAL_IP}/24 on eth0`] : [],
       ...options.failoverTime ? ["--failover-time", options.failoverTime] : [],
+      ...initOptions,
     ];
     await cluster.operate(`./masterd init ${words.map(quoted).join(" ")}`);
     await cluster.operate("bin/start-cluster.sh --wait=120 >&2");
