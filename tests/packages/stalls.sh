@@ -8,6 +8,7 @@ source tests/example/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 readonly packages="$1" ADDRESS=10.77.0.100
+readonly NGINX="--command \"/usr/sbin/nginx -g 'daemon off;'\" --ready 80"
 background=()
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; for n in 1 2 3; do on "${n}" "tail -n 30 /opt/masterd/log/*standalonesession*.log"; done' ERR
 trap 'kill "${background[@]}" 2>/dev/null || true; remove_hosts' EXIT
@@ -22,9 +23,8 @@ has_standbys() { [[ "$(masterd status --json || true)" == *'"standby"'*'"standby
 set_up() { # INIT_OPTIONS
   masterd init "host{1,2,3} --no-workers --virtual-ip ${ADDRESS}/24 $1" | grep 'A lost host'
   masterd deploy-cluster >/dev/null
-  # It reports a command that fails.
-  masterd install-units >/dev/null || true
-  masterd start-cluster >/dev/null || true
+  masterd install-units >/dev/null
+  masterd start-cluster >/dev/null
 }
 
 # The host is also cut off, so that nothing but the end of the lease lets another master lead.
@@ -33,6 +33,10 @@ freeze_leader() { # WHAT PATTERN
   wait_for 120 has_standbys
   wait_for 60 has_moved 0
   old="$(holder)"
+  if [[ "$1" == *between* ]]; then
+    wait_for 60 on "${old}" pkill -x nginx
+    wait_for 60 on "${old}" '! pgrep -x nginx' >/dev/null
+  fi
   on "${old}" "pkill -STOP -f '$2'"
   ip link set "port${old}" nomaster
   started="${EPOCHREALTIME/./}"
@@ -71,7 +75,7 @@ bear_load() { # MINUTES
 create_network
 boot 1 2 3
 cat "${packages}"/masterd-*-linux-*.tar.gz | on 1 'mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1'
-set_up "--command \"/usr/sbin/nginx -g 'daemon off;'\" --ready 80"
+set_up "${NGINX}"
 is_healthy
 if [[ -n "${LOAD_MINUTES:-}" ]]; then
   bear_load "${LOAD_MINUTES}"
@@ -82,5 +86,5 @@ masterd stop-cluster >/dev/null
 set_up ""
 freeze_leaders "without a command"
 masterd stop-cluster >/dev/null
-set_up "--command false -D masterd.jobmanager.restart-delay=30s"
+set_up "${NGINX} -D masterd.jobmanager.restart-delay=30s"
 freeze_leaders "between two runs of the command"

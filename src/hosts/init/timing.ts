@@ -51,14 +51,12 @@ export function planTiming(
   const defaultMs = keepsDefaults ? FORMER_FAILOVER_MS : DEFAULT_FAILOVER_MS;
   const wantedMs = failoverMs ?? sessionMs ??
     (hasOwnServers ? defaultMs : USUAL_TIMING.sessionTimeoutMs);
-  const graceMs = keepsDefaults || own.stopGraceMs !== undefined
+  const stopGraceMs = keepsDefaults || own.stopGraceMs !== undefined
     ? undefined
     : Math.min(STOP_GRACE_MS, Math.floor(wantedMs / 10));
-  // Without a command, the key would cause a warning.
-  const stopGraceMs = given.has(KEYS.jobmanagerCommand.name) ? graceMs : undefined;
   const needs: StopNeeds = {
     ...own,
-    stopGraceMs: own.stopGraceMs ?? graceMs,
+    stopGraceMs: own.stopGraceMs ?? stopGraceMs,
     addressRemoval: hasVirtualIp ? removal ?? (keepsDefaults ? "kernel" : "guard") : undefined,
   };
   let timing = hasOwnServers

@@ -85,11 +85,6 @@ Deno.test("init spends the lease on tolerance, but planned stops keep their time
   }
 });
 
-Deno.test("init writes no keys of a command without one", () => {
-  const files = planCluster({ masters: [], workers: [], clientPort: 2181, settings: [VIRTUAL_IP] });
-  assert.doesNotMatch(files["flink-conf.yaml"], /stop-/);
-});
-
 Deno.test("init accepts every failover time from 1.5 s on, unless the settings need more", () => {
   for (let failoverMs = 1500; failoverMs < 40_000; failoverMs += 100) {
     assert.match(plan({ failoverMs })["zoo.cfg"], /^maxSessionTimeout=40000$/m);
