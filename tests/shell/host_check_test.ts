@@ -43,7 +43,8 @@ Deno.test("a host check without a command moves leadership", async (test) => {
     `init --skip-checks localhost:${
       ports.join(" localhost:")
     } --zookeeper-port ${zookeeper} --failover-time 20s ` +
-      `--check exec:${installation.path("check")} -D masterd.zookeeper.server=embedded`,
+      `--check exec:${installation.path("check")} -D masterd.zookeeper.server=embedded ` +
+      "-D masterd.jobmanager.check-interval=3s -D masterd.jobmanager.check-failures=2",
   ) + await masterd(0, "start-cluster --wait") + await masterd(0, "doctor");
   assert.doesNotMatch(output, /runs no (command|program)/);
   assert.match(output, /workers: 0 registered, 0 expected/);
