@@ -33,9 +33,9 @@ export function isPopulated(path: string): boolean {
   return readKernelFile(`${path}/cgroup.events`)?.includes("populated 1") ?? false;
 }
 
-/** Unlike `isPopulated()`, ignores the cgroups below it. */
-export function hasOwnProcesses(path: string): boolean {
-  return Boolean(readKernelFile(`${path}/cgroup.procs`));
+/** Whether a cgroup is known to have no processes, except in those below it. */
+export function hasNoOwnProcesses(path: string): boolean {
+  return readKernelFile(`${path}/cgroup.procs`) === "";
 }
 
 /** Removes a cgroup and those below it, if they are empty. */

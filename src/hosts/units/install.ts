@@ -2,6 +2,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { listed } from "../../base/text/phrases.ts";
 import { currentUser } from "../../config/local_host.ts";
+import { ifExists } from "../../os/files.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { findProcesses } from "../daemons/process_table.ts";
@@ -191,7 +192,12 @@ async function writeUnits(
     const releaseText = needs.hasReleaseUnit ? releaseUnitText(needs, own) : undefined;
     return { ...unit, text: unitText(needs, own), releaseText };
   });
-  const changed = units.filter(({ text }) => !installed.some((old) => old.text === text));
+  const changed = units.filter(({ name, text, releaseText }) =>
+    !installed.some((old) => old.text === text) ||
+    releaseText !== undefined &&
+      releaseText !==
+        ifExists(() => Deno.readTextFileSync(join(systemd.directory, releaseUnitOf(name))))
+  );
   if (changed.length === 0) return units;
   const directories = [pidDir, logDir, ...all.flatMap(({ directories = [] }) => directories)];
   const identityDir = all.find(({ identityDir }) => identityDir)?.identityDir ?? "";
@@ -236,6 +242,7 @@ function isUnitOf({ kind, name }: UnitNeeds, unit: Unit): boolean {
   return unit.kind === kind && unit.instance === instanceOf(name);
 }
 
-function serviceOf({ text }: Unit): string | undefined {
-  return text?.split("\n[Service]\n")[1];
+/** The parts of a unit that take effect at its start. */
+function serviceOf({ text = "" }: Unit): string {
+  return `${text.match(/^Wants=masterd.*/m)}${text.split("\n[Service]\n")[1]}`;
 }

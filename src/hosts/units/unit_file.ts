@@ -110,6 +110,8 @@ export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: str
     "[Unit]",
     `Description=masterd release for ${unit}`,
     [`After=${unit}`, `PartOf=${unit}`, "StartLimitIntervalSec=0"],
+    // Purging the package deletes the units with this line.
+    setup.package?.kind === "system" && `ConditionPathExists=${escaped(program)}`,
     // systemd also starts it when the master begins to wait for its restart.
     `ConditionPathExists=${runtimeDir}/session`,
     "\n[Service]",

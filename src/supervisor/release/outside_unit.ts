@@ -1,5 +1,5 @@
 import { poll } from "../../base/async/delay.ts";
-import { hasOwnProcesses } from "../../os/cgroup.ts";
+import { hasNoOwnProcesses } from "../../os/cgroup.ts";
 import { ownNamespaces } from "../../os/processes.ts";
 import type { SessionRecord } from "./session_record.ts";
 
@@ -22,9 +22,9 @@ export async function whyUnitIsNeeded(
   if (workloads.some(({ cgroup }) => cgroup === undefined)) return "its command has no cgroup";
   if (workloads.some(({ afterStop }) => afterStop)) return "its command has an after-stop hook";
   const hasGuards = await poll(
-    () => Promise.resolve(hasOwnProcesses(place.cgroup)),
+    () => Promise.resolve(!hasNoOwnProcesses(place.cgroup)),
     (hasGuards) => !hasGuards,
     { timeoutMs: GUARDS_LIMIT_MS, intervalMs: 1, signal },
   );
-  return hasGuards ? "its guards are still running" : undefined;
+  return hasGuards ? "its guards may be running" : undefined;
 }

@@ -261,6 +261,7 @@ for (
     "a command without a cgroup": { workloads: [CONTAINED, { id: "second" }] },
     "an after-stop hook": { workloads: [{ ...CONTAINED, afterStop: HOOK }] },
     "a daemon in other namespaces": { place: { namespaces: "net:[1]", cgroup: "/gone" } },
+    "a cgroup that it cannot see": { place: { namespaces: ownNamespaces(), cgroup: "/hidden" } },
     "the record of an earlier version": { place: undefined },
   })
 ) {
@@ -279,13 +280,14 @@ Deno.test("releaseSession() outside the daemon's unit does nothing while a guard
   await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.procs`, "4711\n");
   assert.deepEqual(await crash.release({ isOutsideUnit: true }), {
     kind: "left-to-unit",
-    reason: "its guards are still running",
+    reason: "its guards may be running",
   });
   assert.deepEqual([crash.killed, crash.server.acceptedCount], [[], 0]);
 });
 
 Deno.test("releaseSession() without a limit for the lock uses the last record of the daemon", async () => {
   await using crash = await Crash.create(new Uint8Array());
+  await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.procs`, "");
   const daemon = await Deno.open(crash.path, { write: true });
   await daemon.lock(true);
   const outcome = crash.release({ isOutsideUnit: true, lockLimitMs: Infinity });
