@@ -2,7 +2,7 @@ import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import type { HostProblem } from "../api/status.ts";
 import { abortable, withLimit } from "../base/async/abortable.ts";
-import { delay, repeat } from "../base/async/delay.ts";
+import { delay, repeat, untilTickMs } from "../base/async/delay.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { DaemonLog } from "../base/log/daemon_log.ts";
 import type { LogQueue } from "../base/log/log_queue.ts";
@@ -157,7 +157,7 @@ class DirectoryWatch {
         throw error;
       }
       this.#busySince = undefined;
-      await delay(INTERVAL_MS, { signal });
+      await delay(untilTickMs(INTERVAL_MS), { signal });
     }
   }
 

@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { delay } from "../base/async/delay.ts";
+import { delay, untilTickMs } from "../base/async/delay.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { type RequiredFile, requiredFiles } from "../config/required_files/required_files.ts";
 import type { CommandUser } from "../supervisor/launch/command_user.ts";
@@ -31,7 +31,7 @@ export async function watchProgram(
       // A check that fails on a busy host says nothing about the program.
       () => {},
     );
-    await delay(INTERVAL_MS, { signal });
+    await delay(untilTickMs(INTERVAL_MS), { signal });
   }
 }
 

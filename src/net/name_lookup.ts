@@ -4,7 +4,7 @@
  * @module
  */
 import { lookup } from "node:dns";
-import { sleep } from "../base/async/delay.ts";
+import { sleep, untilTickMs } from "../base/async/delay.ts";
 import { LastKnown } from "../base/async/last_known.ts";
 import { Semaphore } from "../base/async/semaphore.ts";
 import { isIPv4 } from "./ip_address.ts";
@@ -44,7 +44,7 @@ export async function keepResolved(
       // lookupProblem() reports a failure.
       resolve(hostname).catch(() => {}).finally(() => pending.delete(hostname));
     }
-    await sleep(REFRESH_MS, signal);
+    await sleep(untilTickMs(REFRESH_MS), signal);
   }
 }
 

@@ -1,10 +1,12 @@
 import { aborted } from "../base/async/abortable.ts";
+import { untilTickMs } from "../base/async/delay.ts";
 import { countsSuspendedTime, monotonicNow } from "./clock.ts";
 import { libc } from "./libc.ts";
 
 const [CLOCK_BOOTTIME, TFD_CLOEXEC] = [7, 0o2000000];
 /** setTimeout() takes 32 bits. */
 const MAX_WAIT_MS = 3_600_000;
+const SUSPEND_MS = 10;
 const DEADLINE_CHECK_MS = 1000;
 
 /**
@@ -38,6 +40,9 @@ export class Alarm implements Disposable {
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#fire(), waitMs);
     this.#arm(waitMs);
+    // The host may have been suspended since the clock was read.
+    const leftMs = time - monotonicNow();
+    if (leftMs < waitMs - SUSPEND_MS) this.#arm(Math.max(Math.ceil(leftMs), 0));
   }
 
   [Symbol.dispose](): void {
@@ -79,7 +84,7 @@ export class Alarm implements Disposable {
 export async function watchDeadline(read: () => number, signal: AbortSignal): Promise<void> {
   const check = (): void => {
     const [now, deadline] = [monotonicNow(), read()];
-    alarm.set(Math.min(deadline > now ? deadline : Infinity, now + DEADLINE_CHECK_MS));
+    alarm.set(Math.min(deadline > now ? deadline : Infinity, now + untilTickMs(DEADLINE_CHECK_MS)));
   };
   using alarm = new Alarm(check);
   check();

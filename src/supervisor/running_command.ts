@@ -1,5 +1,5 @@
 import type { SessionCredentials } from "zookeeper";
-import { delay } from "../base/async/delay.ts";
+import { delay, untilTickMs } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { RESUME_CHECK_MS } from "../os/clock.ts";
@@ -355,7 +355,7 @@ export class SupervisedCommand implements RunningCommand {
       try {
         await link.requestClock({ limitMs: limits.answerMs, signal });
         misses = 0;
-        await delay(limits.checkIntervalMs, { signal });
+        await delay(untilTickMs(limits.checkIntervalMs), { signal });
       } catch {
         if (link.gone.aborted) await this.#takeOver("guard-died");
         else if (!signal.aborted && ++misses === 2) await this.#takeOver("guard-frozen");

@@ -5,4 +5,5 @@ set -euo pipefail
 "$(dirname -- "${BASH_SOURCE[0]}")/../permissions.sh"
 # A failover runs much code for the first time. Compiling it at startup makes failovers a fifth faster, for 2 MB.
 # The launcher omits --no-lazy for short commands.
-echo --v8-flags=--max-semi-space-size=1,--max-old-space-size=1000,--no-lazy,--no-flush-bytecode
+# Waking other threads for a young generation of 1 MB costs more than collecting it.
+echo --v8-flags=--max-semi-space-size=1,--max-old-space-size=1000,--no-lazy,--no-flush-bytecode,--no-parallel-scavenge

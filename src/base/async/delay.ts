@@ -22,6 +22,16 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
   return delay(ms, { signal }).catch(() => {});
 }
 
+/**
+ * The pause of periodic work, which lasts until the next multiple of its interval. Loops with related intervals then
+ * run together: waking the process costs more than most of them.
+ */
+export function untilTickMs(intervalMs: number): number {
+  // A timer that fires slightly early must not cause a second round.
+  const earlyMs = intervalMs / 20;
+  return Math.ceil(intervalMs + earlyMs - (monotonicNow() + earlyMs) % intervalMs);
+}
+
 /** Calls `act` after each interval; rejects with the signal's reason. */
 export async function repeat(
   intervalMs: number,

@@ -1,6 +1,6 @@
 import { appendInBackground, emptyIfDeleted } from "../../os/background_file.ts";
 import { abortable } from "../async/abortable.ts";
-import { delay } from "../async/delay.ts";
+import { delay, untilTickMs } from "../async/delay.ts";
 import { writeAll } from "../bytes.ts";
 import { LogQueue } from "./log_queue.ts";
 
@@ -48,7 +48,7 @@ export class DaemonLog implements AsyncDisposable {
   /** Notices a deleted file and the end of a disk problem also while nothing is logged, until the signal aborts. */
   async follow(signal: AbortSignal, intervalMs = CHECK_INTERVAL_MS): Promise<void> {
     while (true) {
-      await delay(intervalMs, { signal });
+      await delay(untilTickMs(intervalMs), { signal });
       this.file?.retry();
       this.standardError.retry();
       // The scripts send standard error to the same file, and it keeps that on the disk.

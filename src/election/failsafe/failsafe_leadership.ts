@@ -1,4 +1,4 @@
-import { aborted } from "../../base/async/abortable.ts";
+import { abortable, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";
@@ -204,10 +204,26 @@ export class FailsafeLeadership implements Leadership {
     // A new leader has the shorter lease of a standby until its next heartbeat.
     await delay(beatIntervalMs + retryMs, { signal });
     while (true) {
-      const spareMs = this.#spareMs(this.deadline());
-      if (spareMs <= 0) this.#own(this.#promises.request(signal));
-      await delay(Math.ceil(spareMs > 0 ? spareMs : retryMs), { signal });
+      while (this.#spareMs(this.deadline()) > 0) await this.#untilOverdue(signal);
+      this.#own(this.#promises.request(signal));
+      await delay(Math.ceil(retryMs), { signal });
     }
+  }
+
+  /** Each renewal postpones the timer, so that it does not wake an idle leader. */
+  async #untilOverdue(signal: AbortSignal): Promise<void> {
+    const overdue = Promise.withResolvers<void>();
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const postpone = (): void => {
+      clearTimeout(timer);
+      timer = setTimeout(overdue.resolve, Math.max(0, Math.ceil(this.#spareMs(this.deadline()))));
+    };
+    const unsubscribe = this.onRenewal(postpone);
+    postpone();
+    await abortable(overdue.promise, signal).finally(() => {
+      unsubscribe();
+      clearTimeout(timer);
+    });
   }
 
   /** Operators should learn of a firewall or a wrong token before ZooKeeper fails. */

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { type Acl, joinPath, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, untilTickMs } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { tryParse, validItems } from "../../base/schema.ts";
@@ -69,7 +69,7 @@ export class Failback {
   async run(signal: AbortSignal): Promise<never> {
     let lastProblem: string | undefined;
     while (true) {
-      await delay(INTERVAL_MS, { signal });
+      await delay(untilTickMs(INTERVAL_MS), { signal });
       try {
         await this.#step(signal);
       } catch (error) {

@@ -45,6 +45,8 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
   #heartbeats: Heartbeats | undefined;
   /** The session and connection that the last read used. */
   #read: { zk: ZooKeeper; connection: SessionState & { kind: "connected" } } | undefined;
+  /** The own leadership after which the last read has paused. */
+  #pausedFor: bigint | undefined;
 
   constructor(options: LeaderHeartbeatOptions) {
     this.#options = options;
@@ -75,6 +77,8 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
 
   async #update(zk: ZooKeeper, options: { watch: Watcher; signal: AbortSignal }): Promise<void> {
     const { state: connection } = zk;
+    const pausedFor = this.#pausedFor;
+    this.#pausedFor = undefined;
     const { connectionInfo, masters } = electionLayout(this.#options.namespace);
     const published = await zk.exists(connectionInfo, options);
     if (connection.kind !== "connected") return;
@@ -98,11 +102,16 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     }
     this.#read = { zk, connection };
     if (version === before?.version) return;
-    const beat = isWatched ? { version, at: this.#now() } : undefined;
+    // Nor does the first read after a pause, if the leader has changed meanwhile.
+    const beat = isWatched && (pausedFor ?? leadership) === leadership
+      ? { version, at: this.#now() }
+      : undefined;
     const lapse = before && beat ? this.#lapse(before, beat, connection) : before?.lapse;
     this.#heartbeats = { leadership, path, version, witnessed: beat ?? before?.witnessed, lapse };
     // A leader that followed each of its own heartbeats would double their cost.
-    if (session === zk.credentials.id) await delay(connection.negotiatedTimeoutMs / 4, options);
+    if (session !== zk.credentials.id) return;
+    await delay(connection.negotiatedTimeoutMs / 4, options);
+    this.#pausedFor = leadership;
   }
 
   /** The end of the lease, if there were too few heartbeats since the last witnessed one to renew it. */

@@ -1,5 +1,5 @@
 import { abortable, aborted } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, untilTickMs } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -68,7 +68,7 @@ export class ServiceManager implements AsyncDisposable {
       if (this.#socket !== undefined) this.status(describe());
       this.startsAtBoot = await abortable(startsAtBoot(this.#environment), signal);
       if (this.#socket === undefined) return await aborted(signal);
-      await delay(STATUS_INTERVAL_MS, { signal });
+      await delay(untilTickMs(STATUS_INTERVAL_MS), { signal });
     }
   }
 

@@ -1,4 +1,4 @@
-import { sleep } from "../../base/async/delay.ts";
+import { sleep, untilTickMs } from "../../base/async/delay.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
@@ -67,7 +67,7 @@ export class HostCheck {
   async run(signal: AbortSignal): Promise<never> {
     while (true) {
       const settings = this.#options.settings();
-      const nextAt = monotonicNow() + (settings?.intervalMs ?? RELOAD_INTERVAL_MS);
+      const nextAt = monotonicNow() + (settings?.intervalMs ?? untilTickMs(RELOAD_INTERVAL_MS));
       const error = settings && await this.#findError(settings, signal);
       signal.throwIfAborted();
       this.#hurry = new AbortController();

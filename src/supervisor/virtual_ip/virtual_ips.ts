@@ -1,7 +1,7 @@
 import type { VirtualIpConflict } from "../../api/status.ts";
 import { abortable, aborted, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
-import { delay, sleep } from "../../base/async/delay.ts";
+import { delay, sleep, untilTickMs } from "../../base/async/delay.ts";
 import {
   type AddressRemoval,
   formatVirtualIp,
@@ -107,7 +107,7 @@ export class VirtualIps implements AsyncDisposable {
         this.#problem = describeError(error);
       }
       this.#canAdd = canAdd;
-      await delay(CHECK_INTERVAL_MS, { signal });
+      await delay(untilTickMs(CHECK_INTERVAL_MS), { signal });
     }
   }
 
@@ -171,7 +171,10 @@ export class VirtualIps implements AsyncDisposable {
     let failures = 0;
     while (true) {
       try {
-        await this.#untilRenewal(Math.min(RENEWAL_INTERVAL_MS, lifetimeMs / 3), signal);
+        await this.#untilRenewal(
+          Math.min(untilTickMs(RENEWAL_INTERVAL_MS), RENEWAL_INTERVAL_MS, lifetimeMs / 3),
+          signal,
+        );
         lifetimeMs = await this.#renew(lease, signal);
         this.#placed = await placeAddresses(this.#placed);
         if (this.#placed.some(({ isAhead }) => isAhead)) {
