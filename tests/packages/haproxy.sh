@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
 # A part of cluster.sh, which calls it in new namespaces: follows examples/haproxy/README.md, under load.
+# On a machine that is too busy for the default lease, set FAILOVER_TIME, for example to 30s.
 set -Eeuo pipefail
 
 # shellcheck source=tests/example/probes.sh
 source tests/example/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
-trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; on 1 journalctl --lines 40 --unit "masterd*"' ERR
+trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; on 1 journalctl --lines 40 --unit "masterd*jobmanager*"' ERR
 clients=()
 trap '((${#clients[@]} == 0)) || kill "${clients[@]}" || true; remove_hosts' EXIT
 readonly packages="$1" ADDRESS=10.77.0.100 CURL=(curl --noproxy '*' --silent)
@@ -15,7 +16,8 @@ run() { on "$1" "set -e; cd /opt/masterd; ${*:2}"; }
 # The lines of a code block of the README that match the pattern. The hosts have their packages already.
 recipe() { # BLOCK [PATTERN]
   awk -v block="$1" '/^```/ { n++; next } n == 2 * block - 1' examples/haproxy/README.md |
-    grep -v '^apt-get' | grep "${2:-}" | sed "s/10\.0\.0\.9/${ADDRESS}/"
+    grep -v '^apt-get' | grep "${2:-}" |
+    sed "s/10\.0\.0\.9/${ADDRESS}/; s/masterd init /&${FAILOVER_TIME:+--failover-time ${FAILOVER_TIME} }/"
 }
 serves() { "${CURL[@]}" --fail -m 1 -o /dev/null "http://${ADDRESS}/"; }
 leadership() { run 1 ./masterd status --json | grep -o '"leaderSessionId":"[^"]*"'; }
@@ -48,7 +50,7 @@ set_up() {
 
 # Writes the exit code of curl and the HTTP status of each request.
 start_client() { # FILE OPTION...
-  "${CURL[@]}" -m 10 --rate 200/s -w '%{stderr}%{exitcode} %{http_code}\n' "${@:2}" \
+  "${CURL[@]}" -m 10 --rate 100/s -w '%{stderr}%{exitcode} %{http_code}\n' "${@:2}" \
     "http://${ADDRESS}/?[1-1000000]" >/dev/null 2>"${hosts_dir}/$1" &
   clients+=($!)
 }
@@ -90,22 +92,26 @@ restart_without_failover() {
   echo "ok: ten restarts in one leadership"
 }
 
+count_starts() { # SINCE
+  local n
+  for n in 1 2 3; do on "${n}" "journalctl --since @$1 --unit 'masterd*'"; done | grep -c 'command started' || true
+}
+
 stop_across_reboots() {
-  local n starts
-  count_starts() { for n in 1 2 3; do run "${n}" "cat log/*jobmanager*.log | grep -c 'command started' || true"; done; }
+  local n stopped_at
   run 2 "$(recipe 4 'program stop')"
+  stopped_at="${EPOCHSECONDS}"
   [[ -z "$(haproxy_pids)" ]]
-  starts="$(count_starts)"
-  [[ "${starts}" == *[1-9]* ]]
   for n in 1 2 3; do shut_down "${n}"; done
   boot 1 2 3
   run 1 ./masterd status --wait=180 2>&1 | grep 'program is stopped since .* by root@host2 (migration)'
   run 1 ./masterd rolling-restart
-  [[ -z "$(haproxy_pids)" && "$(count_starts)" == "${starts}" ]]
+  [[ -z "$(haproxy_pids)" && "$(count_starts "${stopped_at}")" == 0 ]]
   echo "ok: nothing has run after the reboot of all hosts and a rolling restart"
   run 3 "$(recipe 4 'program start')"
   serves
   run 1 ./masterd status --wait=60
+  [[ "$(count_starts "${stopped_at}")" == 1 ]]
 }
 
 main() {
