@@ -6,6 +6,8 @@ import { until } from "../support/until.ts";
 import { ENDLESS_RESTARTS, FlinkCluster, LIMITS, QUICK_JVMS } from "./flink_cluster.ts";
 
 const ROUNDS = Number(Deno.env.get("MASTERD_TEST_ROUNDS") ?? 1);
+/** Whether the lost host also has the leader of ZooKeeper. */
+const LOSES_LEADER = Deno.env.has("MASTERD_TEST_LOSE_ZOOKEEPER_LEADER");
 const LEASE_MS = 8000;
 const PAUSE_MS = 20_000;
 /** ZooKeeper's client pauses for up to 2 s between its attempts; JobManager and TaskManager each have one. */
@@ -22,7 +24,15 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
   await cluster.run("bin/zookeeper.sh stop");
   await cluster.configure([...QUICK_JVMS, ...ENDLESS_RESTARTS]);
   await cluster.configure((text) => text.replace("host1:2181", "host1:2181,host2:2181,host3:2181"));
-  await cluster.configure(["server.2=host2:2888:3888", "server.3=host3:2888:3888"], "zoo.cfg");
+  // The server with the highest ID wins an election. That is either always the one on host1, or the one on the host that
+  // has taken over, and is lost next.
+  const idOf = ({ name }: Host) => LOSES_LEADER ? Number(name.at(-1)) : 4 - Number(name.at(-1));
+  const servers = cluster.hosts.map((host) => `server.${idOf(host)}=${host.name}:2888:3888`);
+  await cluster.configure(
+    (text) =>
+      text.replace("/home/zookeeper", "/home/ensemble").replace(/server\.1=.*/, servers.join("\n")),
+    "zoo.cfg",
+  );
   await cluster.configure(() => "host2:8081\nhost3:8081\n", "masters");
   await cluster.configure(() => "host2\nhost3\n", "workers");
   await cluster.run("bin/start-zookeeper-quorum.sh");
@@ -33,7 +43,7 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     assert.equal(code, 0, errors);
     return lines.join("\n");
   };
-  const startZooKeeper = (host: Host) => runOn(host, `bin/zookeeper.sh start ${host.name.at(-1)}`);
+  const startZooKeeper = (host: Host) => runOn(host, `bin/zookeeper.sh start ${idOf(host)}`);
   /** Undefined without a quorum. */
   const modeOf = async (host: Host) => {
     const answer = await runOn(host, "exec 3<>/dev/tcp/localhost/2181 && echo srvr >&3 && cat <&3");
@@ -67,15 +77,15 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     return median(times);
   };
   const loseQuorum = async (title: string) => {
-    const servers = cluster.hosts.slice(1);
+    const lost = cluster.hosts.slice(1);
     let outageMs = 0;
     const totalMs = await cluster.resumesAfter(async () => {
       const startMs = Date.now();
-      for (const [pid, words] of servers.flatMap((host) => [...host.processes()])) {
+      for (const [pid, words] of lost.flatMap((host) => [...host.processes()])) {
         if (words.includes("FlinkZooKeeperQuorumPeer")) Deno.kill(pid, "SIGKILL");
       }
       await sleep(LEASE_MS);
-      await Promise.all(servers.map(startZooKeeper));
+      await Promise.all(lost.map(startZooKeeper));
       await until(() => modeOf(cluster.hosts[0]!), Boolean, { ...LIMITS, intervalMs: 100 });
       outageMs = Date.now() - startMs;
     });
