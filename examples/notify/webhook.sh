@@ -1,9 +1,9 @@
 #!/bin/sh
-# Posts an event of masterd to a chat: webhook.sh FILE
+# Posts an event of masterd to Slack: webhook.sh FILE
 # FILE contains the line `url = "https://…"`, which keeps a secret URL out of the process list.
 set -eu
 
-# jq quotes the text. Chats such as Slack would take <…> for a link or a mention.
+# jq quotes the text. Slack would take <…> for a link or a mention.
 body=$(jq --compact-output '{text: ("[\(.severity)] \(.clusterId): \(.message)" |
   gsub("&"; "&amp;") | gsub("<"; "&lt;") | gsub(">"; "&gt;")), mrkdwn: false}')
 printf '%s' "$body" | curl --fail --silent --show-error --config "$1" \

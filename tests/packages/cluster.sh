@@ -15,7 +15,7 @@ tools/apt.sh mmdebstrap=mmdebstrap curl=curl ip=iproute2 ssh=openssh-client
 
 main() {
   local part script image=.cache/cluster-host
-  (($# > 0)) || set -- tarball deb user faults floating_ip
+  (($# > 0)) || set -- tarball deb user faults floating_ip alerts
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     tools/build/packages.sh dist "${HOSTTYPE}"

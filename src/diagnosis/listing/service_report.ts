@@ -3,6 +3,7 @@ import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "z
 import { WebClient } from "../../api/client/web_client.ts";
 import { withLimit } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
 import { orAbsent, orNull, Printable, tryParse, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -41,6 +42,7 @@ const MAX_ASKED = 3;
 const STATUS_LIMIT_MS = 3000;
 /** The first request makes that master ask all nodes. */
 const DOCUMENT_LIMIT_MS = 5000;
+const ALL_LIMIT_MS = 15_000;
 const MAX_DOCUMENT_BYTES = 1024 * 1024;
 const MAX_SENTENCE = 600;
 
@@ -60,15 +62,24 @@ const Document = v.object({
 export async function reportServices(
   zk: ZooKeeper,
   nodes: readonly ListedNode[],
-  { local, signal }: { local: Configuration; signal: AbortSignal },
+  { local, timeoutMs = Infinity, signal }: {
+    local: Configuration;
+    timeoutMs?: number;
+    signal: AbortSignal;
+  },
 ): Promise<ListedService[]> {
+  // Silent masters must not prevent the list.
+  const reason = new Error("no answer in time");
+  using asking = new TimeLimit({ ms: Math.min(timeoutMs, ALL_LIMIT_MS), reason, signal });
   const ownHosts = (await reloadConfiguredCluster(local)).masters.map(({ host }) => host);
   const reports = new Map<ListedNode, ServiceReport>();
   await inParallel(nodes.filter((node) => "masters" in node), PARALLEL_CLUSTERS, async (node) => {
     const masters = await runningMasters(zk, node, signal);
-    const isTrusted = masters.every(({ host }) => ownHosts.some((own) => isSameName(own, host)));
+    const isTrusted = masters.length > 0 &&
+      masters.every(({ host }) => ownHosts.some((own) => isSameName(own, host)));
     const configuration = configurationOf(node, { local, isTrusted });
-    const report = await askMasters(masters.slice(0, MAX_ASKED), configuration, signal);
+    const report = await askMasters(masters.slice(0, MAX_ASKED), configuration, asking.signal);
+    signal.throwIfAborted();
     reports.set(node, { ...report, configuration, verdict: verdictOf(node, report.verdict) });
   });
   return nodes.map((node) => ({ ...node, report: reports.get(node) }));
@@ -95,7 +106,7 @@ export function leaderOf(node: ListedNode): string | undefined {
   return "leader" in node ? node.leader?.address.replace(/^https?:\/\//, "") : undefined;
 }
 
-/** Any client of ZooKeeper can register a master, so the token is sent only to the hosts of conf/masters. */
+/** Any client of ZooKeeper can register a master, so only the hosts of conf/masters get a token: one that can only read. */
 function configurationOf(
   node: ListedNode,
   { local, isTrusted }: { local: Configuration; isTrusted: boolean },
@@ -115,6 +126,7 @@ function configurationOf(
       ...(!isTrusted && { proxyPasswordFile: undefined }),
     },
     state: { ...state, files: undefined },
+    isReadProtected: false,
     tokenFile: isTrusted ? tokenFile : undefined,
   };
 }
@@ -129,7 +141,6 @@ async function askMasters(
     try {
       return await ask(master, configuration, signal);
     } catch (error) {
-      signal.throwIfAborted();
       problems.push(`${formatHostPort(master)}: ${failureText(error)}`);
     }
   }

@@ -1,11 +1,13 @@
 import * as v from "valibot";
-import { Flag, orNull, Printable } from "../../base/schema.ts";
+import { Flag, orNull, Printable, validItems } from "../../base/schema.ts";
+import { shortText } from "../../base/text/printable.ts";
 import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis.ts";
 import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
 import type { ClusterSnapshot } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
+const MAX_PROBLEMS = 100;
 const NO_LEADER = "There is no leader";
 
 export type Leader = v.InferOutput<typeof Leader>;
@@ -17,13 +19,17 @@ export const Announced = v.object({
   /** The last leader, also while there is none. */
   leader: orNull(Leader),
   isLeaderless: Flag,
-  verdict: v.object({ name: Printable, severity: v.picklist(SEVERITIES) }),
+  verdict: v.object({
+    name: Printable,
+    severity: v.picklist(SEVERITIES),
+    problems: validItems(Printable, MAX_PROBLEMS),
+  }),
 });
 
 export const NOTHING_ANNOUNCED: Announced = {
   leader: null,
   isLeaderless: false,
-  verdict: { name: "well", severity: "ok" },
+  verdict: { name: "well", severity: "ok", problems: [] },
 };
 
 /** What a master knows at one moment. */
@@ -34,18 +40,41 @@ export interface Observation {
     | { kind: "none" | "unknown"; leader?: undefined };
   /** The first is the verdict. Undefined while they are not collected. */
   findings: readonly Finding[] | undefined;
+  /** The findings and the nodes that they name, so that a second failure is a change, too. */
+  problems: readonly string[];
   /** Whether this master reports changes of the verdict. Masters can disagree, so normally only one does. */
   reportsVerdict: boolean;
 }
 
 /** The failure of a notification must not cause another. */
 const REPORTED_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING);
+const NAMING_FAILED_NODES = new Set([
+  "masters-missing",
+  "masters-disconnected",
+  "servers-missing",
+  "command-failing",
+  "cannot-lead",
+]);
 
 /** Puts tolerated warnings last. They can last for days, and would hide the loss of a standby meanwhile. */
-export function findingsToReport(snapshot: ClusterSnapshot): Finding[] {
-  const { findings, obstacles } = applyRules(snapshot, REPORTED_RULES);
-  const critical = findings.filter(({ severity }) => severity === "critical");
-  return [...new Set([...critical, ...obstacles, ...findings])];
+export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" | "problems"> {
+  const { findings: all, obstacles } = applyRules(snapshot, REPORTED_RULES);
+  const critical = all.filter(({ severity }) => severity === "critical");
+  const findings = [...new Set([...critical, ...obstacles, ...all])];
+  const nodes = [...snapshot.masters, ...snapshot.servers ?? []].map(({ name }) => name);
+  // The workers of a lost host are missed later than its master.
+  const problems = findings
+    .filter((one, index) =>
+      index === 0 ? one.severity !== "ok" : obstacles.includes(one) && one.name !== "remarks"
+    )
+    .flatMap(({ name, sentence }) => {
+      // Other findings name whichever master leads, or change the servers that they name during one outage.
+      const named = NAMING_FAILED_NODES.has(name)
+        ? nodes.filter((node) => sentence.includes(node))
+        : [];
+      return [name, ...named.map((node) => shortText(`${name} ${node}`))];
+    });
+  return { findings, problems: problems.slice(0, MAX_PROBLEMS) };
 }
 
 export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
@@ -113,7 +142,7 @@ export class ChangeDetector {
   }
 
   #observeVerdict(
-    { findings, reportsVerdict }: Observation,
+    { findings, problems, reportsVerdict }: Observation,
     { verdict: before, isLeaderless }: Announced,
     { now, stepMs }: { now: number; stepMs: number },
   ): boolean {
@@ -121,15 +150,19 @@ export class ChangeDetector {
     const verdict = findings?.[0];
     if (!reportsVerdict || verdict === undefined) return false;
     const rise = SEVERITIES.indexOf(verdict.severity) - SEVERITIES.indexOf(before.severity);
-    const isWorse = rise > 0 || rise === 0 && verdict.name !== before.name;
+    const added = problems.filter((problem) => !before.problems.includes(problem));
+    const isWorse = rise > 0 || rise === 0 && added.length > 0;
+    const isBetter = !isWorse &&
+      (rise < 0 || before.problems.some((one) => !problems.includes(one)));
     this.#worseMs = isWorse
       ? Math.min(SETTLE_MS, this.#worseMs + stepMs)
       : Math.max(0, this.#worseMs - stepMs * RECOVERY_WEIGHT);
-    this.#betterMs = rise < 0 ? this.#betterMs + stepMs : 0;
+    this.#betterMs = isBetter ? this.#betterMs + stepMs : 0;
     // The event no-leader says this.
     if ((verdict.kind ?? verdict.name) === "no-leader" && !isLeaderless) return false;
     // A crash of the command is certain, and its restart would hide it.
-    if (isWorse) return this.#worseMs >= SETTLE_MS || verdict.name === "command-failing";
+    const hasCrashed = added.some((problem) => problem.startsWith("command-failing"));
+    if (isWorse) return this.#worseMs >= SETTLE_MS || hasCrashed;
     const repeats = this.#recentVerdicts
       .filter(({ name, at }) => name === before.name && now - at < FLAPPING.withinMs);
     return this.#betterMs >= (repeats.length >= FLAPPING.count ? FLAPPING.settleMs : SETTLE_MS);
@@ -139,7 +172,7 @@ export class ChangeDetector {
 /** The content of an event, and what is announced after it. `subject` is the same on all masters that notice it. */
 export function describeChange(
   kind: ChangeKind,
-  { leadership: { leader }, findings = [] }: Observation,
+  { leadership: { leader }, findings = [], problems }: Observation,
   before: Announced,
 ) {
   const previousLeader = kind === "verdict" ? undefined : before.leader?.name;
@@ -156,9 +189,9 @@ export function describeChange(
       announced: { ...before, leader: leader!, isLeaderless: false },
     };
   }
-  const problems = kind === "verdict" ? findings : findings.filter((one) => one.severity !== "ok");
-  const { name = "no-leader", severity = "critical", advice } = problems[0] ?? {};
-  const sentences = problems.map(({ sentence }) => sentence);
+  const shown = kind === "verdict" ? findings : findings.filter((one) => one.severity !== "ok");
+  const { name = "no-leader", severity = "critical", advice } = shown[0] ?? {};
+  const sentences = shown.map(({ sentence }) => sentence);
   if (kind === "no-leader" && !sentences[0]?.startsWith(NO_LEADER)) sentences.unshift(NO_LEADER);
   return {
     subject: kind === "verdict" ? `${severity}-${name}` : kind,
@@ -172,7 +205,7 @@ export function describeChange(
     announced: {
       ...before,
       isLeaderless: before.isLeaderless || kind === "no-leader",
-      verdict: { name, severity },
+      verdict: { name, severity, problems: [...problems] },
     },
   };
 }

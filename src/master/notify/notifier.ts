@@ -14,7 +14,7 @@ import {
   type Announced,
   ChangeDetector,
   describeChange,
-  findingsToReport,
+  judge,
   type Leader,
   type Observation,
   SETTLE_MS,
@@ -128,7 +128,8 @@ export class Notifier {
     const event = createEvent({ ...this.#source, ...facts, id: `${token}-${subject}` });
     if (view !== undefined) {
       const pending = [...view.record.pending, { member: view.own, event }];
-      if (!await this.#write(view, { token: randomToken(), announced, pending }, signal)) return;
+      const record = { ...view.record, token: randomToken(), announced, pending };
+      if (!await this.#write(view, record, signal)) return;
       this.#outbox.add(event);
     } else {
       const counts = this.#alone?.counts ?? new Map<string, number>();
@@ -154,7 +155,10 @@ export class Notifier {
     const view = this.#shared?.view;
     if (view === undefined || this.#hasWriteFailed) return undefined;
     this.#sharedAt = monotonicNow();
-    if (isDone) [this.#record, this.#alone] = [view.record, undefined];
+    if (isDone) {
+      this.#endOwnAlarm(view.record);
+      [this.#record, this.#alone] = [view.record, undefined];
+    }
     // This includes an event whose write has succeeded without a reply.
     for (const { member, event } of view.record.pending) {
       if (member === view.own) this.#outbox.add(event);
@@ -166,12 +170,26 @@ export class Notifier {
   #withOwnAnnouncements(record: NotifyRecord): NotifyRecord {
     if (this.#alone === undefined) return record;
     const { token, announced } = this.#alone;
-    if (token === record.token) return { ...record, token: randomToken(), announced };
+    const leaderlessToken = announced.isLeaderless ? token : record.leaderlessToken;
+    if (token === record.token) {
+      return { ...record, token: randomToken(), announced, leaderlessToken };
+    }
     // The others have announced something since.
     if (this.#record !== undefined) return record;
     // This master has started without ZooKeeper, and does not know which leader was announced.
     const { verdict } = announced;
     return { ...record, token: randomToken(), announced: { ...record.announced, verdict } };
+  }
+
+  /** A master that was cut off may have reported the lack of a leader that the others have never missed. */
+  #endOwnAlarm({ announced: { leader, isLeaderless }, leaderlessToken }: NotifyRecord): void {
+    const { token, announced } = this.#alone ?? {};
+    if (!announced?.isLeaderless || token === leaderlessToken || isLeaderless || !leader) return;
+    const leadership = { kind: "other", leader } as const;
+    const observation = { leadership, findings: undefined, problems: [], reportsVerdict: false };
+    const { subject, facts } = describeChange("leader", observation, announced);
+    const id = `${token}-${subject}`;
+    this.#outbox.add(createEvent({ ...this.#source, ...facts, id, mayBeDuplicate: true }));
   }
 
   /** Takes over the events of members that have left. Their command may have succeeded. */
@@ -211,7 +229,7 @@ export class Notifier {
     const snapshot = reportsVerdict || ageMs >= QUIET_MS ? this.#options.snapshot() : undefined;
     return {
       leadership: leadershipOf(status, snapshot),
-      findings: snapshot && findingsToReport(snapshot),
+      ...snapshot ? judge(snapshot) : { findings: undefined, problems: [] },
       reportsVerdict,
     };
   }

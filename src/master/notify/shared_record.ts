@@ -12,7 +12,7 @@ import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { tryParse, validItems } from "../../base/schema.ts";
+import { orAbsent, tryParse, validItems } from "../../base/schema.ts";
 import type { SessionSource } from "../../election/services/services.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import { nextVersion } from "../../zookeeper/wire/constants.ts";
@@ -31,6 +31,8 @@ const NotifyRecord = v.object({
   /** Starts the ID of the next event, and changes with `announced`. Masters that lose ZooKeeper all know it. */
   token: v.pipe(v.string(), v.regex(/^\w{1,40}$/)),
   announced: Announced,
+  /** The token with which masters last reported the lack of a leader alone, once that is part of `announced`. */
+  leaderlessToken: orAbsent(v.string()),
   /** Events that are not finished, and the member that delivers each. */
   pending: validItems(v.object({ member: v.string(), event: NotifyEvent }), MAX_WAITING),
 });
@@ -39,8 +41,8 @@ export function newRecord(): NotifyRecord {
   return { token: randomToken(), announced: NOTHING_ANNOUNCED, pending: [] };
 }
 
-export function encodeRecord({ token, announced, pending }: NotifyRecord): Uint8Array {
-  return encodeJson({ format: FORMAT, token, announced, pending: pending.slice(-MAX_WAITING) });
+export function encodeRecord(record: NotifyRecord): Uint8Array {
+  return encodeJson({ format: FORMAT, ...record, pending: record.pending.slice(-MAX_WAITING) });
 }
 
 /** Replaces invalid data by a new record. Throws for the format of a newer version, which must not be overwritten. */

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { findHostName } from "../../../src/cli/commands/maintenance/host_names.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome, PUBLISHED } from "../daemon/masterd_home.ts";
 
@@ -91,4 +93,11 @@ Deno.test("several services on the same hosts", async (test) => {
     await two.standby.stop();
     assert.match((await untilCheck(2)).text, /^\/one: warning: .*\n\/two: critical: /m);
   });
+});
+
+Deno.test("a host is found under the name that another service uses", async () => {
+  const find = (host: string, ...names: string[]) => findHostName(host, names, testTimeout());
+  assert.equal(await find(A, "127.0.0.2:1", `${B}:1`), B);
+  assert.equal(await find(A, `${B}:1`, `${A}:1`), A);
+  assert.equal(await find(A, "127.0.0.2:1"), undefined);
 });

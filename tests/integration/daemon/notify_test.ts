@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import type { NotifyEvent } from "../../../src/master/notify/event.ts";
+import { decodeRecord } from "../../../src/master/notify/shared_record.ts";
 import { until } from "../../support/until.ts";
 import { twoMasters } from "./two_masters.ts";
+
+const RECORD = "/flink/test/masterd/notify";
 
 /** Two masters whose notify command records each event, and then runs the file `after`. */
 async function start() {
@@ -38,9 +41,17 @@ Deno.test("a standby notifies for a leader without the key, and for the lack of 
   await a.configure(cluster.notify);
   Deno.kill(a.process.pid, "SIGHUP");
   await until(
-    () => cluster.zk.getChildren("/flink/test/masterd/notify"),
+    () => cluster.zk.getChildren(RECORD),
     (node) => node.children.length === 2,
   );
+  // Masters agree on IDs only if they have read the same record.
+  const record = async () => decodeRecord((await cluster.zk.getData(RECORD)).data);
+  const isSettled = async () => {
+    const { token } = await until(record, ({ announced }) => announced.verdict.name === "well");
+    await a.home.run("status", "--wait=60");
+    return token === (await record()).token;
+  };
+  await until(isSettled, Boolean);
   for (const { link } of [a, b]) await link.setMode("drop");
   const [one, other] = await sees("no-leader", 2);
   assert.deepEqual([one!.id, one!.mayBeDuplicate, one!.severity], [other!.id, true, "critical"]);
@@ -50,7 +61,8 @@ Deno.test("a standby notifies for a leader without the key, and for the lack of 
   await hasVerdict(({ severity }) => severity === "ok");
   const leaders = await events("leader");
   assert.ok(leaders.length > 1);
-  assert.equal(new Set(leaders.map(({ epoch }) => epoch)).size, leaders.length);
+  const certain = leaders.filter(({ mayBeDuplicate }) => !mayBeDuplicate);
+  assert.equal(new Set(certain.map(({ epoch }) => epoch)).size, certain.length);
 });
 
 Deno.test("a crash is one event, an unfinished event is repeated, and a failure is a finding", async () => {

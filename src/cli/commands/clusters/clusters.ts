@@ -72,7 +72,14 @@ async function list(
     // Without sync, the server of this session could return old data.
     await retryOnConnectionLoss(() => zk.sync(search.root, search), search);
     const { nodes, isComplete } = await findClusters(zk, search);
-    return { nodes: await reportServices(zk, nodes, { local, signal: limit.signal }), isComplete };
+    return {
+      nodes: await reportServices(zk, nodes, {
+        local,
+        timeoutMs: timeoutMs / 2,
+        signal: limit.signal,
+      }),
+      isComplete,
+    };
   });
 }
 

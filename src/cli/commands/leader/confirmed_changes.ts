@@ -8,8 +8,8 @@ import { monotonicNow } from "../../../os/clock.ts";
 
 type Leader = LeaderInformation | undefined;
 
-/** The answer of a master's `/leader`. `unknown`: it cannot be asked from this host. */
-export type LeaderProbe = "leads" | "denies" | "silent" | "unknown";
+/** The answer of a master's `/leader`. */
+export type LeaderProbe = "leads" | "denies" | "silent";
 
 export interface ConfirmOptions {
   /** Yields the published leader and each change. */
@@ -46,12 +46,25 @@ export async function* confirmedChanges(
       show(leader);
     }
   };
+  // A firewall or a missing certificate must not look like the loss of the leader.
+  const reachable = new Set<string>();
+  const probe = async (leader: LeaderInformation, signal: AbortSignal) => {
+    const answer = await options.probe(leader, signal);
+    if (answer !== "silent") reachable.add(leader.address);
+    return reachable.has(leader.address) ? answer : "leads";
+  };
+  const tryEachLeader = async (signal: AbortSignal) => {
+    for await (const leader of published.changes({ signal })) {
+      if (leader) await probe(leader, signal);
+    }
+  };
   const stop = new AbortController();
   using either = new AnySignal([options.signal, stop.signal]);
   const { signal } = either;
   const running = runTogether([
     follow,
-    (signal) => probeInOutages(published, show, { ...options, signal }),
+    tryEachLeader,
+    (signal) => probeInOutages(published, show, { ...options, probe, signal }),
   ], signal);
   // An error is thrown below.
   running.finally(() => stop.abort()).catch(() => {});

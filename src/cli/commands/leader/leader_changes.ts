@@ -3,7 +3,7 @@ import { sleep } from "../../../base/async/delay.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
 import type { HighAvailabilityServices } from "../../../election/services/services.ts";
-import { HiddenMasterError, WebClient } from "../../../api/client/web_client.ts";
+import { WebClient } from "../../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { confirmedChanges, type LeaderProbe } from "./confirmed_changes.ts";
 
@@ -34,9 +34,8 @@ export function watchedChanges(
   const published = (signal: AbortSignal) => leaderChanges(services, { configuration, signal });
   if (services.zookeeper === undefined) return published(signal);
   const web = new WebClient(configuration);
-  // Only masterd has that route.
-  const probe = async (leader: LeaderInformation, signal: AbortSignal) =>
-    leader.details === undefined ? "unknown" : await probeLeader(leader, web, signal);
+  const probe = (leader: LeaderInformation, signal: AbortSignal) =>
+    probeLeader(leader, web, signal);
   return confirmedChanges({ published, connection: services.connection, probe, signal });
 }
 
@@ -77,8 +76,9 @@ async function probeLeader(
     web.get(parseHostPort(address.split("//")[1]!), "/leader", { signal });
   try {
     const limit = { act: "Asking the leader", timeoutMs: PROBE_TIMEOUT_MS, signal };
-    return (await withLimit(ask, limit)).status === 200 ? "leads" : "denies";
-  } catch (error) {
-    return error instanceof HiddenMasterError ? "unknown" : "silent";
+    const { status } = await withLimit(ask, limit);
+    return status === 200 ? "leads" : status === 503 ? "denies" : "silent";
+  } catch {
+    return "silent";
   }
 }

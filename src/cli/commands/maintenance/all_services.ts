@@ -1,20 +1,10 @@
-import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { isZkError, resolveHost, type ZooKeeper } from "zookeeper";
 import { WebClient } from "../../../api/client/web_client.ts";
-import { withLimit } from "../../../base/async/abortable.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";
-import { formatHost } from "../../../config/values/host_port.ts";
 import { askMaster } from "../../../diagnosis/collect/ask_master.ts";
 import { parsePlaces } from "../../../diagnosis/collect/master_places.ts";
-import {
-  clusterId,
-  type ClusterListing,
-  findClusters,
-  type ListedNode,
-} from "../../../diagnosis/listing/find_clusters.ts";
-import { leaderOf, reportServices } from "../../../diagnosis/listing/service_report.ts";
 import { filesProblem } from "../../../diagnosis/rules/files_rules.ts";
-import { electionLayout } from "../../../election/layout.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
 import {
   leaveMaintenance,
@@ -26,6 +16,7 @@ import { switchoverText } from "../../../election/switchover/operation/switchove
 import { checkSwitchover } from "../../../election/switchover/operation/target_check.ts";
 import { bestOf } from "../../../election/switchover/plan.ts";
 import { errorMessage } from "../../errors.ts";
+import { findServices, ledBy, type Service } from "./find_services.ts";
 import {
   audit,
   enter,
@@ -37,23 +28,17 @@ import {
   warnOfQuorum,
 } from "./one_service.ts";
 
-/** A cluster that uses the host. */
-interface Service extends Request {
-  id: string;
-  /** Before any change. */
-  before: MaintenanceState;
-}
-
-const LIST_LIMIT_MS = 30_000;
 const STATUS_LIMIT_MS = 3000;
-/** The configuration of other services is not known here, and their commands may be slow. */
-const OTHER_TIMEOUT_MS = 300_000;
 
 /** Empties a host of all services, or leaves all of them as they were. */
 export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result> {
   const { name, context: { options, printError } } = request;
-  const { services, obstacles } = await findServices(zk, request);
+  const { services, obstacles, skipped, nodes } = await findServices(zk, request);
+  for (const id of await ledBy(name, nodes.filter(({ kind }) => kind === "flink"), request)) {
+    obstacles.push(`${id}: Flink leads there; run \`masterd switchover\` in its directory`);
+  }
   if (services.length === 0 && obstacles.length === 0) return await unknownHost(zk, request);
+  for (const note of skipped) printError(printable(note));
   if (options.flag("force")) {
     for (const obstacle of obstacles) printError(printable(`warning: ${obstacle}`));
   } else {
@@ -74,6 +59,8 @@ export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result>
       return await undo(zk, services.slice(0, index + 1), `${service.id}: ${entered}`);
     }
     states.push(entered);
+    // The operator needs this after an interruption.
+    printError(printable(`${service.id}: ${service.name} is in maintenance`));
   }
   if (states[0] !== undefined) warnOfQuorum(states[0], request);
   const leaders = services.map(({ id }, index) => `${id}: ${leaderText(states[index]!)}`);
@@ -85,81 +72,28 @@ export async function leaveAll(zk: ZooKeeper, request: Request): Promise<Result>
   const { name } = request;
   const { services, obstacles } = await findServices(zk, request);
   if (services.length === 0 && obstacles.length === 0) return await unknownHost(zk, request);
-  const facts: string[] = [];
-  let hasFailed = false;
+  const ended: string[] = [];
   for (const service of services.filter((service) => ownEntries(service).length > 0)) {
     try {
       await audit(zk, "off", service);
-      const { queue } = await leaveMaintenance(zk, name, service);
-      const hasJoined = queue.some(({ participant }) => isOnHost(participant, request));
-      facts.push(
-        hasJoined ? service.id : `${service.id} (no master of it has joined the election)`,
+      const { queue } = await leaveMaintenance(zk, service.name, service);
+      const hasJoined = queue.some(({ participant }) => isOnHost(participant, service));
+      ended.push(
+        hasJoined ? service.id : `${service.id} (no master there has joined the election)`,
       );
     } catch (error) {
       if (!isZkError(error, "NoAuth")) throw error;
-      request.context.printError(printable(`masterd: ${service.id}: ${errorMessage(error)}`));
-      hasFailed = true;
+      obstacles.push(`${service.id}: ${errorMessage(error)}`);
     }
   }
-  const ended = `the maintenance of ${name} has ended for ${listed(facts) || "no service"}`;
-  if (hasFailed) return { outcome: "not-completed", message: `${ended}, but not for all` };
-  return { outcome: "off", message: facts.length > 0 ? ended : `${name} is not in maintenance` };
-}
-
-/** An operator who has emptied the host of one service may be about to reboot it. */
-export async function warnOfOtherLeaders(zk: ZooKeeper, request: Request): Promise<void> {
-  const { name, configuration: { zookeeper: { root, namespace } }, context, signal } = request;
-  try {
-    const host = { name: name.replace(/:\d+$/, "") };
-    const ids = (await list(zk, request)).nodes
-      .filter((node) => node.path !== namespace && leadsOn(node, host))
-      .map(({ path }) => clusterId(path, root));
-    if (ids.length === 0) return;
-    context.printError(printable(
-      `warning: ${host.name} still leads ${listed(ids)}; ` +
-        `to move all services, run \`masterd maintenance on ${host.name} --all\``,
-    ));
-  } catch (error) {
-    signal.throwIfAborted();
-    context.printError(`warning: other services may still lead there: ${errorMessage(error)}`);
+  const done = `the maintenance of ${name} has ended for ${listed(ended) || "no service"}`;
+  if (obstacles.length > 0) {
+    return {
+      outcome: "not-completed",
+      message: `${done}, but others may have one: ${obstacles.join("; ")}`,
+    };
   }
-}
-
-function list(zk: ZooKeeper, { configuration, signal }: Request): Promise<ClusterListing> {
-  const { root } = configuration.zookeeper;
-  return withLimit(async (signal) => {
-    await retryOnConnectionLoss(() => zk.sync(root, { signal }), { signal });
-    return await findClusters(zk, { root, signal });
-  }, { act: "Listing the clusters", timeoutMs: LIST_LIMIT_MS, signal });
-}
-
-/** `obstacles` are the reasons for which the host may not be empty after a change of `services`. */
-async function findServices(
-  zk: ZooKeeper,
-  request: Request,
-): Promise<{ services: Service[]; obstacles: string[] }> {
-  const { configuration: local, context: { options }, signal } = request;
-  const { nodes, isComplete } = await list(zk, request);
-  const services: Service[] = [];
-  const obstacles = isComplete ? [] : ["there are too many znodes to find all services"];
-  for (const { report, ...node } of await reportServices(zk, nodes, { local, signal })) {
-    const id = clusterId(node.path, local.zookeeper.root);
-    if (node.kind === "unreadable") obstacles.push(`${id}: its znodes cannot be read`);
-    if (node.kind === "flink" && leadsOn(node, request)) {
-      obstacles.push(`${id}: Flink leads there; run \`masterd switchover\` in its directory`);
-    }
-    if (report === undefined) continue;
-    const { configuration, hosts } = report;
-    const isLocal = configuration === local;
-    const timeoutMs = isLocal || options.text("timeout") ? request.timeoutMs : OTHER_TIMEOUT_MS;
-    const own = { ...request, id, configuration, layout: electionLayout(node.path), timeoutMs };
-    const before = await readMaintenanceState(zk, own);
-    const names = [...before.masters, ...before.entries.map(({ name }) => name)];
-    const usesHost = [...names, ...hosts.map(formatHost)].some((name) => isOnHost(name, request)) ||
-      isLocal && await nameProblem(before, own) === undefined;
-    if (usesHost) services.push({ ...own, before });
-  }
-  return { services, obstacles };
+  return { outcome: "off", message: ended.length > 0 ? done : `${name} is not in maintenance` };
 }
 
 async function unknownHost(zk: ZooKeeper, request: Request): Promise<Result> {
@@ -250,10 +184,6 @@ async function undoOne(zk: ZooKeeper, service: Service): Promise<string | undefi
 
 function ownEntries(service: Service): MaintenanceState["entries"] {
   return service.before.entries.filter(({ name }) => isOnHost(name, service));
-}
-
-function leadsOn(node: ListedNode, host: { name: string }): boolean {
-  return isOnHost(leaderOf(node) ?? "", host);
 }
 
 function isOnHost(address: string, { name }: { name: string }): boolean {

@@ -13,7 +13,8 @@ import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { errorMessage, UsageError } from "../../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK, printOutcome } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
-import { enterAll, leaveAll, warnOfOtherLeaders } from "./all_services.ts";
+import { enterAll, leaveAll } from "./all_services.ts";
+import { warnOfOtherLeaders } from "./find_services.ts";
 import { changeOne, type Request, type Result } from "./one_service.ts";
 
 const EXIT_CODES = {

@@ -3,7 +3,7 @@ import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.
 import {
   ChangeDetector,
   describeChange,
-  findingsToReport,
+  judge,
   NOTHING_ANNOUNCED,
   type Observation,
 } from "../../../../src/master/notify/changes.ts";
@@ -20,6 +20,7 @@ import {
 const leader = (name: string) => ({ sessionId: name, name, epoch: "7" });
 const verdict = (name: string, severity: Severity): Partial<Observation> => ({
   findings: [{ name, severity, sentence: name, advice: null } satisfies Finding],
+  problems: severity === "ok" ? [] : [name],
 });
 const WELL = verdict("well", "ok");
 const MISSING = verdict("masters-missing", "warning");
@@ -34,7 +35,13 @@ function observer(): (state: Partial<Observation>, seconds: number) => string[] 
   ];
   return (state, seconds) => {
     const leadership = { kind: "own", leader: leader("a") } as const;
-    const observation = { leadership, findings: undefined, reportsVerdict: true, ...state };
+    const observation = {
+      leadership,
+      findings: undefined,
+      problems: [],
+      reportsVerdict: true,
+      ...state,
+    };
     const subjects = [];
     for (const end = now + seconds * 1000; now < end; now += 500) {
       const kind = detector.observe(observation, announced, now);
@@ -103,11 +110,20 @@ Deno.test("the rate limit skips leaders, but not the last one", () => {
 
 Deno.test("a pause does not hide a lost standby, and a failed notification causes no other", () => {
   const names = (facts: Parameters<typeof cluster>[0]) =>
-    findingsToReport(cluster(facts)).map(({ name }) => name);
+    judge(cluster(facts)).findings!.map(({ name }) => name);
   const masters = [LEADER, master("b:8081", silent())];
   assert.deepEqual(names({ election: election({ pause: PAUSE }), masters }), [
     "masters-missing",
     "paused",
   ]);
   assert.deepEqual(names(withStandby({ notifyProblem: "down" })), ["well"]);
+});
+
+Deno.test("the loss of a second master is an event, and so is its return", () => {
+  const see = observer();
+  const without = (...names: string[]) =>
+    judge(cluster({ masters: [LEADER, ...names.map((name) => master(name, silent()))] }));
+  for (const names of [["b:8081"], ["b:8081", "c:8081"], ["b:8081"]]) {
+    assert.deepEqual(see(without(...names), 600), ["warning-masters-missing"]);
+  }
 });

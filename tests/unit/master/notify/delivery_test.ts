@@ -107,7 +107,7 @@ Deno.test("Outbox repeats a failed event a few times, marks the repeats, and is 
 
 Deno.test("the stored record keeps its format, and invalid data is replaced", () => {
   const stored = '{"format":1,"token":"t","announced":{"leader":{"sessionId":"s","name":"a:1",' +
-    '"epoch":"7"},"isLeaderless":false,"verdict":{"name":"well","severity":"ok"}},"pending":' +
+    '"epoch":"7"},"isLeaderless":false,"verdict":{"name":"well","severity":"ok","problems":[]}},"pending":' +
     '[{"member":"a:1@1f","event":{"id":"s-leader-7","event":"leader","at":"now","clusterId":"/c",' +
     '"severity":"info","message":"m","finding":null,"advice":null,"leader":"a:1","epoch":"7",' +
     '"previousLeader":null,"reportedBy":"a:1","mayBeDuplicate":false}}]}';

@@ -21,7 +21,7 @@ const CONNECTED = {
 Deno.test("without ZooKeeper, a leader is lost only when it no longer says that it leads", async () => {
   const published = new LatestValue<LeaderInformation | undefined>(A);
   const connection = new LatestValue<ConnectionState>(CONNECTED);
-  let answers: LeaderProbe[] = ["leads", "silent", "leads", "unknown", "leads"];
+  let answers: LeaderProbe[] = ["leads", "silent", "leads", "silent", "leads"];
   const changes = confirmedChanges({
     published: (signal) => published.changes({ signal }),
     connection,
@@ -50,5 +50,14 @@ Deno.test("without ZooKeeper, a leader is lost only when it no longer says that 
   await until(() => answers.length, (left) => left === 1);
   published.set(B);
   assert.equal((await last).value, B);
+
+  // B has never answered, so its silence means nothing.
+  answers = Array(5).fill("silent");
+  const afterB = changes.next();
+  connection.set({ kind: "connecting" });
+  await until(() => answers.length, (left) => left === 1);
+  connection.set(CONNECTED);
+  published.set(A);
+  assert.equal((await afterB).value, A);
   await changes.return();
 });

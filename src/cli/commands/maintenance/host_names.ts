@@ -1,0 +1,35 @@
+import { resolveHost } from "zookeeper";
+import { withLimit } from "../../../base/async/abortable.ts";
+
+const LOOKUP_LIMIT_MS = 3000;
+
+/** The host of `host:port`; IPv6 keeps its brackets. */
+export function hostOf(address: string): string {
+  return address.replace(/:\d+$/, "");
+}
+
+/** The name under which a service knows a host, given its `host` or `host:port` names: each may spell it differently. */
+export async function findHostName(
+  host: string,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const wanted = host.toLowerCase();
+  const hosts = [...new Set(names.map((name) => hostOf(name).toLowerCase()))];
+  if (hosts.includes(wanted)) return host;
+  const [own, ...others] = await Promise.all([wanted, ...hosts].map((one) => lookUp(one, signal)));
+  return hosts.find((_, index) => others[index]!.some((address) => own!.includes(address))) ??
+    // On Debian, the short name of a host resolves to a loopback address there.
+    hosts.find((other) => other.split(".")[0] === wanted || wanted.split(".")[0] === other);
+}
+
+async function lookUp(host: string, signal: AbortSignal): Promise<readonly string[]> {
+  const limit = { act: "The lookup", timeoutMs: LOOKUP_LIMIT_MS, signal };
+  try {
+    return await withLimit(() => resolveHost(host.replace(/^\[|\]$/g, "")), limit);
+  } catch {
+    // The caller lists the services in which it has not found the host.
+    signal.throwIfAborted();
+    return [];
+  }
+}
