@@ -501,7 +501,8 @@ function leaderEnvironment(
   };
 }
 
-function masterEnvironment(
+/** The variables that describe a master to its commands and checks. */
+export function masterEnvironment(
   { host, webuiPort, rpcPort, serviceAddress }: LeaderAddress,
   confDir: string,
 ): Record<string, string> {

@@ -335,7 +335,11 @@ class Master {
     const isFit = () =>
       this.#hostProblem() === undefined &&
       this.#components?.command?.state.value.kind !== "waiting";
-    this.standing = new Standing({ ...options, role: this.role, isFit });
+    const isCommandDown = () => {
+      const state = this.#components?.command?.state.value;
+      return state !== undefined && !(state.kind === "running" && state.isReady);
+    };
+    this.standing = new Standing({ ...options, role: this.role, isFit, isCommandDown });
   }
 
   get startedAt(): Date {

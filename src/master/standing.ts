@@ -17,6 +17,7 @@ import { Evacuation } from "../election/switchover/evacuation.ts";
 import { Failback, type FailbackOptions } from "../election/switchover/failback.ts";
 import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
+import { masterEnvironment } from "./leader_command.ts";
 import type { Obstacle } from "./program_watch.ts";
 import type { MasterRole } from "./role.ts";
 
@@ -27,6 +28,8 @@ export interface StandingOptions {
   settings: () => { configuration: Configuration; masters: readonly ConfiguredMaster[] };
   /** Whether this host could run the command. */
   isFit: () => boolean;
+  /** Whether there is a command, and it is not ready. */
+  isCommandDown: () => boolean;
   /** That of the command, which also applies to a host check. */
   confinement: Confinement;
   logger: Logger;
@@ -41,7 +44,13 @@ export class Standing implements Eligibility {
 
   constructor(options: StandingOptions) {
     this.#options = options;
-    this.#check = new HostCheck({ settings: () => this.#checkSettings, logger: options.logger });
+    const environment = () =>
+      masterEnvironment(options.address, options.settings().configuration.confDir);
+    this.#check = new HostCheck({
+      settings: () => this.#checkSettings,
+      environment,
+      logger: options.logger,
+    });
   }
 
   get status(): Pick<NodeStatus, "priority" | "maintenance" | "failback" | "hostCheck"> {
@@ -97,6 +106,7 @@ export class Standing implements Eligibility {
     const evacuation = new Evacuation({
       ...leader,
       check: this.#check,
+      isCommandDown: this.#options.isCommandDown,
       switchOver: this.#switchOverBy("host check"),
     });
     this.#failback = new Failback({

@@ -124,8 +124,10 @@ operate_witness() {
   masterd maintenance on host3
   shut_down 3
   is_healthy
-  boot 3
   masterd maintenance off host3
+  [[ "$(masterd maintenance on host2 2>&1)" == *"loses its quorum"*"does not serve on host3"* ]]
+  masterd maintenance off host2
+  boot 3
   is_healthy
   cat "${packages}"/masterd-*-linux-*.tar.gz | on 1 'cat >/tmp/new.tar.gz'
   masterd upgrade --zookeeper /tmp/new.tar.gz | grep 'Restarting ZooKeeper server 3 on host3'

@@ -10,7 +10,7 @@ import { Installation, run } from "./installation.ts";
 /** Runs the file that the test has written for the port of its master. */
 const CHECK = `#!/bin/sh
 cd "$(dirname "$0")"
-. "./check$(tr '\\0' '\\n' </proc/$PPID/cmdline | grep -A 1 -e --webui-port | tail -n 1)"
+. "./check$MASTERD_WEBUI_PORT"
 `;
 
 Deno.test("a host check without a command moves leadership", async (test) => {

@@ -207,6 +207,7 @@ export class Master {
       layout: electionLayout(NAMESPACE),
       leadership: () => this.#role.state.kind === "leading" ? this.leadership : undefined,
       check,
+      isCommandDown: () => this.command?.state.kind !== "running",
       switchOver: (to, options) => this.cluster.switchOverFrom(this, to, options),
       logger: this.#logger,
     });

@@ -5,7 +5,7 @@ import type { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../os/clock.ts";
 import { readCandidates } from "../candidates.ts";
-import { rankOf, RECOVERING } from "../latch_order.ts";
+import { FAILING, rankOf, RECOVERING } from "../latch_order.ts";
 import { isHeld } from "../leadership.ts";
 import type { FailbackOptions } from "./failback.ts";
 import { bestOf } from "./plan.ts";
@@ -16,6 +16,8 @@ export interface EvacuationOptions
     status: Pick<LatestValue<{ kind: string } | undefined>, "value" | "until">;
     failsAgain: (signal: AbortSignal) => Promise<boolean>;
   };
+  /** While the command is down, the check may fail for that reason. The restart loop decides then. */
+  isCommandDown?: () => boolean;
   logger: Logger;
 }
 
@@ -60,10 +62,11 @@ export class Evacuation {
 
   /** Returns why there is no attempt. */
   async #step(signal: AbortSignal): Promise<string | undefined> {
-    const { check, switchOver, logger } = this.#options;
+    const { check, switchOver, isCommandDown, logger } = this.#options;
     const leadership = this.#options.leadership();
     const zk = leadership && isHeld(leadership) ? leadership.fence?.zk : undefined;
-    if (zk === undefined) return;
+    if (leadership === undefined || zk === undefined) return;
+    if (isCommandDown?.()) return "its command is not ready";
     if (zk.state.kind !== "connected") return "ZooKeeper is unreachable";
     const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
     const { to, problem } = await withLimit((signal) => this.#choose(zk, signal), limit);
@@ -73,6 +76,10 @@ export class Evacuation {
     // What all hosts share, such as a gateway, is back for the target first half of the time.
     const onPlan = async () => {
       if (!await check.failsAgain(signal)) throw new Error("The check passes again");
+      // After a wait for the target, the plan may be about another leader.
+      if (!isHeld(leadership) || leadership.handover.aborted) {
+        throw new Error("Its leadership has ended");
+      }
       longestMs = LONGEST_PAUSE_MS.attempted;
     };
     try {
@@ -90,11 +97,10 @@ export class Evacuation {
       readCandidates(zk, layout, { signal }),
       zk.exists(layout.pause, { signal }),
     ]);
-    const { passing = [], failing = [] } = Object.groupBy(
-      standbys.filter(({ isMaster }) => isMaster),
-      ({ name }) => rankOf(name) >= RECOVERING ? "passing" : "failing",
-    );
-    for (const { participant } of failing) this.#pauses.delete(participant);
+    const passing = standbys.filter(({ isMaster, name }) => isMaster && rankOf(name) >= RECOVERING);
+    for (const { name, participant } of standbys) {
+      if (rankOf(name) === FAILING) this.#pauses.delete(participant);
+    }
     if (pause) return { problem: "failovers are paused" };
     if (passing.length === 0) return { problem: "no standby passes" };
     const due = passing.filter(({ participant }) =>

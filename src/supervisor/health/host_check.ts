@@ -26,6 +26,7 @@ export interface HostCheckStatus {
 export interface HostCheckOptions {
   /** As last loaded; undefined without a check. */
   settings: () => HostCheckSettings | undefined;
+  environment?: () => Record<string, string>;
   probe?: typeof probe;
   logger: Logger;
 }
@@ -47,7 +48,8 @@ export class HostCheck {
   #failedAt = -Infinity;
   #recoveryMs = 0;
   #hurry = new AbortController();
-  #isStuck = false;
+  /** Check commands that have survived SIGKILL. */
+  readonly #stuck = new Set<string>();
 
   constructor(options: HostCheckOptions) {
     this.#options = options;
@@ -83,18 +85,24 @@ export class HostCheck {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     // Otherwise a dead disk would collect one more process with each check.
-    if (this.#isStuck) return "An earlier run hangs, and has survived SIGKILL";
+    const name = describeProbe(target);
+    if (this.#stuck.has(name)) return "An earlier run hangs, and has survived SIGKILL";
     const onSurvivor = (exit: Promise<unknown>) => {
-      this.#isStuck = true;
-      exit.then(() => this.#isStuck = false);
+      this.#stuck.add(name);
+      exit.then(() => this.#stuck.delete(name));
     };
     try {
-      const options = { environment: {}, timeoutMs, onSurvivor, signal };
+      const options = {
+        environment: this.#options.environment?.() ?? {},
+        timeoutMs,
+        onSurvivor,
+        signal,
+      };
       await (this.#options.probe ?? probe)(target, options);
     } catch (error) {
       // The error itself names the target, but arguments and URLs can contain passwords.
       const cause = describeError((error as Error)?.cause ?? error);
-      return target.kind === "tcp" ? `${describeProbe(target)}: ${cause}` : cause;
+      return target.kind === "tcp" ? `${name}: ${cause}` : cause;
     }
   }
 

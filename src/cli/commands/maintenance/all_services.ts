@@ -62,7 +62,7 @@ export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result>
     // The operator needs this after an interruption.
     printError(printable(`${service.id}: ${service.name} is in maintenance`));
   }
-  if (states[0] !== undefined) warnOfQuorum(states[0], request);
+  if (states[0] !== undefined) await warnOfQuorum(states[0], request);
   const leaders = services.map(({ id }, index) => `${id}: ${leaderText(states[index]!)}`);
   return { outcome: "on", message: [`${name} is in maintenance`, ...leaders].join("; ") };
 }

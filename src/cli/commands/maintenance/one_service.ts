@@ -7,6 +7,7 @@ import type { Configuration } from "../../../config/configuration.ts";
 import { currentUser } from "../../../config/local_host.ts";
 import { formatAddress, formatHost } from "../../../config/values/host_port.ts";
 import { loadConfiguredCluster } from "../../../diagnosis/collect/configured_cluster.ts";
+import { stateOf } from "../../../diagnosis/ensemble/server_state.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
 import {
   enterMaintenance,
@@ -19,6 +20,8 @@ import {
 import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
 import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
 import type { CommandContext } from "../../command_context.ts";
+
+const SERVER_LIMIT_MS = 3000;
 
 export interface Result {
   outcome: "on" | "off" | "refused" | "not-completed";
@@ -122,7 +125,7 @@ async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request):
     const message = `${name} is in maintenance, but ${IGNORED}. Stop that master`;
     return { outcome: "not-completed", message };
   }
-  warnOfQuorum(outcome.state, request);
+  await warnOfQuorum(outcome.state, request);
   return { outcome: "on", message: `${name} is in maintenance; ${leaderText(outcome.state)}` };
 }
 
@@ -131,16 +134,28 @@ export function leaderText({ leader, queue }: MaintenanceState): string {
   return `${leader.participant} leads${queue.length > 1 ? "" : ", without a standby"}`;
 }
 
-export function warnOfQuorum(
+/** Nobody may have noticed that a server is down, such as that of a witness. */
+export async function warnOfQuorum(
   { entries }: MaintenanceState,
-  { configuration, context }: Request,
-): void {
-  const { servers } = configuration.zookeeper;
+  { configuration, context, signal }: Request,
+): Promise<void> {
+  const { servers, tls } = configuration.zookeeper;
   const hosts = servers.map(({ host }) => formatHost(host))
     .filter((host) => findMaintenance(entries, host));
-  if (2 * hosts.length < servers.length) return;
+  if (hosts.length === 0) return;
+  const others = servers.filter(({ host }) => !hosts.includes(formatHost(host)));
+  const states = await Promise.all(
+    others.map((server) => stateOf(server, { limitMs: SERVER_LIMIT_MS, tls, signal })),
+  );
+  const down = others.filter((_, index) =>
+    ["unreachable", "not-serving"].includes(states[index]!.kind)
+  ).map(({ host }) => formatHost(host));
+  if (2 * (hosts.length + down.length) < servers.length) return;
+  const cause = down.length === 0 ? "" : `, because it does not serve on ${listed(down)}`;
   context.printError(
-    `warning: ZooKeeper loses its quorum if you stop or reboot ${listed([...new Set(hosts)])}`,
+    `warning: ZooKeeper loses its quorum if you stop or reboot ${
+      listed([...new Set(hosts)])
+    }${cause}`,
   );
 }
 
