@@ -1,5 +1,5 @@
 import { ChangeListener, isFinal, type Watcher, type ZooKeeper } from "zookeeper";
-import { delay, sleep } from "../base/async/delay.ts";
+import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { readChildren } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";
 import { FAILING, latchQueue, rankOf, RECOVERING } from "./latch_order.ts";
@@ -47,10 +47,11 @@ export async function watchPlace(
   const { eligibility, node, onLeave } = options;
   using changes = new ChangeListener(zk);
   let rank = rankOf(node.name);
-  const timer = setInterval(
-    () => rank === eligibility.rank() || changes.notify(),
-    RANK_INTERVAL_MS,
-  );
+  const compareRanks = (): void => {
+    if (rank !== eligibility.rank()) changes.notify();
+    timer = setTimeout(compareRanks, untilTickMs(RANK_INTERVAL_MS));
+  };
+  let timer = setTimeout(compareRanks, untilTickMs(RANK_INTERVAL_MS));
   while (!signal.aborted && !isFinal(zk.state)) {
     try {
       await delay(CHECK_DELAY_MS, { signal });
@@ -67,7 +68,7 @@ export async function watchPlace(
       await sleep(RANK_INTERVAL_MS, signal);
     }
   }
-  clearInterval(timer);
+  clearTimeout(timer);
 }
 
 async function reasonToLeave(

@@ -11,21 +11,16 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 ((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-tools/apt.sh mmdebstrap=mmdebstrap curl=curl ip=iproute2 ssh=openssh-client
+tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client
 
 main() {
-  local part script image=.cache/cluster-host
+  local part script
   (($# > 0)) || set -- tarball deb user faults floating_ip alerts
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  if [[ ! -e "${image}" ]]; then
-    rm -rf --one-file-system "${image}.new"
-    mmdebstrap --variant=apt bookworm "${image}.new" \
-      --include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
-    mv "${image}.new" "${image}"
-  fi
+  tests/packages/image.sh
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")
     [[ "${part}" != faults ]] || script=(tests/packages/random_faults.sh)

@@ -141,6 +141,15 @@ test_deb() {
   add_master
 }
 
+# The unit may still be starting, and on a busy machine it can leave the session to ExecStopPost=.
+release_unit_closes_session() {
+  local cursor
+  on 1 "masterd status --wait=120 && systemctl is-active 'masterd-*-release-8083.service'" >/dev/null || return
+  cursor="$(on 1 journalctl --lines 0 --quiet --show-cursor)"
+  on 1 "systemctl kill --kill-who main --signal KILL 'masterd-*-jobmanager-8083.service'"
+  wait_for 10 on 1 "journalctl --after-cursor '${cursor#*: }' --unit 'masterd-*-release-*' | grep 'session released'"
+}
+
 # A running cluster of an ordinary user moves into user units; that of the package runs in its sandbox.
 test_user() {
   login=ann@1 directory=masterd
@@ -162,6 +171,8 @@ test_user() {
   on 1 "masterd logs | grep 'command started'"
   on 1 "ls {/var/lib,~ann}/masterd/state/masterd-host-*.id"
   on 1 "masterd status --wait=120 && masterd reload && pgrep --uid masterd --exact sleep"
+  # The second crash finds a release unit that the restart has started.
+  for _ in 1 2; do wait_for 120 release_unit_closes_session; done
   is_healthy
   run "systemctl --user kill --kill-who main --signal KILL 'masterd-*manager-*'"
   is_healthy

@@ -32,14 +32,14 @@ export function untilTickMs(intervalMs: number): number {
   return Math.ceil(intervalMs + earlyMs - (monotonicNow() + earlyMs) % intervalMs);
 }
 
-/** Calls `act` after each interval; rejects with the signal's reason. */
+/** Calls `act` at each multiple of the interval; rejects with the signal's reason. */
 export async function repeat(
   intervalMs: number,
   act: () => void,
   signal: AbortSignal,
 ): Promise<void> {
   while (true) {
-    await delay(intervalMs, { signal });
+    await delay(untilTickMs(intervalMs), { signal });
     act();
   }
 }
