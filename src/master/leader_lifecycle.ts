@@ -135,12 +135,18 @@ async function lead(
   });
   if (command !== undefined && !await command.ready) return await command.end;
 
+  const end = command?.end ?? aborted(signal).then((): LeadershipEnd => ({ kind: "ended" }));
+  const ends = [end, ips?.end ?? end];
+  if (recovery?.checked) {
+    // Clients of a published leader find its state checked.
+    const hasEnded = await Promise.race([recovery.checked, ...ends]) !== undefined;
+    if (hasEnded || signal.aborted) return await Promise.race(ends);
+  }
+
   await publish(leadership, candidate, signal);
   role.change({ kind: "published", leadership });
   observer?.published?.(leadership);
-
-  const end = command?.end ?? aborted(signal).then((): LeadershipEnd => ({ kind: "ended" }));
-  return await Promise.race([end, ips?.end ?? end]);
+  return await Promise.race(ends);
 }
 
 /** Lets the other masters go first. Unless this one has refused to lead, that ends when none of them can. `program start` always ends it. */

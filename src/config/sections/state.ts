@@ -36,7 +36,7 @@ export const KEYS = {
   }),
   stateRecoverTimeout: defineKey("masterd.state.recover-timeout", parsePositiveDuration, {
     default: "10 s",
-    description: "Timeout for checking the state before a new leader starts its command.",
+    description: "Timeout for the check of the state by a new leader.",
   }),
   files: defineKey("masterd.jobmanager.files", parseSavedPaths, {
     description:

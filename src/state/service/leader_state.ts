@@ -62,6 +62,8 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   #accessors: StateAccessors;
   /** The stores of former sessions are being closed. */
   #retired: Promise<unknown> = Promise.resolve();
+  /** Changes wait for it, because it would miss them in its count of entries. */
+  #recovery: Promise<RecoveryOutcome> | undefined;
   #maintenance: Promise<void> = Promise.resolve();
 
   constructor(options: LeaderStateOptions) {
@@ -100,7 +102,11 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
    * Checks the entries of former leaders. Refuses to lead if a required entry is broken or cannot be
    * checked, but not if it was never written.
    */
-  async recover(signal: AbortSignal): Promise<RecoveryOutcome> {
+  recover(signal: AbortSignal): Promise<RecoveryOutcome> {
+    return this.#recovery = this.#recover(signal);
+  }
+
+  async #recover(signal: AbortSignal): Promise<RecoveryOutcome> {
     const { configuration: { required, recoverTimeoutMs }, logger } = this.#options;
     try {
       const recovery = await this.#check(required, { limitMs: recoverTimeoutMs, signal });
@@ -271,6 +277,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   }
 
   async #reportingFailures<T>(act: string, step: () => Promise<T>): Promise<T> {
+    if (this.#health.value.kind === "recovering") await this.#recovery;
     try {
       return await step();
     } catch (error) {

@@ -1,4 +1,5 @@
 import { aborted } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
@@ -70,7 +71,12 @@ export interface OpenedState extends AsyncDisposable {
 }
 
 export type StateRecovery =
-  | { kind: "recovered"; environment: Readonly<Record<string, string>> }
+  | {
+    kind: "recovered";
+    environment: Readonly<Record<string, string>>;
+    /** Set if the check continues, because no result of it could keep the command from starting. */
+    checked?: Promise<void>;
+  }
   | LeadershipEnd;
 
 /** The cool-down after a failed recovery, unless the command configures one. */
@@ -144,13 +150,30 @@ export class StateService implements AsyncDisposable {
     this.#nextToken = token.next();
     this.#token = undefined;
     this.#leaderState = leaderState;
+    const closed = new AbortController();
+    let checked: Promise<void> | undefined;
+    const becomeReady = (): void => {
+      this.#coolDown.reset();
+      this.#standbyFiles = undefined;
+      leaderState.startMaintenance();
+    };
+    const { configuration: { jobmanager, state: { required } }, commandPort } = this.#options;
     return {
       recover: async ({ address, signal }) => {
-        const [recovered, hasToken] = await Promise.all([
-          leaderState.recover(signal),
-          this.#writeToken(token),
-        ]);
-        let outcome = recovered;
+        const either = new AnySignal([signal, closed.signal]);
+        const checking = leaderState.recover(either.signal).finally(() => either[Symbol.dispose]());
+        const hasToken = await this.#writeToken(token);
+        const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
+        const environment = stateEnvironment(
+          leadership,
+          rpcOrigin(server),
+          hasToken ? token : undefined,
+        );
+        if (jobmanager.command && !files && required.length === 0 && !signal.aborted) {
+          checked = checking.then(({ kind }) => kind === "recovered" ? becomeReady() : undefined);
+          return { kind: "recovered", environment, checked };
+        }
+        let outcome = await checking;
         const master = formatHostPort({ host: address.host, port: address.webuiPort });
         if (files && outcome.kind === "recovered") {
           outcome = await files.restore({ master, signal });
@@ -160,21 +183,12 @@ export class StateService implements AsyncDisposable {
           const { reason, coolDownMs = this.#coolDown.giveUp() } = outcome;
           return { kind: "gave-up", reason, coolDownMs };
         }
-        this.#coolDown.reset();
-        this.#standbyFiles = undefined;
-        leaderState.startMaintenance();
-        const { commandPort } = this.#options;
-        const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
-        return {
-          kind: "recovered",
-          environment: stateEnvironment(
-            leadership,
-            rpcOrigin(server),
-            hasToken ? token : undefined,
-          ),
-        };
+        becomeReady();
+        return { kind: "recovered", environment };
       },
       [Symbol.asyncDispose]: async () => {
+        closed.abort(new Error("This leadership has ended"));
+        await checked;
         await token[Symbol.asyncDispose]();
         await files?.[Symbol.asyncDispose]();
         await leaderState[Symbol.asyncDispose]();

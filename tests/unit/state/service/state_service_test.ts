@@ -15,6 +15,8 @@ import {
 } from "../../election/services/fakes.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
 import { FakeStore, NEVER } from "./fake_store.ts";
+import type { JobmanagerCommand } from "../../../../src/config/sections/leader_command.ts";
+import type { Recovery } from "../../../../src/state/recovery.ts";
 
 const ADDRESS = { host: "one", webuiPort: 8081, rpcPort: 6123 };
 const signal = new AbortController().signal;
@@ -110,6 +112,21 @@ Deno.test("StateService gives up leadership without required entries, with incre
   }
   assert.deepEqual(pauses, [60_000, 120_000]);
   assert.deepEqual(await own.directory.names(), []);
+});
+
+Deno.test("StateService lets the command start during a check that cannot refuse leadership", async () => {
+  const configuration = testConfiguration({ state: { required: [] } });
+  const jobmanager = { ...configuration.jobmanager, command: {} as JobmanagerCommand };
+  await using own = await service({ configuration: { ...configuration, jobmanager } });
+  const check = Promise.withResolvers<Recovery>();
+  own.store.recover = () => check.promise;
+  await using opened = own.state.open(own.leadership);
+  const recovery = await opened.recover(OPTIONS);
+  assert.ok(recovery.kind === "recovered" && own.state.status?.kind === "recovering");
+  assert.deepEqual(await own.directory.names(), ["m.token"]);
+  check.resolve({ entries: 2, broken: [], missing: [] });
+  await recovery.checked;
+  assert.deepEqual([own.state.status?.kind, own.state.status?.entries], ["healthy", 2]);
 });
 
 Deno.test("StateService stops its recovery when leadership is lost", async () => {
