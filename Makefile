@@ -6,7 +6,7 @@
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
 
-run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/
+run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/ with a demonstration
 	@tools/run.sh start
 
 stop: ## Stops the cluster, and ZooKeeper if this installation started it

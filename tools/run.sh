@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Starts the cluster in conf/, and ZooKeeper if it is not running: `run.sh`. Stops them: `run.sh stop`. Needs only Deno,
-# which it installs, unless conf/ selects Apache ZooKeeper.
+# which it installs, unless conf/ selects Apache ZooKeeper. If conf/ has no command, the leader runs a demonstration.
 set -euo pipefail
 
 readonly LEADER_LIMIT_S=60
@@ -8,6 +8,8 @@ tools="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
 readonly tools
 # shellcheck source=bin/config.sh
 source "${tools}/../bin/config.sh"
+# shellcheck source=tools/demo/demo.sh
+source "${tools}/demo/demo.sh"
 readonly bin="${home}/bin"
 ha="" zookeeper_server="" config_dir=""
 
@@ -30,13 +32,17 @@ step() { # NAME COMMAND...
   printf -- '-- %s: %d.%03d s\n' "$1" $((elapsed_ms / 1000)) $((elapsed_ms % 1000))
 }
 
+accepts_connections() { # HOST PORT
+  timeout 2 bash -c "exec 3<>'/dev/tcp/$1/$2'" 2>/dev/null
+}
+
 # Prints `host<TAB>port` of the masters whose status port accepts connections, or of the others.
 list_masters() { # reachable|unreachable
   local line host port state
   for line in "${masters[@]}"; do
     IFS=$'\t' read -r host port _ <<<"${line}"
     state=unreachable
-    if timeout 2 bash -c "exec 3<>'/dev/tcp/${host}/${port}'" 2>/dev/null; then state=reachable; fi
+    if accepts_connections "${host}" "${port}"; then state=reachable; fi
     if [[ "${state}" == "$1" ]]; then printf '%s\t%s\n' "${host}" "${port}"; fi
   done
 }
@@ -89,6 +95,7 @@ print_cluster() {
     echo "Status of the masters:"
     print_status_urls
   fi
+  if has_demo; then announce_demo; fi
   echo "Stop with: make stop"
 }
 
@@ -106,9 +113,11 @@ start() {
   step "configuration" check_configuration
   # Also if masters are running: they may be waiting for ZooKeeper.
   [[ "${ha}" != zookeeper ]] || step "ZooKeeper" start_zookeeper
-  if is_running; then
+  choose_demo
+  unreachable="$(list_masters unreachable)"
+  # The demonstration asks the user to kill a master, so it also starts those that are missing.
+  if is_running && ! { has_demo && [[ -n "${unreachable}" ]]; }; then
     await_leader
-    unreachable="$(list_masters unreachable)"
     if [[ -n "${unreachable}" ]]; then
       printf 'The cluster is running, but these masters do not respond:\n%s\n' "${unreachable}" >&2
       echo "Start them with bin/jobmanager.sh start HOST PORT, or restart the cluster with: make stop run" >&2
@@ -116,7 +125,7 @@ start() {
     fi
     echo "The cluster is already running."
   else
-    step "cluster" "${bin}/start-cluster.sh"
+    step "cluster" "${bin}/start-cluster.sh" "${demo_options[@]}"
     step "leader" await_leader
   fi
   print_cluster

@@ -10,6 +10,7 @@ async function sourceTree(): Promise<Installation> {
   const installation = await Installation.create("a home");
   await mkdir(installation.path("tools"));
   await cp(join(tools, "run.sh"), installation.path("tools", "run.sh"));
+  await cp(join(tools, "demo"), installation.path("tools", "demo"), { recursive: true });
   // The started servers are tested elsewhere.
   await writeFile(installation.path("bin", "start-zookeeper-quorum.sh"), "#!/bin/sh\n");
   for (const [name, code] of [["deno.sh", 1], ["zookeeper.sh", 0]] as const) {
@@ -82,7 +83,7 @@ Deno.test("run.sh starts ZooKeeper and the cluster, whatever CDPATH contains", a
     "  http://localhost:1/",
     "Stop with: make stop",
   ]);
-  assert.deepEqual(await installation.noted("asked"), ["deno.sh"]);
+  assert.deepEqual(await installation.noted("asked"), ["deno.sh", "deno.sh"]);
   const stopped = await run(installation.path("tools", "run.sh"), ["stop"]);
   assert.equal(stopped.code, 0);
   assert.deepEqual(await installation.files(installation.path("run")), []);
@@ -102,7 +103,7 @@ Deno.test("run.sh restarts ZooKeeper under a running cluster", async () => {
     "-- ZooKeeper",
     "The cluster is already running.",
   ]);
-  assert.deepEqual(await installation.noted("asked"), ["deno.sh"]);
+  assert.deepEqual(await installation.noted("asked"), ["deno.sh", "deno.sh"]);
 });
 
 Deno.test("run.sh installs Apache ZooKeeper only if it is configured", async () => {
@@ -111,7 +112,7 @@ Deno.test("run.sh installs Apache ZooKeeper only if it is configured", async () 
   await installation.answer({ "zoo-cfg": lines("apache") });
   const outcome = await run(installation.path("tools", "run.sh"));
   assert.equal(outcome.code, 0, outcome.errors);
-  assert.deepEqual(await installation.noted("asked"), ["deno.sh", "zookeeper.sh"]);
+  assert.deepEqual(await installation.noted("asked"), ["deno.sh", "zookeeper.sh", "deno.sh"]);
   await run(installation.path("tools", "run.sh"), ["stop"]);
 });
 

@@ -1,0 +1,6 @@
+#!/usr/bin/env bash
+# Runs the web server of the demonstration: `hello.sh PORT`. The status shows the name of this file as the program.
+set -euo pipefail
+
+demo="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
+exec "${demo}/../deno.sh" run --quiet --no-config --allow-net --allow-env "${demo}/server.ts" "$@"
