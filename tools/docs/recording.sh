@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Records `make run`, `masterd status --watch` and a failover on a terminal, and writes the output between the markers
+# Records `make run` and the failover that it suggests on a terminal, and writes the output between the markers
 # in FILE (default: docs/failover.md): `recording.sh [FILE]`. Needs the binary (`make build`), and a kernel that lets
 # ordinary users create namespaces.
 set -euo pipefail
@@ -18,7 +18,7 @@ main() {
     echo "dist/masterd is missing: run make build" >&2
     exit 1
   fi
-  "${tools}/apt.sh" tmux=tmux ip=iproute2 unshare=util-linux
+  "${tools}/apt.sh" tmux=tmux curl=curl ip=iproute2 unshare=util-linux
   "${tools}/zookeeper.sh" ensure
   exec "${tools}/deno.sh" run --quiet --allow-all --no-check "${tools}/docs/recording.ts" \
     "${1:-${tools}/../docs/failover.md}"

@@ -1,4 +1,4 @@
-import { Terminals } from "./recording/terminals.ts";
+import { Terminal } from "./recording/terminal.ts";
 
 // Records the terminal output of a failover, and writes it between the markers in a file. Run by
 // `tools/docs/recording.sh [FILE]`.
@@ -11,49 +11,27 @@ const LIMIT_MS = 60_000;
 type Scene = readonly [caption: string, text: string];
 
 async function record(): Promise<Scene[]> {
-  await using terminals = await Terminals.open();
-  await terminals.type("first", "make run");
-  const started = withoutPrompt(await terminals.until("first", hasPrompt, LIMIT_MS));
-  await terminals.type(
-    "first",
-    "clear; masterd status --wait 60 >/dev/null; masterd status --watch",
-  );
-  const before = await terminals.until("first", (text) => / standby /.test(text), LIMIT_MS);
-  const [, leader, pid] = /^(\S+) +leader .* (\d+) +\d+\.\d+\.\d+ /m.exec(before)!;
+  await using terminal = await Terminal.open();
+  const run = async (line: string) => {
+    await terminal.clear();
+    await terminal.type(line);
+    return withoutPrompt(await terminal.until(hasPrompt, LIMIT_MS));
+  };
+  const started = await run("make run");
+  const request = `curl ${/address: +(\S+)/.exec(started)![1]}`;
+  const failover = [
+    await run(request),
+    await run(/kill -9 \d+/.exec(started)![0]),
+    await run(request),
+  ];
   return [
     ["", started],
-    ["`masterd status --watch`:", before],
-    ...await recordFailover(terminals, { leader: leader!, pid: pid! }),
+    ["The address answers before and after the kill:", failover.join("\n")],
+    [
+      "The status shows the time without service as `GAP BEFORE`:",
+      await run("tools/masterd.sh status"),
+    ],
   ];
-}
-
-/**
- * Kills the leader in the second terminal. Returns the text of that terminal, and each change in
- * the first one until it shows the failover.
- */
-async function recordFailover(
-  terminals: Terminals,
-  { leader, pid }: { leader: string; pid: string },
-): Promise<Scene[]> {
-  const killedAt = performance.now();
-  await terminals.type("second", `kill -9 ${pid}`);
-  const killed = await terminals.until("second", hasPrompt, LIMIT_MS);
-  const scenes: Scene[] = [["In a second terminal:", withoutPrompt(killed)]];
-  let previous = "";
-  await terminals.until("first", (text) => text.includes("crashed"), LIMIT_MS, (text) => {
-    if (!text.includes(`${leader}  unreachable`)) return;
-    const seconds = ((performance.now() - killedAt) / 1000).toFixed(1);
-    if (withoutTimes(text) !== previous) {
-      scenes.push([`In the first terminal, ${seconds} s later:`, text]);
-    }
-    previous = withoutTimes(text);
-  });
-  return scenes;
-}
-
-/** Removes leases and times, which change in each text. */
-function withoutTimes(text: string): string {
-  return text.replace(/\d+\.\d s |T[\d:]+Z/g, "");
 }
 
 function hasPrompt(text: string): boolean {

@@ -19,7 +19,7 @@ const WITHOUT_ZOOKEEPER = [
 ];
 
 /** A majority of empty servers elects an empty database. */
-const KEEP_DATA = "If several servers have lost their data, read docs/operations.md first";
+const KEEP_DATA = "If several servers have lost their data, read docs/troubleshooting.md first";
 
 const RAISE_LIMIT =
   "Read the logs of the servers: one that cannot write to its disk, or a proxy, closes connections, too. " +
@@ -76,7 +76,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       "state and the saved files",
     advice: () =>
       "Check dataDir of the servers. If the data is gone, follow " +
-      '"ZooKeeper has lost all data" in docs/operations.md',
+      '"ZooKeeper has lost all data" in docs/troubleshooting.md',
     explains: WITHOUT_ZOOKEEPER,
   }),
   rule({

@@ -13,7 +13,7 @@ async function stateFiles(cluster: StatusCluster): Promise<string[]> {
   return files.flat().filter((path) => !path.endsWith("/marker"));
 }
 
-Deno.test("docs/operations.md: state can be restored from storageDir after ZooKeeper loses all data", async () => {
+Deno.test("docs/troubleshooting.md: state can be restored from storageDir after ZooKeeper loses all data", async () => {
   await using cluster = await StatusCluster.create();
   const { homeDir } = cluster.home;
   const { leader, standby, worker } = await cluster.start();

@@ -1,13 +1,5 @@
 import assert from "node:assert/strict";
-
-const ROOT = new URL("../../../", import.meta.url);
-
-/** All documentation pages by their paths in the project. */
-async function pages(): Promise<string[]> {
-  const docs = await Array.fromAsync(Deno.readDir(new URL("docs/", ROOT)));
-  const names = docs.map(({ name }) => `docs/${name}`).filter((name) => name.endsWith(".md"));
-  return ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md", ...names];
-}
+import { readPages, ROOT } from "./pages.ts";
 
 /** Returns the links of a page to files of the project, except in code. */
 function links(text: string): string[] {
@@ -36,11 +28,11 @@ async function fault(page: URL, link: string): Promise<string | undefined> {
   return `${link} leads to no heading`;
 }
 
-Deno.test("every link of README.md and docs exists in the project", async () => {
-  const faults = await Promise.all((await pages()).map(async (name) => {
+Deno.test("every link in the manual exists in the project", async () => {
+  const faults = await Promise.all([...await readPages()].map(async ([name, text]) => {
     const page = new URL(name, ROOT);
-    const found = links(await Deno.readTextFile(page)).map((link) => fault(page, link));
-    return (await Promise.all(found)).filter(Boolean).map((text) => `${name}: ${text}`);
+    const found = links(text).map((link) => fault(page, link));
+    return (await Promise.all(found)).filter(Boolean).map((problem) => `${name}: ${problem}`);
   }));
   assert.deepEqual(faults.flat(), []);
 });

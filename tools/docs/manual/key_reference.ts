@@ -1,18 +1,40 @@
 import type { Key } from "../../../src/config/key.ts";
 
-/** The sections of the reference. A key belongs to the first section with a matching prefix. */
+/** The sections of the reference. A key belongs to the section with the longest matching prefix. */
 const SECTIONS: readonly (readonly [title: string, prefixes: readonly string[]])[] = [
-  ["High availability and ZooKeeper", ["high-availability", "masterd.zookeeper."]],
+  ["High availability and ZooKeeper", [
+    "high-availability",
+    "masterd.zookeeper.",
+    "masterd.failsafe",
+  ]],
   ["Commands of leaders and workers", [
     "masterd.jobmanager.",
     "masterd.taskmanager.",
     "masterd.command.",
+    "masterd.forward.",
   ]],
   ["State", ["masterd.state."]],
   ["Storage", ["masterd.storage.", "s3.", "env.hadoop."]],
-  ["Addresses and ports", ["jobmanager.", "rest."]],
+  ["Addresses and ports", ["jobmanager.", "rest.", "masterd.rest.", "masterd.http."]],
   ["Workers", ["taskmanager.", "heartbeat.", "cluster.registration."]],
-  ["Scripts, logs and other settings", [""]],
+  ["Tokens and secrets", [
+    "masterd.token-file",
+    "masterd.anonymous-read",
+    "masterd.secrets-dir",
+    "masterd.command.secrets",
+  ]],
+  ["HTTPS", ["security.ssl.", "masterd.rest.tls.", "masterd.internal.tls."]],
+  ["Secured ZooKeeper and Kerberos", [
+    "masterd.zookeeper.tls.",
+    "masterd.zookeeper.sasl.",
+    "zookeeper.sasl.",
+    "high-availability.zookeeper.client.acl",
+    "high-availability.zookeeper.client.authorization",
+    "security.kerberos.",
+  ]],
+  ["Flink", ["masterd.flink."]],
+  ["Operation", ["masterd.notify", "masterd.drill.", "masterd.cluster.", "cluster.services."]],
+  ["Logs, directories and SSH", ["env."]],
 ];
 
 const LINE_WIDTH = 100;
@@ -26,7 +48,12 @@ export function keyReference(keys: readonly Key<unknown>[]): string {
 }
 
 function sectionOf(name: string): number {
-  return SECTIONS.findIndex(([, prefixes]) => prefixes.some((prefix) => name.startsWith(prefix)));
+  const lengths = SECTIONS.map(([, prefixes]) =>
+    Math.max(0, ...prefixes.filter((prefix) => name.startsWith(prefix)).map(({ length }) => length))
+  );
+  const longest = Math.max(...lengths);
+  if (longest === 0) throw new Error(`The key ${name} belongs to no section of key_reference.ts`);
+  return lengths.indexOf(longest);
 }
 
 function describeKey(key: Key<unknown>): string {

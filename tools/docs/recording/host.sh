@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A host called localhost, with nothing on it but the project in /opt/masterd, as long as its terminals are open: started by
+# A host called localhost, with nothing on it but the project in /opt/masterd, as long as its terminal is open: started by
 # recording.ts in namespaces of its own, so that no path, name or port of this machine gets into what is recorded.
 set -euo pipefail
 
@@ -22,8 +22,7 @@ main() { # PROJECT SOCKET COLUMNS ROWS
   export DENO_DIR="${DENO_DIR:-${project}/.cache/deno}" PATH="${home}:${PATH}" HISTFILE=/dev/null
   [[ ! -d .tools ]] || ln -s "$(readlink -f .tools)" "${home}/.tools"
   cd "${home}"
-  "${terminals[@]}" new-session -d -s recording -x "$3" -y "$4" -n first "${shell[@]}"
-  "${terminals[@]}" new-window -d -n second "${shell[@]}"
+  "${terminals[@]}" new-session -d -s recording -x "$3" -y "$4" "${shell[@]}"
   # Not the last command of a shell that would be replaced by it: process 1 takes the dead of all others.
   "${terminals[@]}" wait-for recorded
   "${terminals[@]}" kill-server

@@ -2,15 +2,15 @@ import { join } from "node:path";
 import { delay } from "../../../src/base/async/delay.ts";
 
 /** Columns and rows. The text must fit the width of a page. */
-const SIZE = ["96", "30"] as const;
+const SIZE = ["100", "40"] as const;
 const HOST = join(import.meta.dirname!, "host.sh");
 const PROJECT = join(import.meta.dirname!, "..", "..", "..");
 const NAMESPACES = ["--user", "--map-root-user", "--net", "--uts", "--mount", "--pid", "--fork"];
 const START_LIMIT_MS = 10_000;
 const POLL_INTERVAL_MS = 50;
 
-/** The terminals `first` and `second` of an isolated host. Disposing them stops the host. */
-export class Terminals implements AsyncDisposable {
+/** The terminal of an isolated host. Disposing it stops the host. */
+export class Terminal implements AsyncDisposable {
   readonly #directory: string;
   readonly #host: Deno.ChildProcess;
 
@@ -19,52 +19,51 @@ export class Terminals implements AsyncDisposable {
     this.#host = host;
   }
 
-  static async open(): Promise<Terminals> {
+  static async open(): Promise<Terminal> {
     const directory = await Deno.makeTempDir({ prefix: "masterd-recording-" });
     const namespaces = [...NAMESPACES, "--mount-proc", "--kill-child"];
     const args = [...namespaces, HOST, PROJECT, socketIn(directory), ...SIZE];
     const host = new Deno.Command("unshare", { args, stdin: "null" }).spawn();
-    const terminals = new Terminals(directory, host);
+    const terminal = new Terminal(directory, host);
     try {
-      await terminals.until("second", (text) => text.startsWith("$"), START_LIMIT_MS);
-      return terminals;
+      await terminal.until((text) => text.startsWith("$"), START_LIMIT_MS);
+      return terminal;
     } catch (error) {
-      await terminals[Symbol.asyncDispose]();
+      await terminal[Symbol.asyncDispose]();
       throw error;
     }
   }
 
-  async type(window: string, line: string): Promise<void> {
-    await this.#tmux("send-keys", "-t", `recording:${window}`, line, "Enter");
+  async type(line: string): Promise<void> {
+    await this.#tmux("send-keys", "-t", "recording", line, "Enter");
   }
 
-  async interrupt(window: string): Promise<void> {
-    await this.#tmux("send-keys", "-t", `recording:${window}`, "C-c");
+  async clear(): Promise<void> {
+    await this.#tmux("send-keys", "-t", "recording", "C-l");
+    await this.until((text) => text === "$", START_LIMIT_MS);
   }
 
-  /** Returns the visible text, without blank lines at the end. */
-  async text(window: string): Promise<string> {
-    return (await this.#tmux("capture-pane", "-p", "-t", `recording:${window}`)).trimEnd();
+  /** Returns the visible text, without blanks at the ends. Lines that the terminal has wrapped are joined. */
+  async text(): Promise<string> {
+    const text = await this.#tmux("capture-pane", "-p", "-J", "-t", "recording");
+    return text.replace(/ +$/gm, "").trimEnd();
   }
 
-  /** Waits for a text that satisfies a condition. `onChange` receives each new text. */
+  /** Waits for a text that satisfies a condition. */
   async until(
-    window: string,
     condition: (text: string) => boolean,
     limitMs: number,
-    onChange: (text: string) => void = () => {},
   ): Promise<string> {
     const signal = AbortSignal.timeout(limitMs);
     let last = "";
     while (!signal.aborted) {
-      const text = await this.text(window).catch(() => "");
-      if (text !== last) onChange(text);
-      last = text;
-      if (condition(text)) return text;
+      // tmux fails until the host has started it.
+      last = await this.text().catch(() => "");
+      if (condition(last)) return last;
       await delay(POLL_INTERVAL_MS, { signal }).catch(() => {});
     }
     throw new Error(
-      `The ${window} terminal did not show the expected text within ${limitMs} ms, but:\n${last}`,
+      `The terminal did not show the expected text within ${limitMs} ms, but:\n${last}`,
     );
   }
 

@@ -1,0 +1,71 @@
+import assert from "node:assert/strict";
+import { cp, rename } from "node:fs/promises";
+import { until } from "../support/until.ts";
+import type { Host } from "./host.ts";
+import { install } from "./installation.ts";
+import { rights, whyNot } from "./namespaces.ts";
+import { Network } from "./network.ts";
+
+const PROJECT = new URL("../..", import.meta.url).pathname;
+const STAGE = "/home/masterd-0.1.0";
+const POLL = { intervalMs: 500 };
+
+/** The shell blocks of the tutorial, in their order. */
+async function readBlocks(): Promise<string[]> {
+  const page = await Deno.readTextFile(`${PROJECT}docs/tutorial.md`);
+  return [...page.matchAll(/^```sh\n(.*?)^```/gms)].map(([, block]) => block!);
+}
+
+/** Stands in for `make dist`, which takes minutes. */
+async function provideTarball(host: Host): Promise<void> {
+  await install(host, STAGE, { conf: {} });
+  await rename(host.path(`${STAGE}/conf`), host.path(`${STAGE}/conf.example`));
+  await cp(`${PROJECT}conf`, host.path(`${STAGE}/conf.example`), { recursive: true });
+  await cp(`${PROJECT}examples`, host.path(`${STAGE}/examples`), { recursive: true });
+  const { code, errors } = await host.run("tar -czf masterd-0.1.0.tar.gz masterd-0.1.0");
+  assert.equal(code, 0, errors);
+}
+
+Deno.test({
+  name: `the commands of the tutorial lead through a switchover, a crash and a lost host${whyNot}`,
+  ignore: !rights,
+  async fn() {
+    await using network = await Network.start({ hosts: 3 });
+    const operator = network.host(1);
+    const blocks = await readBlocks();
+    const next = () => blocks.shift()!;
+    const attempt = (commands: string) =>
+      operator.run(`set -e; [ ! -d masterd ] || cd masterd\n${commands}`);
+    const succeed = async (commands: string) => {
+      // A busy machine may need longer than the default.
+      const { code, lines, errors } = await attempt(commands.replace(/--wait$/m, "--wait=200"));
+      assert.equal(code, 0, `${commands}\n${lines.join("\n")}\n${errors}`);
+      return lines.join("\n");
+    };
+
+    // The hosts have the packages of this machine.
+    assert.match(next(), /^sudo apt-get install /);
+    assert.match(next(), /^make dist /);
+    await provideTarball(operator);
+    await succeed(next());
+    // With the default, a stall of a busy machine would cause failovers of its own.
+    await succeed(`${next().trimEnd()} --failover-time 12s`);
+    assert.match(await succeed(next()), /^host\d:8081 +leader .* running .*^host\d \d+$/ms);
+    assert.match(await succeed(next()), /^host2 \d+$/m);
+
+    const [, pid] = /^host2:8081 .* running +(\d+) /m.exec(await succeed("./masterd status"))!;
+    assert.match(await succeed(next().replace("PID", pid!)), /^host[13] \d+$/m);
+    await succeed(next());
+
+    await succeed(next());
+    await network.host(3).kill();
+    const afterLoss = next();
+    const { lines } = await until(() => attempt(afterLoss), ({ code }) => code === 0, POLL);
+    assert.match(lines.join("\n"), /^host[12] \d+$.* expired$.* crashed$/ms);
+    await network.host(3).boot();
+    await succeed(next());
+
+    // These hosts have no systemd. tests/packages runs this command.
+    assert.deepEqual(blocks, ["./masterd install-units\n"]);
+  },
+});
