@@ -1,8 +1,10 @@
+import type { ZooKeeper } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatAddress } from "../config/values/host_port.ts";
-import { electionLayout } from "../election/layout.ts";
+import { type ElectionLayout, electionLayout } from "../election/layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "../election/maintenance.ts";
+import { readProgramStop } from "../election/program/records.ts";
 import { openZooKeeper } from "../election/services/command_session.ts";
 import type { Host } from "./host.ts";
 
@@ -12,10 +14,27 @@ const CONNECT_LIMIT_MS = 1000;
 
 /** The hosts in maintenance; undefined if ZooKeeper does not answer, as before its start. */
 export async function loadMaintenance(
-  { highAvailability: { mode }, zookeeper }: Configuration,
+  configuration: Configuration,
   signal: AbortSignal,
 ): Promise<Maintenance[] | undefined> {
-  if (mode.kind !== "zookeeper") return [];
+  if (configuration.highAvailability.mode.kind !== "zookeeper") return [];
+  return await tryToRead(configuration, readMaintenance, signal);
+}
+
+/** False if ZooKeeper does not answer. */
+export async function isProgramStopped(
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return configuration.highAvailability.mode.kind === "zookeeper" &&
+    await tryToRead(configuration, readProgramStop, signal) !== undefined;
+}
+
+async function tryToRead<T>(
+  { zookeeper }: Configuration,
+  read: (zk: ZooKeeper, options: { layout: ElectionLayout; signal: AbortSignal }) => Promise<T>,
+  signal: AbortSignal,
+): Promise<T | undefined> {
   try {
     return await withLimit(async (signal) => {
       const access = { ...zookeeper, connectionTimeoutMs: CONNECT_LIMIT_MS };
@@ -24,8 +43,8 @@ export async function loadMaintenance(
         attempts: 2 * zookeeper.servers.length,
         signal,
       });
-      return await readMaintenance(zk, { layout: electionLayout(zookeeper.namespace), signal });
-    }, { act: "Reading the hosts in maintenance", timeoutMs: LIMIT_MS, signal });
+      return await read(zk, { layout: electionLayout(zookeeper.namespace), signal });
+    }, { act: "Reading from ZooKeeper", timeoutMs: LIMIT_MS, signal });
   } catch {
     signal.throwIfAborted();
   }

@@ -1,9 +1,25 @@
 /** MASTERD_BASELINE_BIN is a binary that does not know `masterd program`. */
 import assert from "node:assert/strict";
+import { requireStopSupport } from "../../src/hosts/units/downgrade.ts";
+import { MasterdHome } from "../integration/daemon/masterd_home.ts";
 import { twoMasters } from "../integration/daemon/two_masters.ts";
 import { TestProcess } from "../support/process.ts";
 
 const BASELINE = Deno.env.get("MASTERD_BASELINE_BIN");
+
+Deno.test({
+  name: "a deployment recognizes a version that would start a stopped program",
+  ignore: BASELINE === undefined,
+  async fn() {
+    await using home = await MasterdHome.create({});
+    await Deno.symlink(BASELINE!, `${home.homeDir}/masterd`);
+    await using shell = TestProcess.start("bash", {
+      args: ["-c", requireStopSupport(home.homeDir)],
+    });
+    assert.equal((await shell.ends()).code, 1);
+    assert.match(shell.text, /that version would start it/);
+  },
+});
 
 Deno.test({
   name: "a master of an older version cannot start a stopped program unnoticed",

@@ -12,6 +12,7 @@ for (const [name, rule] of Object.entries(WEAKENED_RULES)) {
       "eviction_test.ts",
       "saved_files_test.ts",
       "failing_commands_test.ts",
+      "stopped_program_test.ts",
     ]);
     assert.match(output, VIOLATION);
   });

@@ -88,7 +88,10 @@ function singleMaster({ rest, jobmanager }: Configuration): ConfiguredMaster {
   return { host, linePort, ports: ports.filter((port) => port !== 0) };
 }
 
-async function electedMasters({ confDir, rest }: Configuration): Promise<ConfiguredMaster[]> {
+/** Reads only conf/masters. */
+export async function electedMasters(
+  { confDir, rest }: Configuration,
+): Promise<ConfiguredMaster[]> {
   const entries = await loadMasters(confDir, { defaultPort: rest.port });
   return entries.map(({ host, webuiPort, priority }) => {
     const linePort = webuiPort ?? rest.port;

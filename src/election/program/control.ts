@@ -25,6 +25,8 @@ export interface ControlOptions extends Omit<RequestOptions, "onWait"> {
   configured: readonly { name: string; matches: (participant: string) => boolean }[];
   /** Whether the configuration of this host has a command. */
   hasCommand: boolean;
+  /** Whether there are hot standbys or an after-stop hook, which no lease ends. */
+  mayLeaveRemains?: boolean;
   /** For the whole operation. */
   timeoutMs: number;
   /** How long it can take to replace a lost leader. */
@@ -74,16 +76,21 @@ async function reload(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
   const masters = await readMasters(zk, options);
   const problem = await leaderProblem(zk, masters, options);
   if (problem !== undefined) return { outcome: "refused", message: problem };
-  const answers = await ask(zk, { action: "reload", masters: masters.all.filter(isNew) }, options);
-  const leader = masters.elected!.participant;
+  // The leader goes first: a signal or a configuration that kills the program must spare the standbys.
+  const first = await ask(zk, { action: "reload", masters: [masters.elected!] }, options);
+  const { outcome, message } = resultOf(first);
+  if (outcome !== "done") return { outcome, message };
+  if (!first[0]!.reply!.isLeader) {
+    const fact = `${masters.elected!.participant} is not running the program`;
+    return { outcome: "failed", message: `${fact}; ${CHECK}` };
+  }
+  const standbys = masters.all.filter((master) => isNew(master) && master !== masters.elected);
+  const answers = await ask(zk, { action: "reload", masters: standbys }, options);
   // The next process of a standby that is gone reads the new configuration anyway.
-  const result = resultOf(answers.filter((one) => one.reply || one.participant === leader));
+  const result = resultOf([...first, ...answers.filter(({ reply }) => reply)]);
   const skipped = namesOf(masters.all.filter(isOld)).map((name) =>
     `${name}: has an older version; a hot standby there was not reloaded`
   );
-  if (result.outcome === "done" && !answers.some(({ reply }) => reply?.isLeader)) {
-    return { outcome: "failed", message: `${leader} is not running the program; ${CHECK}` };
-  }
   return { ...result, message: [result.message, ...skipped].join("\n") };
 }
 
@@ -131,6 +138,14 @@ async function stop(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
     const { record } = await retryOnConnectionLoss(read, options);
     const leader = record?.members.find(({ participant }) => participant === record.leader);
     if (leader === undefined || answers.some((one) => one.reply && isSameMember(one, leader))) {
+      const replied = namesOf(said);
+      const silent = options.configured.filter(({ matches }) => !replied.some(matches));
+      if (silent.length > 0 && options.mayLeaveRemains && !options.isForced) {
+        return doubt(
+          `no reply came from ${listed(silent.map(({ name }) => name))}, where a hot standby may ` +
+            "still run, or after-stop may be pending. Check that host, and repeat with --force",
+        );
+      }
       const message = "the program is stopped on all hosts until `masterd program start`";
       return { ...result, message: [result.message, message].filter(Boolean).join("\n") };
     }
@@ -191,21 +206,25 @@ async function start(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
   options.onRecorded();
   const pending = (fact: string) =>
     ({ outcome: "not-completed", message: `the program may run again, but ${fact}` }) as const;
-  let masters = (await readMasters(zk, options)).all;
+  let { all: masters, elected } = await readMasters(zk, options);
   if (masters.length === 0) return pending("no master is running: run `masterd start-cluster`");
   const deadline = monotonicNow() + timeoutMs;
   while (true) {
     const answers = await ask(zk, { action: "start", masters: masters.filter(isNew) }, options);
-    const final = answers.filter(({ reply }) =>
-      reply && (reply.isLeader || reply.outcome !== "done")
+    // A master without a command only has a message.
+    const final = answers.filter(({ reply, owner }) =>
+      reply &&
+      (reply.isLeader || reply.outcome !== "done" || reply.message && owner === elected?.owner)
     );
     if (final.length > 0) return resultOf(final);
     await delay(INTERVAL_MS, options);
-    const { elected, isPublished } = await poll(
+    const now = await poll(
       () => readMasters(zk, options),
       ({ elected }) => elected !== undefined,
       { timeoutMs, intervalMs: INTERVAL_MS, signal },
     );
+    const { isPublished } = now;
+    elected = now.elected;
     if (elected && isOld(elected) && isPublished) {
       return { outcome: "done", message: `${elected.participant}: runs the program` };
     }

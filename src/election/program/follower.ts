@@ -10,6 +10,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { AnySignal } from "../../base/async/any_signal.ts";
+import { sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { readChildren } from "../candidates.ts";
@@ -34,6 +35,8 @@ export interface FollowerOptions {
   act: (request: ProgramRequest, signal: AbortSignal) => Promise<ProgramReply>;
   logger: Logger;
 }
+
+const CURRENT_INTERVAL_MS = 10;
 
 interface Task {
   readonly session: string;
@@ -66,8 +69,9 @@ export class ProgramFollower {
    * sends the event of a watch before any later reply, such as the one that has confirmed the leadership.
    */
   async untilCurrent(leadership: Pick<Leadership, "fence">, signal: AbortSignal): Promise<void> {
-    for await (const zk of this.#current.changes({ signal })) {
-      if (zk === leadership.fence?.zk) return;
+    // Polled, because the fence changes, too, if the leadership outlasts its session.
+    while (!signal.aborted && this.#current.value !== leadership.fence?.zk) {
+      await sleep(CURRENT_INTERVAL_MS, signal);
     }
   }
 

@@ -27,6 +27,8 @@ import receiveScript from "./receive_configuration.sh" with { type: "text" };
 const CONF_FILES = "flink-conf.yaml config.yaml masters workers zoo.cfg";
 
 export interface DeployOptions {
+  /** Refuses a version that would start the program. */
+  readonly isProgramStopped?: boolean;
   readonly mode?: "deploy" | "dry-run" | "rollback";
   /** Switches the hosts that are ready, even if others have failed. */
   readonly isPartial?: boolean;
@@ -36,7 +38,7 @@ export interface DeployOptions {
 export async function deployTo(
   hosts: readonly Host[],
   operation: Operation,
-  { mode = "deploy", isPartial }: DeployOptions = {},
+  { mode = "deploy", isPartial, isProgramStopped }: DeployOptions = {},
 ): Promise<{ exitCode: number; hasSwitched: boolean }> {
   const { installation, signal } = operation;
   const problem = await whyNotDeployable(installation);
@@ -48,7 +50,7 @@ export async function deployTo(
     if (mode === "rollback") await deployment.stagePrevious();
     else if (mode === "dry-run") await deployment.preview(await manifest());
     else await deployment.stage(await manifest());
-    await deployment.switch({ isPartial, isDryRun: mode === "dry-run" });
+    await deployment.switch({ isPartial, isDryRun: mode === "dry-run", isProgramStopped });
     if (mode === "deploy") await deployment.prune();
   } finally {
     deployment.printSummary();

@@ -4,7 +4,7 @@ import type { Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import type { Operation } from "../installation.ts";
 import { printableLine, quoted } from "../ssh.ts";
-import { requireUnitSupport } from "../units/downgrade.ts";
+import { requireStopSupport, requireUnitSupport } from "../units/downgrade.ts";
 import { type Manifest, type Part, totalSize } from "./manifest.ts";
 import { checkLayout, describePlan, type Plan, planVersion } from "./plan.ts";
 import { ShellSession, StepError } from "./shell_session.ts";
@@ -118,12 +118,18 @@ export class Deployment implements AsyncDisposable {
   }
 
   /** The second phase. Unless `isPartial`, no host switches if one has failed. */
-  async switch({ isPartial = false, isDryRun = false } = {}): Promise<void> {
+  async switch(
+    { isPartial = false, isDryRun = false, isProgramStopped = false } = {},
+  ): Promise<void> {
     await this.forEach(({ session, progress }) => {
       // A connection may have been lost while other hosts were receiving files.
       if (progress.kind !== "ready" || isDryRun) return session.run(":");
       const { plan, version } = progress.change;
-      return session.run(requireUnitSupport(plan ? this.stagedDir : `versions/${version}`));
+      const directory = plan ? this.stagedDir : `versions/${version}`;
+      const checks = isProgramStopped
+        ? [requireUnitSupport, requireStopSupport]
+        : [requireUnitSupport];
+      return session.run(checks.map((check) => check(directory)).join("\n"));
     });
     if (this.exitCode !== 0 && !isPartial) return;
     await this.forEach(async (target, print) => {

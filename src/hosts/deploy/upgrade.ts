@@ -3,6 +3,7 @@ import { monitorCluster } from "../cluster_monitor.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, Host } from "../host.ts";
 import { inCluster, type Operation, requireInstallation } from "../installation.ts";
+import { isProgramStopped } from "../maintenance.ts";
 import {
   daemonName,
   type Restarter,
@@ -42,7 +43,7 @@ export class Upgrade {
 
   /** Throws at the first failure. Call `rollBack()` then. */
   async run(operation: Operation): Promise<void> {
-    const { tarball, hosts } = this.#options;
+    const { tarball, hosts, configuration } = this.#options;
     const { installation, output } = operation;
     await using manifest = await unpackTarball(tarball, operation);
     await using rolling = await this.#openRestart(operation);
@@ -56,7 +57,9 @@ export class Upgrade {
       await deployment.forEach((target) =>
         checkConfiguration(target, { ...operation, stagedDir: deployment.stagedDir })
       );
-      await deployment.switch();
+      await deployment.switch({
+        isProgramStopped: await isProgramStopped(configuration, operation.signal),
+      });
     } finally {
       deployment.printSummary();
     }

@@ -21,3 +21,14 @@ export function requireUnitSupport(directory: string): string {
   exit 1
 done`;
 }
+
+const STOP_REFUSAL = "[ERROR] The program is stopped, and that version would start it. " +
+  "Run masterd program start first.";
+
+/** A step of a deployment that fails if the version in `directory` ignores `masterd program stop`. */
+export function requireStopSupport(directory: string): string {
+  return `if ! ${quoted(directory)}/masterd program --help &>/dev/null; then
+  echo ${quoted(STOP_REFUSAL)} >&2
+  exit 1
+fi`;
+}

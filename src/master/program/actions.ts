@@ -81,9 +81,9 @@ export async function actOn(
 ): Promise<ProgramReply> {
   if (command === undefined) {
     if (action === "stop") return { ...NOTHING, isLeader: false };
-    // A start ends the cool-down of such a master, too, and has no leader to wait for.
+    // A start ends the cool-down of such a master, too.
     const outcome = action === "start" ? "done" : "refused";
-    return { outcome, message: "masterd.jobmanager.command is not set", isLeader: true };
+    return { outcome, message: "masterd.jobmanager.command is not set", isLeader: false };
   }
   const { isLeading: isLeader } = command;
   return { ...await ACTIONS[action](command, { isForced, signal }), isLeader };

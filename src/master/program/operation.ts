@@ -2,7 +2,7 @@ import { type Actor, recordAction } from "../../api/access/audit_records.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { switchoverTimeoutMs } from "../../config/sections/leader_command.ts";
-import { loadConfiguredCluster } from "../../diagnosis/collect/configured_cluster.ts";
+import { electedMasters } from "../../diagnosis/collect/configured_cluster.ts";
 import { parsePlace } from "../../diagnosis/collect/master_snapshot.ts";
 import { nameOf } from "../../diagnosis/snapshot.ts";
 import { isSameName } from "../../diagnosis/text.ts";
@@ -33,7 +33,7 @@ export async function operateProgram(
   { action, reason, isForced, actor, timeoutMs, logger, signal }: OperationOptions,
 ): Promise<ProgramResult> {
   const { zookeeper, jobmanager: { command }, rest: { bindPort } } = configuration;
-  const { masters } = await loadConfiguredCluster(configuration);
+  const masters = action === "stop" ? await electedMasters(configuration) : [];
   const configured = masters.map(({ host, ports }) => ({
     name: nameOf({ host, port: ports[0] }),
     matches(participant: string) {
@@ -43,7 +43,14 @@ export async function operateProgram(
     },
   }));
   await using zk = await openZooKeeper(zookeeper, { signal });
-  await recordAction(zk, `program ${action}`, { zookeeper, detail: reason, actor, logger, signal });
+  await recordAction(zk, `program ${action}`, {
+    zookeeper,
+    createsCluster: action === "stop" && isForced,
+    detail: reason,
+    actor,
+    logger,
+    signal,
+  });
   const electionMs = 2 * (zookeeper.sessionTimeoutMs + zookeeper.tickTimeMs);
   return await controlProgram(zk, action, {
     layout: electionLayout(zookeeper.namespace),
@@ -55,6 +62,7 @@ export async function operateProgram(
     },
     configured,
     hasCommand: command !== undefined,
+    mayLeaveRemains: command?.standby === "hot" || command?.afterStop !== undefined,
     isForced,
     timeoutMs: timeoutMs ?? switchoverTimeoutMs(command) + electionMs,
     electionMs,

@@ -7,6 +7,7 @@ import type { ProgramResult } from "../../election/program/control.ts";
 import { readOptionalJson } from "../../net/http/server/request_body.ts";
 import { jsonResponse, RequestError } from "../../net/http/server/responses.ts";
 import type { Route } from "../../net/http/server/router.ts";
+import { StateError } from "../../state/errors.ts";
 
 export interface ProgramCalls {
   /** As last loaded. */
@@ -69,6 +70,9 @@ async function operate(
       signal,
     });
   } catch (error) {
+    if (error instanceof StateError && error.kind === "unavailable") {
+      return { outcome: "refused", message: `Nothing was changed: ${error.message}` };
+    }
     return { outcome: "not-completed", message: `The outcome is unknown: ${describeError(error)}` };
   }
 }

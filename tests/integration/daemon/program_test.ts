@@ -157,6 +157,19 @@ masterd.jobmanager.standby: hot`);
     await standbyOf(a, 2);
     for (const master of [a, b]) assert.equal((await pids(master, "activations")).length, 1);
   });
+
+  await test.step("a reload that kills the leader's program spares the standby", async () => {
+    const before = await pids(a, "reloads");
+    await put(b, "fatal");
+    assert.match(await program(a, "reload", 1), /but it has exited/);
+    assert.deepEqual(await pids(a, "reloads"), before);
+  });
+
+  await test.step("a stop does not vouch for the standby of a master that is away", async () => {
+    await a.process.stop();
+    assert.match(await program(b, "stop", 75), new RegExp(`no reply came from \\S+:${a.port}`));
+    await program(b, "stop --force");
+  });
 });
 
 Deno.test("a token controls the program over HTTP, under its name", async () => {

@@ -1,6 +1,7 @@
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { clusterHosts, deployConfiguration, deployTo } from "../../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../../hosts/errors.ts";
+import { isProgramStopped } from "../../../hosts/maintenance.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
@@ -28,6 +29,8 @@ export async function deployCluster(context: CommandContext): Promise<number> {
     if (installation.package && !mode) return await deployConfiguration(hosts, operation);
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
+      isProgramStopped: mode === "rollback" &&
+        await isProgramStopped(configuration, operation.signal),
       isPartial: context.options.flag("partial"),
     });
     if (hasSwitched) {

@@ -28,7 +28,7 @@ export const PROGRAM: Declaration = {
   options: {
     "reason": text("TEXT", "Reason, for the audit log; `masterd status` shows that of a stop"),
     "force": flag(
-      "Stops although a master of unknown version is down; reloads a program that seems not to handle the signal",
+      "Stops although a master is down; reloads a program that seems not to handle the signal",
     ),
     "timeout": text(
       "SECONDS",
