@@ -160,7 +160,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
 };
 
 export const VIOLATION =
-  /(two commands are active|took over during a pause|leads in maintenance|leadership flaps|files are lost|no working leader|moves between hosts|restart delays are ignored|An invariant is violated).*/;
+  /(two commands are active|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|files are lost|no working leader|moves between hosts|restart delays are ignored|An invariant is violated).*/;
 
 /** Runs Deno in this directory with an import map that replaces one module; returns its output. */
 export async function runWeakened(
