@@ -8,6 +8,7 @@ import { Network } from "./network.ts";
 
 const PROJECT = new URL("../..", import.meta.url).pathname;
 const STAGE = "/home/masterd-0.1.0";
+const STEP_LIMIT_MS = 300_000;
 const POLL = { intervalMs: 500 };
 
 /** The shell blocks of the tutorial, in their order. */
@@ -38,7 +39,13 @@ Deno.test({
       operator.run(`set -e; [ ! -d masterd ] || cd masterd\n${commands}`);
     const succeed = async (commands: string) => {
       // A busy machine may need longer than the default.
-      const { code, lines, errors } = await attempt(commands.replace(/--wait$/m, "--wait=200"));
+      const patient = commands.replace(/--wait$/m, "--wait=200");
+      // A switchover is refused if the queue changes at that moment, and asks for another attempt.
+      const { code, lines, errors } = await until(
+        () => attempt(patient),
+        ({ errors }) => !errors.includes("Leadership is changing"),
+        { ...POLL, limitMs: STEP_LIMIT_MS },
+      );
       assert.equal(code, 0, `${commands}\n${lines.join("\n")}\n${errors}`);
       return lines.join("\n");
     };
