@@ -14,6 +14,7 @@ function leaderCommand(options: Partial<LeaderCommandOptions> = {}) {
     command: {
       argv: ["lead"],
       standby: "cold",
+      reloadSignal: "SIGHUP",
       stopGraceMs: 0,
       logMaxBytes: 1000,
       restart: { initialDelayMs: 1, maxDelayMs: 1, attempts: 2, stableAfterMs: 60_000 },
