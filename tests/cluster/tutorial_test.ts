@@ -58,7 +58,8 @@ Deno.test({
     // With the default, a stall of a busy machine would cause failovers of its own.
     await succeed(`${next().trimEnd()} --failover-time 12s`);
     assert.match(await succeed(next()), /^host\d:8081 +leader .* running .*^host\d \d+$/ms);
-    assert.match(await succeed(next()), /^host2 \d+$/m);
+    await succeed("./masterd switchover --to host1:8081");
+    assert.match(await succeed(next()), /^switched over .*^host2 \d+$/ms);
 
     const [, pid] = /^host2:8081 .* running +(\d+) /m.exec(await succeed("./masterd status"))!;
     assert.match(await succeed(next().replace("PID", pid!)), /^host[13] \d+$/m);
