@@ -85,10 +85,12 @@ async function append(
   record: AuditRecord,
   { zookeeper, createsCluster, signal }: RecordOptions,
 ): Promise<void> {
-  if (!createsCluster && !await zk.exists(zookeeper.namespace, { signal })) return;
   const { audit } = electionLayout(zookeeper.namespace);
   const acl = nodeAcl(zookeeper);
-  await zk.createPath(audit, { acl, signal });
+  if (!await zk.exists(audit, { signal })) {
+    if (!createsCluster && !await zk.exists(zookeeper.namespace, { signal })) return;
+    await zk.createPath(audit, { acl, signal });
+  }
   const data = encodeJson(record);
   await zk.create(joinPath(audit, "record-"), data, { mode: "persistentSequential", acl, signal });
   const { children } = await zk.getChildren(audit, { signal });

@@ -139,7 +139,12 @@ async function createRequest(
   { layout, acl, signal }: SwitchoverOptions,
 ): Promise<SwitchoverRefusal | undefined> {
   const { request: path } = layout.switchover;
-  await retryOnConnectionLoss(() => zk.createPath(parentPath(path), { acl, signal }), { signal });
+  // A creation waits for the disks of the servers even if the node exists.
+  const parent = parentPath(path);
+  await retryOnConnectionLoss(
+    async () => await zk.exists(parent, { signal }) ?? await zk.createPath(parent, { acl, signal }),
+    { signal },
+  );
   try {
     await retryOnConnectionLoss(() =>
       zk.multi([
@@ -218,12 +223,14 @@ async function removeRequest(zk: ZooKeeper, layout: ElectionLayout, id: string):
   const { request, ready } = layout.switchover;
   await withLimit(async (signal) => {
     await retryOnConnectionLoss(async () => {
-      const requestNode = await orGone(zk.getData(request, { signal }));
-      if (requestNode && decodeRequest(requestNode.data)?.id === id) {
-        await zk.delete(request, { signal });
-      }
-      const readyNode = await orGone(zk.getData(ready, { signal }));
-      if (readyNode && decodeReady(readyNode.data) === id) await zk.delete(ready, { signal });
+      const [requestNode, readyNode] = await Promise.all(
+        [request, ready].map((path) => orGone(zk.getData(path, { signal }))),
+      );
+      // ZooKeeper executes them in this order.
+      await Promise.all([
+        requestNode && decodeRequest(requestNode.data)?.id === id && zk.delete(request, { signal }),
+        readyNode && decodeReady(readyNode.data) === id && zk.delete(ready, { signal }),
+      ]);
     }, { signal });
   }, { act: "Removing the request", timeoutMs: REMOVAL_LIMIT_MS }).catch(() => {});
 }

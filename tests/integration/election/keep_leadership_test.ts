@@ -107,8 +107,14 @@ Deno.test("each candidate registers under its own session, and again when the re
   const leadership = await first.campaign();
   await until(() => registrations(election), (nodes) => nodes.size === 2);
   const expected = new Map([
-    [first.zk.credentials.id, JSON.stringify({ participant: "first", version: "0.0.0" })],
-    [second.zk.credentials.id, JSON.stringify({ participant: "second", version: "0.0.0" })],
+    [
+      first.zk.credentials.id,
+      JSON.stringify({ participant: "first", version: "0.0.0", leaseMs: 4000 }),
+    ],
+    [
+      second.zk.credentials.id,
+      JSON.stringify({ participant: "second", version: "0.0.0", leaseMs: 4000 }),
+    ],
   ]);
   assert.deepEqual(await registrations(election), expected);
   await deleteAll(election.observer, layout.masters);
