@@ -74,6 +74,7 @@ export class Heartbeat implements AsyncDisposable {
   readonly #renewals = new Set<() => void>();
   readonly #running: Promise<void>;
   #lease: Lease;
+  #encoded: { leaseMs: number; data: Uint8Array } | undefined;
   #latch: HeldLatch | undefined;
   /** Pending `confirm()` calls. */
   readonly #confirmations = new Set<PromiseWithResolvers<void>>();
@@ -217,8 +218,11 @@ export class Heartbeat implements AsyncDisposable {
 
   /** It publishes the length of the lease, after which a standby may evict this master (`eviction.ts`). */
   get #registration(): { path: string; data: Uint8Array; acl: readonly Acl[] } {
-    const data = encodeRegistration({ ...this.#options, leaseMs: this.#lease.sessionTimeoutMs });
-    return { path: this.#path, data, acl: this.#options.acl ?? OPEN_ACL };
+    const { sessionTimeoutMs: leaseMs } = this.#lease;
+    if (this.#encoded?.leaseMs !== leaseMs) {
+      this.#encoded = { leaseMs, data: encodeRegistration({ ...this.#options, leaseMs }) };
+    }
+    return { path: this.#path, data: this.#encoded.data, acl: this.#options.acl ?? OPEN_ACL };
   }
 
   #steps(latch: HeldLatch | undefined): TransactionStep[] {

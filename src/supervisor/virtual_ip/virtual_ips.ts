@@ -38,6 +38,8 @@ export interface HeldIps extends AsyncDisposable {
 
 type Lease = Pick<Leadership, "deadline" | "onRenewal" | "lost">;
 
+/** The guard is not woken for an extension by less than this share of the lease. Each renewal tells it anyway. */
+const STALE_SHARE = 1 / 16;
 const EXIT_LIMIT_MS = 1000;
 const MAX_FAILURES = 3;
 const LEASE_POLL_MS = 20;
@@ -115,10 +117,11 @@ export class VirtualIps implements AsyncDisposable {
   hold(lease: Lease, signal: AbortSignal): HeldIps {
     const disposed = new AbortController();
     const held = new AnySignal([lease.lost, disposed.signal]);
-    let sent: number | undefined;
+    let sent = -Infinity;
     const unsubscribe = lease.onRenewal(() => {
-      if (lease.deadline() === sent) return;
-      sent = lease.deadline();
+      const deadline = lease.deadline();
+      if (deadline >= sent && deadline - sent < (deadline - monotonicNow()) * STALE_SHARE) return;
+      sent = deadline;
       this.#guard?.send({ kind: "deadline", deadline: guardDeadline(lease) });
     });
     // The loss does not wait for the end of the command. The release tries again, and logs an error.

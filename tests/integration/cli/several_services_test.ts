@@ -91,7 +91,10 @@ Deno.test("several services on the same hosts", async (test) => {
     await masterd(0, "pause");
     await masterd(0, `maintenance on ${A}`, two);
     await two.standby.stop();
-    assert.match((await untilCheck(2)).text, /^\/one: warning: .*\n\/two: critical: /m);
+    // The lines of the two streams can be interleaved.
+    const { text } = await untilCheck(2);
+    assert.match(text, /^\/one: warning: /m);
+    assert.match(text, /^\/two: critical: /m);
   });
 });
 
