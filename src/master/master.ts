@@ -337,7 +337,9 @@ class Master {
       this.#components?.command?.state.value.kind !== "waiting";
     const isCommandDown = () => {
       const state = this.#components?.command?.state.value;
-      return state !== undefined && !(state.kind === "running" && state.isReady);
+      if (state === undefined || state.kind === "running" && state.isReady) return false;
+      // A command that keeps exiting, perhaps because of the host, could otherwise keep the leader here forever.
+      return !("lastEnd" in state && state.lastEnd?.cause === "exit");
     };
     this.standing = new Standing({ ...options, role: this.role, isFit, isCommandDown });
   }

@@ -96,7 +96,10 @@ export class Upgrade {
     await deployment.stagePrevious((host, layout) =>
       versionOf(layout, "current") === switched.get(host)!.version
     );
-    await deployment.switch({ isPartial: true });
+    await deployment.switch({
+      isPartial: true,
+      isProgramStopped: await isProgramStopped(this.#options.configuration, operation.signal),
+    });
     // Otherwise `deploy-cluster.sh --rollback` would return to the failed version.
     await deployment.forEach(({ host, session }) =>
       session.run(linkVersion("previous", switched.get(host)!.previous))

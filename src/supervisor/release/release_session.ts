@@ -218,7 +218,12 @@ async function releaseLocked(
       .then(() => removeOrphanedAddresses(record.virtualIps ?? []));
     const [left, removed] = await Promise.allSettled([cleaned, removal]);
     if (left.status === "rejected") throw left.reason;
-    if (left.value !== undefined) return left.value;
+    if (left.value !== undefined) {
+      if (removed.status === "rejected") {
+        logger.error("cannot remove the virtual IP address", { error: removed.reason });
+      }
+      return left.value;
+    }
     if (removed.status === "rejected") return { kind: "address-left", error: removed.reason };
     isDead = true;
     dead.resolve();
