@@ -66,7 +66,11 @@ bear_load() { # MINUTES
   done
   while dd if=/dev/zero "of=${hosts_dir}/load" bs=1M count=1024 conv=fsync status=none; do :; done &
   background+=($!)
-  sleep "$1m"
+  # A stage that prints nothing is stopped.
+  for ((n = 1; n <= $1; n++)); do
+    sleep 1m
+    echo "${n} of $1 minutes"
+  done
   kill "${background[@]}"
   (($(starts) == before))
   echo "ok: no failover and no restart in $1 minutes of load"
