@@ -16,7 +16,7 @@ readonly WEBHOOK='Deno.serve({ hostname: "10.77.0.254", port: 9000, onListen() {
   return new Response();
 })'
 # With the default, stalls of a busy machine would cause more events.
-readonly TIMING="--failover-time 10s"
+readonly TIMING="--failover-time ${FAILOVER_TIME:-10s}"
 directory=/opt/masterd operator=1 webhook=
 
 run() { on "${operator}" "set -e; cd ${directory}; $*"; }

@@ -13,7 +13,7 @@ import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { createLogger, type Logger } from "../../base/log/logger.ts";
 import { nodeAcl } from "../../election/services/zookeeper_access.ts";
-import { currentUser } from "../../config/local_host.ts";
+import { currentUser, localUser } from "../../config/local_host.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 
 /** Who acts: the name of a token and an IP address, or a user and a host. */
@@ -63,7 +63,11 @@ export async function recordAction(
   const record: AuditRecord = {
     id: crypto.randomUUID(),
     action,
-    ...options.actor ?? { by: await currentUser() ?? `uid ${Deno.uid()}`, from: Deno.hostname() },
+    ...options.actor ??
+      {
+        by: await localUser() ?? await currentUser() ?? `uid ${Deno.uid()}`,
+        from: Deno.hostname(),
+      },
     requestedAt: new Date().toISOString(),
     detail: options.detail?.slice(0, MAX_DETAIL),
   };
