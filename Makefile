@@ -12,13 +12,13 @@ run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/ w
 stop: ## Stops the cluster, and ZooKeeper if this installation started it
 	@tools/run.sh stop
 
-test: ## Tests the daemons, with real ZooKeeper servers; checks format, lint and types
+test: ## Runs all tests of the product; as root, installs the Debian packages that they need
 	@tools/test/suite.sh
 
-test-operations: ## Tests the command line, web page, scripts, deployments and recipes
+test-operations: ## The part of `make test` for the command line, web page, scripts, deployments and recipes
 	@tools/test/suite.sh --operations
 
-check: ## Runs the fast tests, which need no Java
+check: ## The quick tests, with format, lint and types; installs no packages
 	@tools/test/suite.sh --fast
 
 interop: ## Tests with Kazoo, Curator and Apache's clients, on Apache's server and the embedded one

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Finds Apache ZooKeeper: in ZOOKEEPER_HOME if it is set, otherwise Debian's package.
-#   zookeeper.sh ensure  installs missing packages if possible
-#   zookeeper.sh locate  prints its home directory, which contains bin/zkServer.sh
+#   zookeeper.sh ensure    installs missing packages if possible
+#   zookeeper.sh packages  prints what it needs as arguments for apt.sh, one per line
+#   zookeeper.sh locate    prints its home directory, which contains bin/zkServer.sh
 set -euo pipefail
 
 readonly DEBIAN_HOME=/usr/share/zookeeper
@@ -9,10 +10,15 @@ tools="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
 home="${ZOOKEEPER_HOME:-${DEBIAN_HOME}}"
 readonly tools home
 
-ensure() {
-  local wanted=(java=default-jre-headless)
+packages() {
+  printf '%s\n' --for "Apache ZooKeeper" java=default-jre-headless
   [[ -n "${ZOOKEEPER_HOME:-}" ]] ||
-    wanted+=("${DEBIAN_HOME}/bin/zkServer.sh=zookeeper" /usr/share/java/slf4j-simple.jar=libslf4j-java)
+    printf '%s\n' "${DEBIAN_HOME}/bin/zkServer.sh=zookeeper" /usr/share/java/slf4j-simple.jar=libslf4j-java
+}
+
+ensure() {
+  local wanted
+  mapfile -t wanted < <(packages)
   "${tools}/apt.sh" "${wanted[@]}" || {
     echo "Or unpack a release of Apache ZooKeeper, set ZOOKEEPER_HOME to its directory, and put java on PATH." >&2
     return 1
@@ -30,9 +36,9 @@ locate() {
 }
 
 case "${1:-}" in
-  ensure | locate) "$1" ;;
+  ensure | packages | locate) "$1" ;;
   *)
-    echo "Usage: tools/zookeeper.sh ensure|locate" >&2
+    echo "Usage: tools/zookeeper.sh ensure|packages|locate" >&2
     exit 64
     ;;
 esac

@@ -4,17 +4,6 @@ import { run, textLines } from "./installation.ts";
 
 const bin = join(import.meta.dirname!, "..", "..", "bin");
 
-Deno.test("the scripts pass shellcheck", async () => {
-  const files = (await scripts()).map(({ file }) => file);
-  const outcome = await run("shellcheck", ["--external-sources", ...files], {
-    directory: join(bin, ".."),
-  }).catch((cause) => {
-    throw new Error("Cannot run shellcheck: install it (apt-get install shellcheck)", { cause });
-  });
-  assert.equal(outcome.lines.join("\n"), "");
-  assert.equal(outcome.code, 0);
-});
-
 Deno.test("the scripts are short, strict and end with main", async () => {
   for (const { file, text } of await scripts()) {
     assert.ok(text.length <= 100, `${file} has ${text.length} lines`);

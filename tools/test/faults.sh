@@ -15,7 +15,6 @@ main() {
   if [[ "${1:-}" == --soak ]]; then
     rounds=(--runs 50) hours=1000
     MASTERD_TEST_FULL=1 stage "all tests on both kinds of server" "${tools}/test/suite.sh"
-    MASTERD_TEST_FULL=1 stage "operations" "${tools}/test/suite.sh" --operations
     MASTERD_TEST_FULL=1 stage "other clients" "${tools}/test/interop.sh"
     stage "load" "${faults}" hosts load
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the checks, and the tests of the daemons. --operations runs those of the command line, the web page, scripts,
+# Runs all checks and tests of the product. --operations runs only those of the command line, the web page, scripts,
 # deployments and recipes. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper server.
 # --newest runs those for the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
@@ -11,19 +11,25 @@ cd -- "${tools}/.."
 source "${tools}/test/stages.sh"
 readonly quick="${PWD}/.cache/quick-starts"
 
-# Lists all missing packages, not only the first.
+# Every program that the tests start and that a minimal Debian lacks.
 needed_tools() {
-  local status=0
-  "${tools}/apt.sh" shellcheck=shellcheck ssh=openssh-client setsid=util-linux ps=procps \
-    node=nodejs perl=perl-base strace=strace openssl=openssl systemd-analyze=systemd git=git \
-    /usr/sbin/sshd=openssh-server ip=iproute2 script=bsdutils jq=jq zsh=zsh fish=fish \
-    groff=groff-base /usr/lib/x86_64-linux-gnu/faketime/libfaketime.so.1=libfaketime \
-    /usr/sbin/haproxy=haproxy promtool=prometheus prometheus=prometheus redis-server=redis-server \
-    /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
-    /usr/sbin/nginx=nginx /usr/share/doc/postgresql=postgresql \
-    chromium-headless-shell=chromium-headless-shell || status=1
-  "${tools}/zookeeper.sh" ensure || status=1
-  return "${status}"
+  local zookeeper
+  mapfile -t zookeeper < <("${tools}/zookeeper.sh" packages)
+  "${tools}/apt.sh" "${zookeeper[@]}" \
+    --for "checks of scripts, units and the man page" shellcheck=shellcheck systemd-analyze=systemd groff=groff-base \
+    --for "scripts and example programs" git=git curl=curl jq=jq node=nodejs perl=perl-base ps=procps \
+    setsid=util-linux script=bsdutils \
+    --for "clusters on simulated hosts" ssh=openssh-client /usr/sbin/sshd=openssh-server ip=iproute2 \
+    --for "tests with failing disks and wrong clocks" strace=strace \
+    "/usr/lib/${HOSTTYPE}-linux-gnu/faketime/libfaketime.so.1=libfaketime" \
+    --for "tests of TLS and Kerberos" openssl=openssl /usr/sbin/krb5kdc=krb5-kdc \
+    /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \
+    --for "tests of metrics and alerts" prometheus=prometheus promtool=prometheus \
+    --for "tests of the recipes" /usr/sbin/haproxy=haproxy /usr/sbin/nginx=nginx redis-server=redis-server \
+    /usr/share/doc/postgresql=postgresql \
+    --for "tests of the web page" chromium-headless-shell=chromium-headless-shell \
+    --for "tests of shell completion" zsh=zsh fish=fish
+  "${tools}/zookeeper.sh" locate >/dev/null
 }
 
 shell_scripts() {
@@ -87,14 +93,16 @@ old_runtime_stage() {
     tests/integration/security/tls_test.ts tests/integration/zookeeper_server/limits_test.ts
 }
 
-prepare_slow_tests() {
+# Without the tools, every test that starts servers would fail for the same reason.
+tools_stage() {
   local failed_before="${failed}"
   stage "tools" "${tools}/test/suite.sh" --needed-tools
-  # Without the tools, every test would fail for the same reason.
-  if ((failed > failed_before)); then
-    echo "Not run because of missing tools: all tests that start servers"
-    return 1
-  fi
+  ((failed > failed_before)) || return 0
+  echo "Not run because of missing tools: all tests that start servers"
+  return 1
+}
+
+quick_start_stage() {
   stage "quick starts" "${tools}/test/suite.sh" --quick-starts
   # Saves each guard the search for Deno.
   MASTERD_DENO="$("${deno}" --path)"
@@ -106,7 +114,6 @@ prepare_slow_tests() {
 # The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
   local files directories=(tests/recipes tests/browser tests/integration tests/differential tests/unit)
-  prepare_slow_tests || return 0
   ! tests/cluster/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
   mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults)\.ts' "${directories[@]}")
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
@@ -114,7 +121,6 @@ campaign_stages() {
 
 operation_stages() {
   local directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
-  prepare_slow_tests || return 0
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/cluster/can_make_hosts.sh; then
@@ -125,9 +131,7 @@ operation_stages() {
   deno_tests "cluster, recipe, command line, browser and script tests" "${directories[@]}"
 }
 
-slow_stages() {
-  stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
-  prepare_slow_tests || return 0
+daemon_stages() {
   local integration
   mapfile -t integration < <(find tests/integration -name '*_test.ts' -not -path 'tests/integration/cli/*' | sort)
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
@@ -138,6 +142,24 @@ slow_stages() {
     MASTERD_TEST_ZOOKEEPER=embedded deno_tests "client on the embedded server" tests/integration/zookeeper
   fi
   old_runtime_stage
+}
+
+# The tools come first, so that a user who must install them need not wait for the other stages to learn that.
+all_stages() {
+  local has_tools=1
+  tools_stage || has_tools=0
+  source_stages
+  stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
+  ((has_tools)) || return 0
+  quick_start_stage
+  daemon_stages
+  operation_stages
+}
+
+with_servers() { # FUNCTION
+  tools_stage || return 0
+  quick_start_stage
+  "$1"
 }
 
 # Without Deno, every other stage would fail for the same reason.
@@ -157,14 +179,14 @@ main() {
     --needed-tools) needed_tools ;;
     --shell-scripts) shell_scripts ;;
     --quick-starts) quick_starts ;;
-    --operations) deno_stage && operation_stages && summary ;;
-    --campaigns) deno_stage && campaign_stages && summary ;;
+    --operations) deno_stage && with_servers operation_stages && summary ;;
+    --campaigns) deno_stage && with_servers campaign_stages && summary ;;
     --newest) deno_stage && types_and_unit_tests && summary ;;
     --fast)
       deno_stage && source_stages &&
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
-    "") deno_stage && source_stages && slow_stages && summary ;;
+    "") deno_stage && all_stages && summary ;;
     *) echo "Usage: tools/test/suite.sh [--operations|--fast|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
