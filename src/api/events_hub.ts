@@ -1,5 +1,5 @@
 import { delay } from "../base/async/delay.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { EventFeed, JournalFeed, StatePayload } from "./events_feed.ts";
 import { formatComment, formatEvent } from "./events_format.ts";
 import { EventStream } from "./events_stream.ts";

@@ -1,9 +1,9 @@
 import { onViolation } from "../base/invariant.ts";
 import { sleep } from "../base/async/delay.ts";
 import { StartError } from "../base/start_error.ts";
-import { ConfigError, formatProblem } from "../config/config_error.ts";
+import { ConfigError, formatProblem } from "../base/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
-import { countSuspendedTime } from "../os/clock.ts";
+import { countSuspendedTime } from "../base/clock.ts";
 import { libc, trimMemoryAfterStart } from "../os/libc.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";

@@ -1,5 +1,5 @@
 import { basename, dirname, join, resolve } from "node:path";
-import { ConfigError, ProblemList } from "../config/config_error.ts";
+import { ConfigError, ProblemList } from "../base/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { loadConfiguration, type LoadedConfiguration } from "../config/read_configuration.ts";
 import type { ConfigurationSource } from "../config/sources.ts";

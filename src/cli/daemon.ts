@@ -1,8 +1,8 @@
 import { runTogether, type Service } from "../base/async/run_together.ts";
 import { onViolation } from "../base/invariant.ts";
-import { formatProblem, type Problem } from "../config/config_error.ts";
+import { formatProblem, type Problem } from "../base/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { DaemonLog } from "../base/log/daemon_log.ts";
+import { DaemonLog } from "../os/log/daemon_log.ts";
 import { requireLease } from "../diagnosis/preflight/lease_check.ts";
 import { replaceInBackground } from "../os/background_file.ts";
 import { keepResolved } from "../net/name_lookup.ts";

@@ -1,6 +1,6 @@
 import { TokenError } from "../api/access/token_header.ts";
 import { describeError } from "../base/log/logger.ts";
-import { formatProblem, type Problem } from "../config/config_error.ts";
+import { formatProblem, type Problem } from "../base/config_error.ts";
 import { StateError } from "../state/errors.ts";
 import { StorageError } from "../state/storage/errors.ts";
 import { StorageFailedError } from "../zookeeper/server/storage/errors.ts";

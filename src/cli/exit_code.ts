@@ -1,4 +1,4 @@
-import { ConfigError } from "../config/config_error.ts";
+import { ConfigError } from "../base/config_error.ts";
 import { StartError } from "../base/start_error.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { TokenError } from "../api/access/token_header.ts";

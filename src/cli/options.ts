@@ -1,5 +1,5 @@
 import { parseArgs } from "@std/cli/parse-args";
-import { ConfigError } from "../config/config_error.ts";
+import { ConfigError } from "../base/config_error.ts";
 import { parseHost } from "../config/values/host_port.ts";
 import { suggestion } from "./suggestion.ts";
 import { UsageError } from "./errors.ts";

@@ -1,4 +1,4 @@
-import { ConfigError, invalidText } from "./config_error.ts";
+import { ConfigError, invalidText } from "../base/config_error.ts";
 
 /** How to correct an invalid value. */
 export interface Correction {

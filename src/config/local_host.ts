@@ -3,7 +3,7 @@ import { withLimit } from "../base/async/abortable.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { isInIpRange } from "../net/ip_ranges.ts";
 import { isIPv6 } from "./values/host_port.ts";
-import { isLocalHost, isLoopback } from "./values/locality.ts";
+import { isLocalHost, isLoopback } from "../net/locality.ts";
 import { fullHostname, type HostIdentity } from "./zoo_cfg/etc_hosts.ts";
 
 const LOOKUP_LIMIT_MS = 2000;

@@ -1,7 +1,7 @@
 import { findConfFile } from "./syntax/conf_file.ts";
 import { parseHostLines } from "./syntax/host_lines.ts";
 import type { Login } from "./values/login.ts";
-import { normalHost } from "./values/locality.ts";
+import { normalHost } from "../net/locality.ts";
 
 export type SshHost = Login & { readonly host: string };
 

@@ -1,4 +1,4 @@
-import { formatPlace, type Problem, ProblemList } from "./config_error.ts";
+import { formatPlace, type Problem, ProblemList } from "../base/config_error.ts";
 import type { ParseContext } from "./key.ts";
 import { lookUpKey } from "./key_lookup.ts";
 import { KEYS } from "./keys.ts";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ConfigError, type Place, type Problem, ProblemList } from "./config_error.ts";
+import { ConfigError, type Place, type Problem, ProblemList } from "../base/config_error.ts";
 import { type Configuration, resolveConfiguration } from "./configuration.ts";
 import { mergeSources } from "./precedence.ts";
 import { type GivenSettings, type Setting, SettingResolver } from "./setting_resolver.ts";

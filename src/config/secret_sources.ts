@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { readSecretFile, type SecretFileError } from "../auth/secret_file.ts";
-import type { Problem, ProblemList } from "./config_error.ts";
+import type { Problem, ProblemList } from "../base/config_error.ts";
 import type { Key } from "./key.ts";
 import { ALL_KEYS, KEYS } from "./keys.ts";
 import type { GivenSetting } from "./setting_resolver.ts";

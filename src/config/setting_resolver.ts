@@ -1,5 +1,11 @@
 import { NOT_UTF8 } from "./syntax/conf_text.ts";
-import { ConfigError, formatPlace, type Place, type Problem, ProblemList } from "./config_error.ts";
+import {
+  ConfigError,
+  formatPlace,
+  type Place,
+  type Problem,
+  ProblemList,
+} from "../base/config_error.ts";
 import { SECRET_NAME } from "./secrets.ts";
 import type { DefaultedKey, Key, ParseContext } from "./key.ts";
 import type { InlineValue } from "./syntax/yaml_inline.ts";

@@ -8,7 +8,7 @@ import {
   hasConfFile,
   missingFile,
 } from "./syntax/conf_file.ts";
-import type { Problem, ProblemList } from "./config_error.ts";
+import type { Problem, ProblemList } from "../base/config_error.ts";
 import type { Environment } from "./environment.ts";
 import { type ConfContent, parseConfigYaml, parseFlinkConf } from "./syntax/flink_conf.ts";
 import type { Key } from "./key.ts";

@@ -1,5 +1,5 @@
 import { delay } from "../base/async/delay.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { ClusterCollector } from "./collect/cluster_collector.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";

@@ -2,7 +2,7 @@ import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { FailsafeMember } from "./failsafe/member.ts";
 import type { Heartbeat } from "./heartbeat.ts";
 import {

@@ -41,7 +41,7 @@ import {
 } from "zookeeper";
 import { sleep } from "../base/async/delay.ts";
 import { asError, type Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { readChildren } from "./candidates.ts";
 import type { FailsafeMember } from "./failsafe/member.ts";
 import { isSameMember, readRecord } from "./failsafe/record.ts";

@@ -12,7 +12,7 @@ import {
 } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
   acknowledged,

@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 
 /** The address of a leader, as published for clients. */
 export interface LeaderAddress {

@@ -10,7 +10,7 @@ import {
 } from "zookeeper";
 import { withLimit } from "../base/async/abortable.ts";
 import { delay, poll } from "../base/async/delay.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { type Candidate, readCandidates } from "./candidates.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {

@@ -5,7 +5,7 @@ import { listed } from "../base/text/phrases.ts";
 import { shortText } from "../base/text/printable.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { applicationPath } from "../election/layout.ts";
-import { nodeAcl } from "../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { type Application, argumentsPath, givenJobId, readApplication } from "./application.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { refusal } from "./errors.ts";

@@ -6,7 +6,7 @@ import { runTogether } from "../base/async/run_together.ts";
 import { encodeJson, fields, parseObject } from "../base/json_document.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { applicationPath } from "../election/layout.ts";
-import type { SessionSource } from "../election/services/services.ts";
+import type { SessionSource } from "../coordination/services.ts";
 import type { RunEnd } from "../supervisor/command_state.ts";
 import {
   type Application,

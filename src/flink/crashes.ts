@@ -2,7 +2,7 @@ import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { CommandEnd, RunEnd } from "../supervisor/command_state.ts";
 import { countOomKills, type CrashCause, RunOutput } from "./run_output.ts";
 import type { SupervisorReport } from "./supervisor_report.ts";

@@ -1,5 +1,5 @@
 import { formatHostPort } from "../config/values/host_port.ts";
-import { normalHost } from "../config/values/locality.ts";
+import { normalHost } from "../net/locality.ts";
 import { configuredWorkers, type Host, listedMasters } from "../hosts/host.ts";
 import type { FlinkKind } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";

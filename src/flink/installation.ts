@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { ConfigError, type Place, type Problem, ProblemList } from "../config/config_error.ts";
+import { ConfigError, type Place, type Problem, ProblemList } from "../base/config_error.ts";
 import type { Environment } from "../config/environment.ts";
 import { KEYS } from "../config/keys.ts";
 import { type LoadedConfiguration, readConfiguration } from "../config/read_configuration.ts";
@@ -10,7 +10,7 @@ import {
 } from "../config/sources.ts";
 import { loadMasters, loadWorkers } from "../config/syntax/conf_file.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
-import { isLoopback } from "../config/values/locality.ts";
+import { isLoopback } from "../net/locality.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { findProgramProblem } from "../supervisor/launch/program_check.ts";
 import { type FlinkVersion, flinkVersion } from "./distribution.ts";

@@ -6,8 +6,8 @@ import { readChildren } from "../election/candidates.ts";
 import { evictWhenSilent, type LeaseHolder, type Watching } from "../election/eviction.ts";
 import { latchQueue } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
-import type { SessionSource } from "../election/services/services.ts";
-import { monotonicNow } from "../os/clock.ts";
+import type { SessionSource } from "../coordination/services.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import { decodeLease, leasesPath } from "./jobmanager_lease.ts";
 

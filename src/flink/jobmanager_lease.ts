@@ -46,8 +46,8 @@ import { encodeJson, parseObject } from "../base/json_document.ts";
 import { asError, type Logger } from "../base/log/logger.ts";
 import { Printable, tryParse } from "../base/schema.ts";
 import { register } from "../election/registration.ts";
-import type { SessionSource } from "../election/services/services.ts";
-import { monotonicNow } from "../os/clock.ts";
+import type { SessionSource } from "../coordination/services.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { leaseTiming } from "./lease_terms.ts";
 
 /** The data of a lease node. */

@@ -1,6 +1,6 @@
 /** Whether and how the daemons of this host prepare for the loss of a host. */
 import { KEYS } from "../config/keys.ts";
-import { normalHost } from "../config/values/locality.ts";
+import { normalHost } from "../net/locality.ts";
 import { leaseBudget } from "../election/lease.ts";
 import type { Application } from "./application.ts";
 import type { FlinkKind } from "./distribution.ts";

@@ -4,7 +4,7 @@ import { OperationError } from "../hosts/errors.ts";
 import { callHost, HostCalls } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { completeUnits } from "../hosts/units/cluster_units.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
 import type { FlinkKind } from "./distribution.ts";

@@ -1,4 +1,4 @@
-import type { Problem } from "../config/config_error.ts";
+import type { Problem } from "../base/config_error.ts";
 import { KEYS } from "../config/keys.ts";
 import type { TlsErrorKind } from "../net/tls/errors.ts";
 import type { FlinkInstallation } from "./installation.ts";

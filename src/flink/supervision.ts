@@ -2,8 +2,8 @@ import { closeSession, parseConnectString, type SessionCredentials } from "zooke
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { openZooKeeperServices } from "../election/services/zookeeper.ts";
-import { nodeAcl } from "../election/services/zookeeper_access.ts";
+import { openZooKeeperServices } from "../coordination/zookeeper.ts";
+import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { ownProgram } from "../os/own_program.ts";
 import type { RunContext } from "../supervisor/command_options.ts";
 import type { CommandState, RunEnd } from "../supervisor/command_state.ts";

@@ -8,8 +8,8 @@ import { encodeJson, parseObject } from "../base/json_document.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { register } from "../election/registration.ts";
-import type { SessionSource } from "../election/services/services.ts";
-import { nodeAcl } from "../election/services/zookeeper_access.ts";
+import type { SessionSource } from "../coordination/services.ts";
+import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { orAbsent, orNull, Printable, tryParse } from "../base/schema.ts";
 
 /** What the supervisor of a JobManager has found in a local directory from which it would recover jobs. */

@@ -1,6 +1,6 @@
 import { cp } from "node:fs/promises";
 import { hasOnlyExample } from "../config/syntax/conf_file.ts";
-import { ConfigError } from "../config/config_error.ts";
+import { ConfigError } from "../base/config_error.ts";
 
 /**
  * Creates `conf` from `conf.example` if only the example exists, and returns whether it did. The tarball has no `conf`,

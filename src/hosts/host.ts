@@ -1,6 +1,6 @@
 import { loadMasters, loadWorkers, loadZooCfg } from "../config/syntax/conf_file.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { normalHost } from "../config/values/locality.ts";
+import { normalHost } from "../net/locality.ts";
 import type { Login } from "../config/values/login.ts";
 import { loadSshHosts, type SshHost } from "../config/logins.ts";
 import { currentUser, localHostTest, resolveLocalNames } from "../config/local_host.ts";

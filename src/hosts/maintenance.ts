@@ -5,7 +5,7 @@ import { formatAddress } from "../config/values/host_port.ts";
 import { type ElectionLayout, electionLayout } from "../election/layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "../election/maintenance.ts";
 import { readProgramStop } from "../election/program/records.ts";
-import { openZooKeeper } from "../election/services/command_session.ts";
+import { openZooKeeper } from "../coordination/command_session.ts";
 import type { Host } from "./host.ts";
 
 const LIMIT_MS = 3000;

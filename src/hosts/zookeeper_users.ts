@@ -3,7 +3,7 @@ import { withLimit } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { findClusters, type ListedNode } from "../diagnosis/listing/find_clusters.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
-import { clientOptions } from "../election/services/zookeeper_access.ts";
+import { clientOptions } from "../coordination/zookeeper_access.ts";
 import { ask, transport } from "../zookeeper/access/sockets.ts";
 import { counted, listed } from "../base/text/phrases.ts";
 

@@ -4,7 +4,7 @@ import type { HostProblem } from "../api/status.ts";
 import { abortable, withLimit } from "../base/async/abortable.ts";
 import { delay, repeat, untilTickMs } from "../base/async/delay.ts";
 import { runTogether } from "../base/async/run_together.ts";
-import type { DaemonLog } from "../base/log/daemon_log.ts";
+import type { DaemonLog } from "../os/log/daemon_log.ts";
 import type { LogQueue } from "../base/log/log_queue.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -12,7 +12,7 @@ import { localHostTest } from "../config/local_host.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import { lookupProblem } from "../net/name_lookup.ts";
 import { checkDirectory, type DirectoryCheck } from "../os/background_file.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { DISK_LIMIT_MS } from "../os/file_updates.ts";
 import type { Obstacle } from "./program_watch.ts";
 

@@ -6,9 +6,9 @@ import { type Reloads, withoutReloads } from "../reload/live_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { serviceAddressOn } from "../config/sections/service.ts";
 import { leaderConfinement } from "../config/command_confinement.ts";
-import { loadHighAvailability, type OpenServices } from "../election/services/open.ts";
-import type { HighAvailabilityServices, SessionSource } from "../election/services/services.ts";
-import { followLeader } from "../election/services/leader_follower.ts";
+import { loadHighAvailability, type OpenServices } from "../coordination/open.ts";
+import type { HighAvailabilityServices, SessionSource } from "../coordination/services.ts";
+import { followLeader } from "../coordination/leader_follower.ts";
 import { announce } from "../os/lifetime.ts";
 import { reportToServiceManager, type ServiceManager } from "../os/systemd/service_manager.ts";
 import { Standing, type StandingOptions } from "./standing.ts";
@@ -23,7 +23,7 @@ import {
   type LeaderInformation,
 } from "../election/leadership.ts";
 import type { NodeStatus } from "../api/status.ts";
-import type { DaemonLog } from "../base/log/daemon_log.ts";
+import type { DaemonLog } from "../os/log/daemon_log.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { watchDeadline } from "../os/alarm.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
@@ -51,11 +51,11 @@ import {
   openCommandServer,
   rpcAnswer,
   webAnswer,
-} from "./servers.ts";
+} from "./ports.ts";
 import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
-import { openStateService } from "../state/service/open_state.ts";
-import type { StateService } from "../state/service/state_service.ts";
-import { openSwitchoverService } from "../election/switchover/operation/switchover_service.ts";
+import { openStateService } from "./state/open_state.ts";
+import type { StateService } from "./state/state_service.ts";
+import { openSwitchoverService } from "../switchover/switchover_service.ts";
 import { addressRemovalOf } from "../diagnosis/preflight/lease_check.ts";
 import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";

@@ -2,7 +2,7 @@ import { aborted } from "../base/async/abortable.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { LeaderInformation, Leadership, LeadershipEnd } from "../election/leadership.ts";
-import type { ConnectionState, SessionSource } from "../election/services/services.ts";
+import type { ConnectionState, SessionSource } from "../coordination/services.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import type { WorkerChange } from "./worker_registry.ts";

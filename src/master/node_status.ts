@@ -1,5 +1,5 @@
 import { basename } from "node:path";
-import type { ConnectionState } from "../election/services/services.ts";
+import type { ConnectionState } from "../coordination/services.ts";
 import { VERSION } from "../base/version.ts";
 import {
   isHeld,
@@ -15,7 +15,7 @@ import type {
   StateStatus,
   WorkerStatus,
 } from "../api/status.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { roleName, type RoleState } from "./role.ts";
 

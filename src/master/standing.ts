@@ -12,7 +12,7 @@ import { electionLayout } from "../election/layout.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import { type Eligibility, rankWith } from "../election/queue_place.ts";
-import { nodeAcl } from "../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { Evacuation } from "../election/switchover/evacuation.ts";
 import { Failback, type FailbackOptions } from "../election/switchover/failback.ts";
 import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
@@ -142,9 +142,9 @@ export class Standing implements Eligibility {
     const { address, settings, logger } = this.#options;
     const { configuration } = settings();
     const { planAndSwitchOver } = await import(
-      "../election/switchover/operation/planned_switchover.ts"
+      "../switchover/planned_switchover.ts"
     );
-    const { switchoverText } = await import("../election/switchover/operation/switchover_text.ts");
+    const { switchoverText } = await import("../switchover/switchover_text.ts");
     const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
     const actor = { by, from: address.host };
     const request = { ...options, to, timeoutMs, isAutomatic: true, actor, logger };

@@ -1,5 +1,5 @@
 import { repeat } from "../base/async/delay.ts";
-import { isLoopback } from "../config/values/locality.ts";
+import { isLoopback } from "../net/locality.ts";
 import type { WorkerStatus } from "../api/status.ts";
 import type {
   HeartbeatAnswer,
@@ -10,7 +10,7 @@ import type {
 } from "../api/worker_calls.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { isHeld, type Leadership } from "../election/leadership.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 
 export interface WorkerRegistryOptions {
   heartbeatIntervalMs: number;

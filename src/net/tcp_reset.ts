@@ -1,4 +1,4 @@
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { cString, libc, readKernelFile } from "../os/libc.ts";
 
 export type Addresses = Pick<Deno.TcpConn, "localAddr" | "remoteAddr">;

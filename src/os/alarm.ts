@@ -1,6 +1,6 @@
 import { aborted } from "../base/async/abortable.ts";
 import { untilTickMs } from "../base/async/delay.ts";
-import { countsSuspendedTime, monotonicNow } from "./clock.ts";
+import { countsSuspendedTime, monotonicNow } from "../base/clock.ts";
 import { libc } from "./libc.ts";
 
 const [CLOCK_BOOTTIME, TFD_CLOEXEC] = [7, 0o2000000];

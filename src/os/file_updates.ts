@@ -1,6 +1,6 @@
 import { abortable } from "../base/async/abortable.ts";
 import { withTimeout } from "../base/async/time_limit.ts";
-import { monotonicNow } from "./clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 
 /** A disk that needs longer for one small write counts as hung. */
 export const DISK_LIMIT_MS = 5000;

@@ -1,7 +1,7 @@
 import { type Acl, isFinal, OPEN_ACL } from "zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { Bytes } from "./storage/storage.ts";
 import { PendingBlobs } from "./blobs.ts";
 import { type Collection, type CollectOptions, Collector } from "./garbage_collector.ts";

@@ -2,7 +2,7 @@ import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { RunContext } from "./command_options.ts";
 import { CommandStartError, type CommandState, type RunEnd } from "./command_state.ts";
 import type { ProgramSwitch } from "./program_switch.ts";

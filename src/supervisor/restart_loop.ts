@@ -5,7 +5,7 @@ import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
 import type { CanAnotherLead } from "../election/leadership.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { RunContext } from "./command_options.ts";
 import {
   type CommandEnd,

@@ -2,7 +2,7 @@ import type { SessionCredentials } from "zookeeper";
 import { delay, untilTickMs } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { RESUME_CHECK_MS } from "../os/clock.ts";
+import { RESUME_CHECK_MS } from "../base/clock.ts";
 import { parseSession } from "../zookeeper/relay/session_text.ts";
 import type { RunContext } from "./command_options.ts";
 import { type CommandEnd, CommandStartError, KILLED_MESSAGE } from "./command_state.ts";

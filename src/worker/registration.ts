@@ -7,7 +7,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { StartError } from "../base/start_error.ts";
 import type { LeaderDetails, LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { monotonicNow } from "../os/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
 import { type ClientOptions, LeaderClient } from "./leader_client.ts";
 
 /** Whether this worker is registered with a leader. */

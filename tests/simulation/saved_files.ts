@@ -13,15 +13,15 @@ import {
 import { LocalPath } from "../../src/state/files/local_path.ts";
 import { UNSAVED_MESSAGES } from "../../src/state/files/unsaved_messages.ts";
 import { stateLayout } from "../../src/state/layout.ts";
-import { LeadershipToken } from "../../src/state/service/leadership_token.ts";
-import { MAINTENANCE_TIMES } from "../../src/state/service/maintenance.ts";
+import { LeadershipToken } from "../../src/master/state/leadership_token.ts";
+import { MAINTENANCE_TIMES } from "../../src/state/service/housekeeping.ts";
 import {
   type FencedLeadership,
   type OpenedState,
   StateService,
-} from "../../src/state/service/state_service.ts";
+} from "../../src/master/state/state_service.ts";
 import { MemoryStorage } from "../support/memory_storage.ts";
-import { testConfiguration } from "../unit/election/services/fakes.ts";
+import { testConfiguration } from "../unit/coordination/fakes.ts";
 import { type Cluster, layout } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import { type Master, NAMESPACE } from "./master.ts";

@@ -6,7 +6,7 @@
 import { runTogether } from "../../src/base/async/run_together.ts";
 import { loadZooCfg } from "../../src/config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../src/config/zoo_cfg/embedded_server.ts";
-import { openZooKeeperServer } from "../../src/zookeeper/server/startup/zookeeper_server.ts";
+import { openZooKeeperServer } from "../../src/zookeeper_daemon/zookeeper_server.ts";
 import { createLogger } from "../../src/base/log/logger.ts";
 import { TextLineStream } from "./text_line_stream.ts";
 

@@ -12,7 +12,7 @@ import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { createLogger, type Logger } from "../../base/log/logger.ts";
-import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import { currentUser, localUser } from "../../config/local_host.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 

@@ -3,7 +3,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { expandPublicUrl } from "../../config/sections/http.ts";
 import { KEYS } from "../../config/keys.ts";
-import { isLoopback } from "../../config/values/locality.ts";
+import { isLoopback } from "../../net/locality.ts";
 import { fields } from "../../base/json_document.ts";
 import { leaderAddress } from "../../election/leadership.ts";
 import { type Answer, call, type CallOptions, type Transport } from "./call.ts";

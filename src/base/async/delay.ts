@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../clock.ts";
 
 /** Resolves after `ms` milliseconds; rejects with the signal's reason as soon as it aborts. */
 export function delay(ms: number, options: { signal: AbortSignal }): Promise<void> {

@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../clock.ts";
 import { abortable } from "./abortable.ts";
 import { TimeLimit } from "./time_limit.ts";
 

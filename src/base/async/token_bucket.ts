@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../clock.ts";
 import { delay } from "./delay.ts";
 
 /** Limits a rate, and allows a burst after a quiet period. Serves callers in order. */

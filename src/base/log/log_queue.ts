@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../clock.ts";
 import { LatestValue } from "../async/latest_value.ts";
 import { TimeLimit } from "../async/time_limit.ts";
 import { concatenate } from "../bytes.ts";

@@ -1,10 +1,10 @@
 import { describeError } from "../../base/log/logger.ts";
 import { duration } from "../../base/text/phrases.ts";
-import { byPlace, formatPlace, formatProblem, type Problem } from "../../config/config_error.ts";
+import { byPlace, formatPlace, formatProblem, type Problem } from "../../base/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import type { Setting } from "../../config/setting_resolver.ts";
 import { checkZooKeeperAccess } from "../../diagnosis/preflight/zookeeper_access.ts";
-import { openZooKeeper } from "../../election/services/command_session.ts";
+import { openZooKeeper } from "../../coordination/command_session.ts";
 import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { type FlinkInstallation, requireJava } from "../../flink/installation.ts";
 import { leaseTiming, whyNoLease } from "../../flink/lease_terms.ts";

@@ -1,4 +1,4 @@
-import { formatProblem } from "../../config/config_error.ts";
+import { formatProblem } from "../../base/config_error.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { givenJobId } from "../../flink/application.ts";
 import { chooseMode } from "../../flink/application_start.ts";

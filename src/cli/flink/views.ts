@@ -2,7 +2,7 @@ import { delay } from "../../base/async/delay.ts";
 import { duration } from "../../base/text/phrases.ts";
 import { type Style, styleFor } from "../../base/text/style.ts";
 import { type Cell, styledTitles, table } from "../../base/text/table.ts";
-import { formatProblem } from "../../config/config_error.ts";
+import { formatProblem } from "../../base/config_error.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { diagnoseFlink, needsOperator } from "../../flink/diagnosis.ts";

@@ -2,9 +2,9 @@
 import { join } from "node:path";
 import type { ZooKeeper } from "zookeeper";
 import { hasConfFile, loadZooCfg } from "../../config/syntax/conf_file.ts";
-import { hostKey } from "../../config/values/locality.ts";
+import { hostKey } from "../../net/locality.ts";
 import { clientListener } from "../../config/zoo_cfg/zoo_cfg.ts";
-import { openZooKeeper } from "../../election/services/command_session.ts";
+import { openZooKeeper } from "../../coordination/command_session.ts";
 import { controlServers } from "../../flink/host_control.ts";
 import type { FlinkInstallation } from "../../flink/installation.ts";
 import { hostSettings } from "../../flink/local_control.ts";

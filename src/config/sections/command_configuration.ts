@@ -1,6 +1,6 @@
 import type { Argv, CommandOptions } from "../../supervisor/command_options.ts";
 import type { RestartOptions } from "../../supervisor/restart_policy.ts";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import type { DefaultedKey, Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { argvWarnings } from "../values/argv_warnings.ts";

@@ -1,5 +1,5 @@
 import { detachingWarnings } from "../../supervisor/workload/detaching.ts";
-import { invalidValue } from "../config_error.ts";
+import { invalidValue } from "../../base/config_error.ts";
 import { defineKey, type Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parsePositiveDuration } from "../values/duration.ts";

@@ -4,10 +4,10 @@ import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parseDuration } from "../values/duration.ts";
-import { hostKey, isLoopback } from "../values/locality.ts";
+import { hostKey, isLoopback } from "../../net/locality.ts";
 import { integerIn, parsePath } from "../values/plain_values.ts";
 import { parseProbeTarget } from "../values/probe_target.ts";
-import type { VirtualIp } from "../values/virtual_ip.ts";
+import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { warnOfArguments } from "./command_configuration.ts";
 import type { JobmanagerCommand } from "./leader_command.ts";
 

@@ -1,6 +1,6 @@
 import type { TlsServerSettings } from "../../net/listen.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
-import { invalidText, invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../../base/config_error.ts";
 import { defineKey, type Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { formatHost, type HostPort } from "../values/host_port.ts";

@@ -2,7 +2,7 @@ import { CONFIRMATION_LIMIT_MS } from "../../election/switchover/documents.ts";
 import type { Argv, Hook } from "../../supervisor/command_options.ts";
 import type { HealthOptions } from "../../supervisor/health/health_checks.ts";
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { type DefaultedKey, defineKey, type Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { ARGV } from "../values/argv.ts";

@@ -1,12 +1,12 @@
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parsePositiveDuration } from "../values/duration.ts";
 import { formatHostPort, type HostPort, parsePort, readHostPort } from "../values/host_port.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
-import { isWildcard } from "../values/locality.ts";
+import { isWildcard } from "../../net/locality.ts";
 import { oneOf } from "../values/plain_values.ts";
-import { parseVirtualIps } from "../values/virtual_ip.ts";
+import { parseVirtualIps } from "../../net/virtual_ip.ts";
 
 const OWN_HOST = "{host}";
 

@@ -1,7 +1,7 @@
 import type { KerberosLogin } from "../../auth/kerberos/login.ts";
 import type { TlsFiles } from "../../net/tls/files.ts";
 import type { HdfsOptions, StorageOptions } from "../../state/storage/options.ts";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { defineKey, type Key, type ParseContext } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parsePositiveDuration } from "../values/duration.ts";

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { readUserFile, undecodedAsLatin1, UnfitFileError } from "../../base/text/text_file.ts";
 import { decodeConfText, NOT_UTF8 } from "./conf_text.ts";
-import { ConfigError, type Problem, ProblemList } from "../config_error.ts";
+import { ConfigError, type Problem, ProblemList } from "../../base/config_error.ts";
 import { type HostLine, parseHostLines } from "./host_lines.ts";
 import { type MastersEntry, parseMasters } from "./masters.ts";
 import { parseWorkers, type WorkersEntry } from "./workers.ts";

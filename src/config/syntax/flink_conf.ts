@@ -7,7 +7,7 @@ import {
   keyWithoutSeparator,
   parseConfLine,
 } from "./conf_line.ts";
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { type InlineValue, readByFlinkRules, readInline, withoutComment } from "./yaml_inline.ts";
 
 export type ConfEntry = Omit<GivenSetting, "place"> & { readonly line: number };

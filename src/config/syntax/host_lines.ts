@@ -1,4 +1,4 @@
-import { invalidText, type Problem, ProblemList } from "../config_error.ts";
+import { invalidText, type Problem, ProblemList } from "../../base/config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, splitHostPort } from "../values/host_port.ts";
 import { warnOfListenAddress } from "../values/listen_address.ts";

@@ -1,6 +1,6 @@
-import { ConfigError, invalidText, type Problem } from "../config_error.ts";
+import { ConfigError, invalidText, type Problem } from "../../base/config_error.ts";
 import { type HostLine, parseHostLines } from "./host_lines.ts";
-import { normalHost } from "../values/locality.ts";
+import { normalHost } from "../../net/locality.ts";
 
 /** A line of conf/masters. */
 export interface MastersEntry extends Omit<HostLine, "port"> {

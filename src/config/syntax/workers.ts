@@ -1,4 +1,4 @@
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { type HostLine, parseHostLines } from "./host_lines.ts";
 
 /** A line of conf/workers: one worker on that host. */

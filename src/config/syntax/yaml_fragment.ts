@@ -10,7 +10,7 @@ import {
   visit,
   type YAMLError,
 } from "yaml";
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { SECRET_NAME } from "../secrets.ts";
 import type { InlineValue } from "./yaml_inline.ts";
 

@@ -1,5 +1,5 @@
 import type { Argv } from "../../supervisor/command_options.ts";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import type { ValueType } from "../key.ts";
 import { parseYamlList } from "../syntax/yaml_inline.ts";
 

@@ -1,4 +1,4 @@
-import { ConfigError } from "../config_error.ts";
+import { ConfigError } from "../../base/config_error.ts";
 
 /** Credentials with which a session authenticates to ZooKeeper. */
 export interface Authorization {

@@ -1,5 +1,5 @@
 import { isEntryName, NAME_RULE } from "../../state/entry.ts";
-import { invalidValue } from "../config_error.ts";
+import { invalidValue } from "../../base/config_error.ts";
 import { splitList } from "./plain_values.ts";
 
 /** Parses names of state entries, separated by commas, and removes duplicates. */

@@ -1,5 +1,5 @@
 import { pathToFileURL } from "node:url";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import type { ParseContext } from "../key.ts";
 import { nearest } from "../../base/text/edit_distance.ts";
 import { resolvePath } from "./path_value.ts";

@@ -1,4 +1,4 @@
-import { invalidText, invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../../base/config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { findAddresses } from "./loose_address.ts";

@@ -1,6 +1,6 @@
 import type { ParseContext } from "../key.ts";
 import { formatAddress, parseHost } from "./host_port.ts";
-import { isWildcard } from "./locality.ts";
+import { isWildcard } from "../../net/locality.ts";
 
 /** Warns of the hosts `0.0.0.0` and `::`. They work only for clients on the same machine. */
 export function warnOfListenAddress(

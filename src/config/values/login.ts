@@ -1,4 +1,4 @@
-import { invalidText, invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../../base/config_error.ts";
 import { parsePort } from "./host_port.ts";
 
 /** The ssh user and port in the line of a host. */

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { invalidValue } from "../config_error.ts";
+import { invalidValue } from "../../base/config_error.ts";
 import type { ParseContext } from "../key.ts";
 
 /** References that a shell, Java or systemd would expand: `~/`, `$HOME`, `${user.home}`, `$(pwd)`, `%h/`. */

@@ -1,4 +1,4 @@
-import { invalidText, invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../../base/config_error.ts";
 import type { ParseContext, ValueType } from "../key.ts";
 import { resolvePath } from "./path_value.ts";
 

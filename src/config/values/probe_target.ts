@@ -1,6 +1,6 @@
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { parseArgv } from "./argv.ts";
-import { ConfigError, invalidText, invalidValue } from "../config_error.ts";
+import { ConfigError, invalidText, invalidValue } from "../../base/config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, readHostPort } from "./host_port.ts";
 import { findAddresses } from "./loose_address.ts";

@@ -1,4 +1,4 @@
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 
 /** A physical quantity with its units, in the syntax of Flink. */
 export interface Quantity {

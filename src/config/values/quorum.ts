@@ -1,4 +1,4 @@
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, formatHostPort, type HostPort, readHostPort } from "./host_port.ts";
 import { findAddresses } from "./loose_address.ts";

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { invalidValue } from "../config_error.ts";
+import { invalidValue } from "../../base/config_error.ts";
 import type { ParseContext } from "../key.ts";
 import { parsePath, splitList } from "./plain_values.ts";
 

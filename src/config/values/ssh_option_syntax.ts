@@ -1,5 +1,5 @@
 import { splitWords } from "./argv.ts";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { parseText } from "./plain_values.ts";
 
 /** Parses ssh options that are separated by blanks and quoted as in a shell. Nothing is expanded. */

@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { type StorageLocation, ZOOKEEPER_LOCATION } from "../../state/storage/options.ts";
-import { invalidText, invalidValue } from "../config_error.ts";
+import { invalidText, invalidValue } from "../../base/config_error.ts";
 import { parseOrSuggest } from "../correction.ts";
 import { formatAddress, splitHostPort } from "./host_port.ts";
 import type { ParseContext } from "../key.ts";

@@ -1,4 +1,4 @@
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 
 // Characters that ZooKeeper rejects in a path: control characters, surrogates, private use, specials.
 // deno-lint-ignore no-control-regex

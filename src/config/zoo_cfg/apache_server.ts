@@ -1,4 +1,4 @@
-import { invalidText, type Problem, ProblemList } from "../config_error.ts";
+import { invalidText, type Problem, ProblemList } from "../../base/config_error.ts";
 import { parseChoice, splitList } from "../values/plain_values.ts";
 import {
   formatJavaProperty,

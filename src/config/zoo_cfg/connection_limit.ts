@@ -1,6 +1,6 @@
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { findProperty } from "./java_properties.ts";
-import { hostKey } from "../values/locality.ts";
+import { hostKey } from "../../net/locality.ts";
 import type { ZooCfg } from "./zoo_cfg.ts";
 
 /** The default of `maxClientCnxns`, in Apache ZooKeeper and in the embedded server. */

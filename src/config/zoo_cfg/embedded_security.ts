@@ -1,5 +1,5 @@
 import type { TlsServerSettings } from "../../net/listen.ts";
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { parseBoolean, parseChoice, splitList } from "../values/plain_values.ts";
 import type { ReadProperty } from "./java_properties.ts";
 import { JAAS_FILE_KEY } from "./known_settings.ts";

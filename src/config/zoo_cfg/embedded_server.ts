@@ -1,4 +1,4 @@
-import { type Problem, ProblemList } from "../config_error.ts";
+import { type Problem, ProblemList } from "../../base/config_error.ts";
 import type { Resolved } from "../setting_resolver.ts";
 import {
   findProperty,

@@ -1,7 +1,7 @@
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { isIPv6 } from "../values/host_port.ts";
 import type { ZooCfg } from "./zoo_cfg.ts";
-import { isLoopback } from "../values/locality.ts";
+import { isLoopback } from "../../net/locality.ts";
 import { isEnabled } from "./java_properties.ts";
 
 const FILE = "/etc/hosts";

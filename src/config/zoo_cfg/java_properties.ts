@@ -1,5 +1,5 @@
 import { splitLines } from "../../base/text/text_file.ts";
-import { invalidText, type ProblemList } from "../config_error.ts";
+import { invalidText, type ProblemList } from "../../base/config_error.ts";
 import { isAccepted } from "../correction.ts";
 
 /** A setting in a Java properties file, with its line numbers. */

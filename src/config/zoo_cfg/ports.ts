@@ -1,6 +1,6 @@
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { formatHost } from "../values/host_port.ts";
-import { hostKey, isWildcard, normalHost } from "../values/locality.ts";
+import { hostKey, isWildcard, normalHost } from "../../net/locality.ts";
 import type { ClientListener, ZooServer } from "./server_address.ts";
 import { isEnabled } from "./java_properties.ts";
 

@@ -1,4 +1,4 @@
-import { invalidText } from "../config_error.ts";
+import { invalidText } from "../../base/config_error.ts";
 import { formatHost, isIPv6, parseHost, parsePort } from "../values/host_port.ts";
 import { withoutComment } from "./java_properties.ts";
 

@@ -1,4 +1,4 @@
-import type { Problem } from "../config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { SECRET_NAME } from "../secrets.ts";
 import {
   commentIn,

@@ -1,5 +1,5 @@
 import { posix } from "node:path";
-import { ConfigError, invalidText, invalidValue, ProblemList } from "../config_error.ts";
+import { ConfigError, invalidText, invalidValue, ProblemList } from "../../base/config_error.ts";
 import { parseHost, parsePort } from "../values/host_port.ts";
 import {
   parseJavaProperties,

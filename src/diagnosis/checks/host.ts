@@ -1,4 +1,4 @@
-import { formatProblem } from "../../config/config_error.ts";
+import { formatProblem } from "../../base/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { findDisks } from "../../os/disk_space.ts";

@@ -10,7 +10,7 @@ import {
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { clientOptions } from "../../election/services/zookeeper_access.ts";
+import { clientOptions } from "../../coordination/zookeeper_access.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { Clock, Refusal, StorageCheck } from "../snapshot.ts";
 import { checkStorage, type OpenStorage } from "./storage.ts";

@@ -5,7 +5,7 @@ import {
   loadWorkers,
 } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { hostKey } from "../../config/values/locality.ts";
+import { hostKey } from "../../net/locality.ts";
 import type { PortRange } from "../../config/values/port_range.ts";
 
 /** A master that the configuration lists. */

@@ -1,8 +1,8 @@
 import { ChangeListener, isZkError, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { openHighAvailabilityServices } from "../../election/services/open.ts";
-import type { HighAvailabilityServices } from "../../election/services/services.ts";
+import { openHighAvailabilityServices } from "../../coordination/open.ts";
+import type { HighAvailabilityServices } from "../../coordination/services.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import { type Pause, readPause } from "../../election/pause.ts";

@@ -2,7 +2,7 @@ import { type ResolveHost, resolveHost } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { localHostTest } from "../../config/local_host.ts";
-import { normalHost } from "../../config/values/locality.ts";
+import { normalHost } from "../../net/locality.ts";
 import type { HostIdentity } from "./worker_count.ts";
 
 export interface HostNamesOptions {

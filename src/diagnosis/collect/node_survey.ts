@@ -2,7 +2,7 @@ import { resolveHost } from "zookeeper";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
-import { hostKey } from "../../config/values/locality.ts";
+import { hostKey } from "../../net/locality.ts";
 import type { WebClient } from "../../api/client/web_client.ts";
 import { stateOf } from "../ensemble/server_state.ts";
 import { askMaster } from "./ask_master.ts";

@@ -1,7 +1,7 @@
 import { resolveHost } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
-import { isLoopback, isWildcard } from "../../config/values/locality.ts";
+import { isLoopback, isWildcard } from "../../net/locality.ts";
 import { clientListener, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import type { ZooServer } from "../../config/zoo_cfg/server_address.ts";
 import type { AccessSettings } from "../../zookeeper/access/settings.ts";

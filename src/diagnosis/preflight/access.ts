@@ -1,8 +1,8 @@
 import { basename, isAbsolute, join } from "node:path";
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { lookUpKey } from "../../config/key_lookup.ts";
 import { KEYS } from "../../config/keys.ts";
-import { hostKey } from "../../config/values/locality.ts";
+import { hostKey } from "../../net/locality.ts";
 import { loadSshHosts } from "../../config/logins.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import type { Setting } from "../../config/setting_resolver.ts";

@@ -1,6 +1,6 @@
-import type { Problem } from "../../config/config_error.ts";
-import { hostKey, isLoopback, isWildcard } from "../../config/values/locality.ts";
-import type { VirtualIp } from "../../config/values/virtual_ip.ts";
+import type { Problem } from "../../base/config_error.ts";
+import { hostKey, isLoopback, isWildcard } from "../../net/locality.ts";
+import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { etcHostsResolver } from "../../config/zoo_cfg/etc_hosts.ts";
 import { findProperty, isEnabled } from "../../config/zoo_cfg/java_properties.ts";
 import { findPortConflicts } from "../../config/zoo_cfg/ports.ts";

@@ -3,10 +3,10 @@
  * estimates that only affect availability: safety depends on the lease alone.
  * @module
  */
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
-import { hostKey } from "../../config/values/locality.ts";
-import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
+import { hostKey } from "../../net/locality.ts";
+import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";

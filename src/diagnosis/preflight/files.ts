@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import type { Argv, Hook } from "../../supervisor/command_options.ts";
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import {

@@ -1,9 +1,9 @@
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { displayName } from "../../config/syntax/conf_file.ts";
 import { formatHost, formatHostPort } from "../../config/values/host_port.ts";
 import { findProperty } from "../../config/zoo_cfg/java_properties.ts";
 import { KEYS } from "../../config/keys.ts";
-import { hostKey, isLoopback } from "../../config/values/locality.ts";
+import { hostKey, isLoopback } from "../../net/locality.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { type Installation, problemAt } from "./installation.ts";
 

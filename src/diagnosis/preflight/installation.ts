@@ -1,4 +1,4 @@
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import type { HostLine } from "../../config/syntax/host_lines.ts";
 import type { MastersEntry } from "../../config/syntax/masters.ts";

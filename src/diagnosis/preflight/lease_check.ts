@@ -1,7 +1,7 @@
-import { ConfigError, type Place, type Problem } from "../../config/config_error.ts";
+import { ConfigError, type Place, type Problem } from "../../base/config_error.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { KEYS } from "../../config/keys.ts";
-import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
+import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";

@@ -1,4 +1,4 @@
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import type { Loaded } from "./installation.ts";
 

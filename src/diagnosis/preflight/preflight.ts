@@ -6,7 +6,7 @@ import {
   loadWorkers,
   loadZooCfg,
 } from "../../config/syntax/conf_file.ts";
-import { ConfigError, type Problem } from "../../config/config_error.ts";
+import { ConfigError, type Problem } from "../../base/config_error.ts";
 import { checkApacheZooCfg } from "../../config/zoo_cfg/apache_server.ts";
 import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
 import { checkEtcHosts } from "../../config/zoo_cfg/etc_hosts.ts";
@@ -16,8 +16,8 @@ import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
 import { checkFailoverTiming } from "./failover_timing.ts";
 import { checkLease, checkServerTicks } from "./lease_check.ts";
 import { localHostTest, localIdentity, readEtcHosts } from "../../config/local_host.ts";
-import { chooseServer, type ServerKind } from "../../zookeeper/server/startup/server_choice.ts";
-import { checkSecurityFiles } from "../../zookeeper/server/startup/security.ts";
+import { chooseServer, type ServerKind } from "../../zookeeper_daemon/server_choice.ts";
+import { checkSecurityFiles } from "../../zookeeper_daemon/security.ts";
 import { checkEnsemble } from "./ensemble.ts";
 import { checkFiles } from "./files.ts";
 import { checkHosts, checkWitnesses } from "./hosts.ts";

@@ -4,9 +4,9 @@ import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isForeign, readCandidates } from "../../election/candidates.ts";
 import { electionLayout } from "../../election/layout.ts";
-import { clientOptions } from "../../election/services/zookeeper_access.ts";
+import { clientOptions } from "../../coordination/zookeeper_access.ts";
 import { type Findings, type Loaded, problemAt } from "./installation.ts";
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 
 const LIMIT_MS = 10_000;
 /** Requesting extreme timeouts shows the longest and the shortest session that the servers grant. */

@@ -1,8 +1,8 @@
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
-import { hostKey, isLoopback, isWildcard } from "../../config/values/locality.ts";
+import { hostKey, isLoopback, isWildcard } from "../../net/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, problemAt } from "./installation.ts";

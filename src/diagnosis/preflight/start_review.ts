@@ -1,7 +1,7 @@
 import { aborted } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Service } from "../../base/async/run_together.ts";
-import { formatProblem } from "../../config/config_error.ts";
+import { formatProblem } from "../../base/config_error.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { checkAccess } from "./access.ts";

@@ -1,4 +1,4 @@
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
 import { describeError } from "../../base/log/logger.ts";

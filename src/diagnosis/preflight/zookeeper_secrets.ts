@@ -1,5 +1,5 @@
 import { basename, join } from "node:path";
-import type { Problem } from "../../config/config_error.ts";
+import type { Problem } from "../../base/config_error.ts";
 import { JAAS_FILE_KEY } from "../../config/zoo_cfg/known_settings.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { type LoginModule, readJaasFile } from "../../auth/sasl/jaas.ts";

@@ -2,7 +2,7 @@ import { ChangeListener, isFinal, joinPath, type Watcher, type ZooKeeper } from 
 import { delay, sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { type Candidate, readCandidates } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readPausedLeader } from "../pause.ts";

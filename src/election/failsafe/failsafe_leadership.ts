@@ -3,7 +3,7 @@ import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { LatchLeadership } from "../latch_leadership.ts";
 import {
   type FailsafeStatus,

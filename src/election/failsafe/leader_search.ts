@@ -1,5 +1,5 @@
 import { withLimit } from "../../base/async/abortable.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { Peers } from "./messages.ts";
 import type { FailsafeRecord } from "./record.ts";
 

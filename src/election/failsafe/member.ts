@@ -1,6 +1,6 @@
 import { invariant } from "../../base/invariant.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { RegisteredMaster } from "../registration.ts";
 import { LeaderSearch } from "./leader_search.ts";
 import type { MemberMemory, MemberStore } from "./member_store.ts";

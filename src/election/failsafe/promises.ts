@@ -68,7 +68,7 @@
 import { withLimit } from "../../base/async/abortable.ts";
 import { invariant } from "../../base/invariant.ts";
 import { asError } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { FailsafeMember } from "./member.ts";
 import { type RequestTerms, Signer } from "./messages.ts";
 import { hostIdOf, isSameMember, type Member, type PromiseTerms } from "./record.ts";

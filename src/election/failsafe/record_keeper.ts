@@ -1,7 +1,7 @@
 import { type Acl, ChangeListener, isFinal, isZkError, type TransactionStep } from "zookeeper";
 import { delay } from "../../base/async/delay.ts";
 import { asError } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { readCandidates } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeadershipFence } from "../leadership.ts";

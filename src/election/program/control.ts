@@ -10,7 +10,7 @@ import {
 import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
 import { delay, poll } from "../../base/async/delay.ts";
 import { listed } from "../../base/text/phrases.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { readChildren } from "../candidates.ts";
 import { isSameMember, readRecord } from "../failsafe/record.ts";
 import { encodePause } from "../pause.ts";

@@ -8,13 +8,13 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { Heartbeat } from "../heartbeat.ts";
 import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { MaintenanceError } from "../maintenance.ts";
 import { type Eligibility, type LeaveReason, watchPlace } from "../queue_place.ts";
-import { decideAction, mustStepAside, type SwitchoverState } from "./action.ts";
+import { decideAction, mustStepAside, type SwitchoverState } from "./protocol.ts";
 import { encodeReady, type SwitchoverRequest } from "./documents.ts";
 import type { SwitchoverReader } from "./state_reader.ts";
 

@@ -3,7 +3,7 @@ import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { readCandidates } from "../candidates.ts";
 import { FAILING, rankOf, RECOVERING } from "../latch_order.ts";
 import { isHeld } from "../leadership.ts";

@@ -5,7 +5,7 @@ import { delay, untilTickMs } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { tryParse, validItems } from "../../base/schema.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { readChildren } from "../candidates.ts";
 import { latchQueue, rankOf } from "../latch_order.ts";
 import type { ElectionLayout } from "../layout.ts";

@@ -9,7 +9,7 @@ import {
   type WatchEvent,
   type ZooKeeper,
 } from "zookeeper";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readLeader } from "../leader_retrieval.ts";
 import type { LeaderInformation } from "../leadership.ts";

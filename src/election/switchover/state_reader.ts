@@ -1,8 +1,8 @@
 import { getDataIfExists, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
-import type { SwitchoverState } from "./action.ts";
+import type { SwitchoverState } from "./protocol.ts";
 import { readCandidates } from "../candidates.ts";
 import { decodeReady, decodeRequest, type SwitchoverRequest } from "./documents.ts";
 

@@ -8,7 +8,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { withLimit } from "../../base/async/abortable.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { readLeader } from "../leader_retrieval.ts";

@@ -4,7 +4,7 @@ import { withLimit } from "../../base/async/abortable.ts";
 import { askServer } from "../../diagnosis/ensemble/server_state.ts";
 import type { Environment } from "../../config/environment.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
-import { DEBIAN_ZOOKEEPER } from "../../zookeeper/server/startup/server_choice.ts";
+import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 import { connect } from "../../net/connect.ts";
 import { findProgramProblem } from "../../supervisor/launch/program_check.ts";
 import { OperationError } from "../errors.ts";

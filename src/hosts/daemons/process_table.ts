@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { withLimit } from "../../base/async/abortable.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { OperationError } from "../errors.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import findScript from "./find_processes.sh" with { type: "text" };

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { currentUser } from "../../config/local_host.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { OperationError } from "../errors.ts";
 import { quoted } from "../ssh.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";

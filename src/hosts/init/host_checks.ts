@@ -1,6 +1,6 @@
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
-import { isLoopback } from "../../config/values/locality.ts";
+import { isLoopback } from "../../net/locality.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, quoted } from "../ssh.ts";
 import type { HostFacts, HostNeeds } from "./host_facts.ts";

@@ -1,5 +1,5 @@
 import type { InstalledPackage } from "../../os/own_program.ts";
-import { DEBIAN_ZOOKEEPER } from "../../zookeeper/server/startup/server_choice.ts";
+import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 import requireProgram from "../../supervisor/launch/require_program.sh" with { type: "text" };
 import { DEBIAN_HOME } from "../daemons/apache_zookeeper.ts";
 import type { Host } from "../host.ts";
@@ -7,7 +7,7 @@ import { type HostFailure, quoted, runShell, type ShellOptions } from "../ssh.ts
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import factsScript from "./host_facts.sh" with { type: "text" };
 import neighborScript from "./neighbor_facts.sh" with { type: "text" };
-import type { VirtualIp } from "../../config/values/virtual_ip.ts";
+import type { VirtualIp } from "../../net/virtual_ip.ts";
 import type { Resolved } from "../../config/setting_resolver.ts";
 
 /** What the daemons of a host need. */

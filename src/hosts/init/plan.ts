@@ -2,7 +2,7 @@ import { formatAddress, formatHost, formatHostPort } from "../../config/values/h
 import { lookUpKey } from "../../config/key_lookup.ts";
 import { KEYS } from "../../config/keys.ts";
 import { STOP_TIMEOUT_MS } from "../../config/sections/command_configuration.ts";
-import { hostKey, isLoopback } from "../../config/values/locality.ts";
+import { hostKey, isLoopback } from "../../net/locality.ts";
 import type { SshHost } from "../../config/logins.ts";
 import { parseYamlList } from "../../config/syntax/yaml_inline.ts";
 import {

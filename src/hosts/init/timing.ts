@@ -1,7 +1,7 @@
-import { ConfigError, ProblemList } from "../../config/config_error.ts";
+import { ConfigError, ProblemList } from "../../base/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
-import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
+import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import {
   deriveTiming,
   leavesTimeToStop,

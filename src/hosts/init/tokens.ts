@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { findConfFile } from "../../config/syntax/conf_file.ts";
 import { KEYS } from "../../config/keys.ts";
-import { isLoopback } from "../../config/values/locality.ts";
+import { isLoopback } from "../../net/locality.ts";
 import { loadSshHosts } from "../../config/logins.ts";
 import type { GeneratedFile } from "./generated_files.ts";
 import type { ClusterRequest } from "./plan.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { machineId } from "../../os/host_identity.ts";
 import { enabledDirectory, type Scope } from "../../os/systemd/boot.ts";
 import { DAEMON_COMMANDS, findDaemons } from "../daemons/discovery.ts";

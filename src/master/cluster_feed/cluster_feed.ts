@@ -11,7 +11,7 @@ import type { ClusterDocument } from "../../api/cluster_document.ts";
 import type { EventHub } from "../../api/events_hub.ts";
 import type { NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { changeKey, clusterDocument, leaseOf } from "../../diagnosis/cluster_document.ts";
 import type { Candidates } from "../../diagnosis/collect/election_reader.ts";

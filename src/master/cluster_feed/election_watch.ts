@@ -9,7 +9,7 @@ import { AuditRecordReader } from "../../api/access/audit_records.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
 import { type Pause, readPause } from "../../election/pause.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
-import type { SessionSource } from "../../election/services/services.ts";
+import type { SessionSource } from "../../coordination/services.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import type { AuditLog } from "../access/audit_log.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";

@@ -6,7 +6,7 @@ import { requestStatus } from "../../diagnosis/collect/master_status.ts";
 import { failureText } from "../../diagnosis/text.ts";
 import { HiddenMasterError, type WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { TimeLimit } from "../../base/async/time_limit.ts";
 
 /** The result of the last request to the leader; `unasked`: there is no leader, or no other master. */

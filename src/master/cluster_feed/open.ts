@@ -109,7 +109,7 @@ async function watchElection(
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") return undefined;
   const { electionLayout } = await import("../../election/layout.ts");
-  const { nodeAcl } = await import("../../election/services/zookeeper_access.ts");
+  const { nodeAcl } = await import("../../coordination/zookeeper_access.ts");
   const { ElectionWatch } = await import("./election_watch.ts");
   const { HistoryWriter } = await import("../history/history_writer.ts");
   const layout = electionLayout(zookeeper.namespace);

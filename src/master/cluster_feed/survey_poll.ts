@@ -3,7 +3,7 @@ import { LatestValue } from "../../base/async/latest_value.ts";
 import type { Survey } from "../../diagnosis/collect/master_snapshot.ts";
 import { applyRules } from "../../diagnosis/rules/diagnosis.ts";
 import type { ClusterSnapshot, Election } from "../../diagnosis/snapshot.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 
 export type CollectSurvey = (
   election: Election,

@@ -1,6 +1,6 @@
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether, type Service } from "../../base/async/run_together.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 
 interface ViewersOptions {
   /** How many streams are open. */

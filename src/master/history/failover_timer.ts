@@ -1,5 +1,5 @@
 import type { LeaderInformation } from "../../election/leadership.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";
 
 /** A change from one leader to the next, as observed from this host. */

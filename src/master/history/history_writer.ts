@@ -22,9 +22,9 @@ import {
 } from "../../election/history_node.ts";
 import type { NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "../master_observer.ts";
-import type { FencedLeadership } from "../../state/service/state_service.ts";
+import type { FencedLeadership } from "../state/state_service.ts";
 import { type AskLeader, causeOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";
 

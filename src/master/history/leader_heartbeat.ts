@@ -1,10 +1,10 @@
 import { joinPath, type SessionState, type Watcher, type ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../election/layout.ts";
 import { leaseBudget } from "../../election/lease.ts";
-import type { SessionSource } from "../../election/services/services.ts";
+import type { SessionSource } from "../../coordination/services.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";

@@ -1,5 +1,5 @@
 import { formatHostPort } from "../../config/values/host_port.ts";
-import type { ConnectionState } from "../../election/services/services.ts";
+import type { ConnectionState } from "../../coordination/services.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
 import type { Role } from "../../api/status.ts";

@@ -4,7 +4,7 @@ import { runTogether } from "../../base/async/run_together.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { MetricsText } from "../../api/metrics.ts";
-import type { ConnectionState, SessionObserver } from "../../election/services/services.ts";
+import type { ConnectionState, SessionObserver } from "../../coordination/services.ts";
 import { FailoverTimer } from "../history/failover_timer.ts";
 import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "../master_observer.ts";
 import { CommandMemory } from "./command_memory.ts";

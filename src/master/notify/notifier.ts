@@ -6,8 +6,8 @@ import type { Configuration } from "../../config/configuration.ts";
 import { isLeader } from "../../diagnosis/collect/master_snapshot.ts";
 import { actingLeader, type ClusterSnapshot, masterName } from "../../diagnosis/snapshot.ts";
 import { electionLayout } from "../../election/layout.ts";
-import { nodeAcl } from "../../election/services/zookeeper_access.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { nodeAcl } from "../../coordination/zookeeper_access.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { Alarm } from "../cluster_feed/cluster_feed.ts";
 import type { FollowedValues } from "../master_observer.ts";
 import {

@@ -13,7 +13,7 @@ import { delay } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { orAbsent, tryParse, validItems } from "../../base/schema.ts";
-import type { SessionSource } from "../../election/services/services.ts";
+import type { SessionSource } from "../../coordination/services.ts";
 import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import { nextVersion } from "../../zookeeper/wire/constants.ts";
 import { followByEachSession } from "../cluster_feed/election_watch.ts";

@@ -9,8 +9,8 @@ import { isSameName } from "../../diagnosis/text.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { controlProgram, type ProgramResult } from "../../election/program/control.ts";
 import type { ProgramAction } from "../../election/program/records.ts";
-import { openZooKeeper } from "../../election/services/command_session.ts";
-import { nodeAcl } from "../../election/services/zookeeper_access.ts";
+import { openZooKeeper } from "../../coordination/command_session.ts";
+import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 
 export interface OperationOptions {
   action: ProgramAction;

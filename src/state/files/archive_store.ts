@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import { inParallel } from "../../base/async/in_parallel.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { isStateError } from "../errors.ts";
 import { OVERHEAD_BYTES, ZooKeeperStorage } from "../zookeeper_storage.ts";
 import { isStorageError } from "../storage/errors.ts";

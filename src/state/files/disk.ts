@@ -1,7 +1,7 @@
 import { abortable } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { Semaphore } from "../../base/async/semaphore.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { type DiskCall, DiskProgram, type DiskReply, type DiskRequest } from "./disk_program.ts";
 
 const URL_OF_PROGRAM = `data:text/javascript,${

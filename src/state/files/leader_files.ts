@@ -5,7 +5,7 @@ import { delay } from "../../base/async/delay.ts";
 import type { FilesConfiguration } from "../../config/sections/state.ts";
 import type { FilesStatus } from "../../api/status.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { StateError } from "../errors.ts";
 import type { LeaderState, RecoveryOutcome } from "../service/leader_state.ts";
 import { MANIFEST_ENTRY, MAX_FILES, partsOf } from "./archive.ts";

@@ -1,5 +1,5 @@
 import { FILE_PART_BYTES } from "../../config/sections/state.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import {
   encodeArchive,
   groupFiles,

@@ -16,7 +16,7 @@ import {
   type MaintainedState,
   MAINTENANCE_TIMES,
   type MaintenanceTimes,
-} from "./maintenance.ts";
+} from "./housekeeping.ts";
 import { describeHealth, nextHealth, type StateEvent, type StateHealth } from "./state_health.ts";
 
 export interface LeaderStateOptions {

@@ -1,5 +1,5 @@
 import { delay } from "../../base/async/delay.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { BrokenEntry } from "../entry.ts";
 import { isStateError } from "../errors.ts";
 import type { StateReader } from "../state_reader.ts";

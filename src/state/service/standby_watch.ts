@@ -5,7 +5,7 @@ import type { Logger } from "../../base/log/logger.ts";
 import { verifyStorage } from "../identity.ts";
 import type { StateReader } from "../state_reader.ts";
 import { isStorageError } from "../storage/errors.ts";
-import type { MaintenanceTimes } from "./maintenance.ts";
+import type { MaintenanceTimes } from "./housekeeping.ts";
 
 export interface StandbyWatchOptions {
   openReader: (signal: AbortSignal) => Promise<Pick<StateReader, "storage" | "sharedDirectory">>;

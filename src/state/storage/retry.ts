@@ -1,6 +1,6 @@
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 
 /** Limits for retries, with exponential backoff. */
 export interface RetryLimits {

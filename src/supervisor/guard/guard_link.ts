@@ -1,7 +1,7 @@
 import { abortable, withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { EXIT_VIOLATION } from "../../base/invariant.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { decodeReport, encodeLine, type GuardOrder, type GuardReport } from "./guard_protocol.ts";
 import type { GuardProcess } from "./guard_system.ts";
 import { readLines } from "../../base/text/lines.ts";

@@ -1,5 +1,5 @@
 import { withLimit } from "../../base/async/abortable.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { type KillResult, killWorkload, type Workload } from "../workload/workload.ts";
 
 /** The functions with which the daemon starts and kills processes; tests replace them. */

@@ -1,7 +1,7 @@
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { type Listener, listListeners } from "../../net/listeners.ts";
 import { portOf } from "./network_probe.ts";
 import { describeProbe, probe, type ProbeTarget } from "./probe.ts";

@@ -2,7 +2,7 @@ import { sleep, untilTickMs } from "../../base/async/delay.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { CoolDown } from "../cool_down.ts";
 import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
 

@@ -1,10 +1,6 @@
 import * as v from "valibot";
 import { parseConnectString, type SessionCredentials } from "zookeeper";
-import {
-  formatVirtualIp,
-  parseVirtualIps,
-  type VirtualIp,
-} from "../../config/values/virtual_ip.ts";
+import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../../net/virtual_ip.ts";
 import { Hook } from "../guard/guard_protocol.ts";
 import { formatSession, parseSession } from "../../zookeeper/relay/session_text.ts";
 import { isWorkloadId, type Workload } from "../workload/workload.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type { SessionCredentials } from "zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
-import type { VirtualIp } from "../../config/values/virtual_ip.ts";
+import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { takeOverSessionFile } from "./release_session.ts";
 import type { SessionFile } from "./session_file.ts";
 import type { DaemonPlace } from "./session_record.ts";

@@ -7,9 +7,9 @@
 import { sleep } from "../../base/async/delay.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { type LineWriter, readLines } from "../../base/text/lines.ts";
-import type { AddressRemoval } from "../../config/values/virtual_ip.ts";
+import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import { Alarm } from "../../os/alarm.ts";
-import { monotonicNow, sinceBootMs } from "../../os/clock.ts";
+import { monotonicNow, sinceBootMs } from "../../base/clock.ts";
 import { addAddress, KILL_WAIT_MS, removeAddress } from "./addresses.ts";
 import { MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
 

@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
-import type { VirtualIp } from "../../config/values/virtual_ip.ts";
+import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { readKernelFile } from "../../os/libc.ts";

@@ -6,8 +6,8 @@
  * @module
  */
 import { isIPv4 } from "../../net/ip_address.ts";
-import { normalHost } from "../../config/values/locality.ts";
-import { formatVirtualIp, isDeviceName, type VirtualIp } from "../../config/values/virtual_ip.ts";
+import { normalHost } from "../../net/locality.ts";
+import { formatVirtualIp, isDeviceName, type VirtualIp } from "../../net/virtual_ip.ts";
 import { isInIpRange } from "../../net/ip_ranges.ts";
 
 /** Longer kernel timers are less exact. An address with a longer lifetime was not added by masterd. */

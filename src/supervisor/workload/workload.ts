@@ -10,7 +10,7 @@
  */
 import { delay } from "../../base/async/delay.ts";
 import { isPopulated, killCgroup, removeCgroup } from "../../os/cgroup.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import {
   hasVariable,
   listProcesses,

@@ -9,7 +9,7 @@ import {
 } from "zookeeper";
 import { connectTcpEagerly } from "../../net/connect.ts";
 import { abortable, withLimit } from "../../base/async/abortable.ts";
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
 import { TlsError } from "../../net/tls/errors.ts";
 

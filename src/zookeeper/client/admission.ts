@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { Login, PreparedLogin } from "./authentication.ts";
 import type { Server } from "./connect_string.ts";
 import type { Connection } from "./connection.ts";

@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { asError, RefusedError, ZkError } from "./errors.ts";
 import { type Call, callError, PendingCalls } from "./pending_calls.ts";

@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { AuthenticationChannel } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { Connection, type FrameLimits, type Notification } from "./connection.ts";

@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { Server } from "./connect_string.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../os/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { Admission, hasMultiRead, requireVersion } from "./admission.ts";
 import type { Authentication } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";

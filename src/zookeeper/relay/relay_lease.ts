@@ -1,5 +1,5 @@
 import { LatestValue } from "../../base/async/latest_value.ts";
-import { monotonicNow, RESUME_CHECK_MS } from "../../os/clock.ts";
+import { monotonicNow, RESUME_CHECK_MS } from "../../base/clock.ts";
 
 /**
  * Until when a relay may connect its program to ZooKeeper. A term lasts as long as each renewal arrives before the

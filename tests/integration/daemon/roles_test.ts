@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import type { Route } from "../../../src/net/http/server/router.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
-import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/servers.ts";
-import { tokenPath } from "../../../src/state/service/open_state.ts";
-import { testConfiguration } from "../../unit/election/services/fakes.ts";
+import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/ports.ts";
+import { tokenPath } from "../../../src/master/state/open_state.ts";
+import { testConfiguration } from "../../unit/coordination/fakes.ts";
 import { firstOrAll } from "../../support/full_run.ts";
 import { secretOf, TokenCluster } from "./token_cluster.ts";
 

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import type { Configuration } from "../../../src/config/configuration.ts";
-import type { HighAvailabilityServices } from "../../../src/election/services/services.ts";
-import { openZooKeeperServices } from "../../../src/election/services/zookeeper.ts";
+import type { HighAvailabilityServices } from "../../../src/coordination/services.ts";
+import { openZooKeeperServices } from "../../../src/coordination/zookeeper.ts";
 import type { LeaderInformation, Leadership } from "../../../src/election/leadership.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { testConfiguration } from "../../unit/election/services/fakes.ts";
+import { testConfiguration } from "../../unit/coordination/fakes.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { ADDRESS, errorOf, layout, LIMIT_MS, loss, TestElection } from "./test_election.ts";
 

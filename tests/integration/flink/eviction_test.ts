@@ -5,7 +5,7 @@ import { runTogether } from "../../../src/base/async/run_together.ts";
 import { SILENT_LOGGER as logger } from "../../../src/base/log/logger.ts";
 import { evictLostLeaders } from "../../../src/flink/jobmanager_eviction.ts";
 import { JobManagerLease } from "../../../src/flink/jobmanager_lease.ts";
-import { monotonicNow } from "../../../src/os/clock.ts";
+import { monotonicNow } from "../../../src/base/clock.ts";
 import { formatSessionId } from "../../../src/zookeeper/relay/session_text.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { descriptorOf, resetConnection } from "../../../src/net/tcp_reset.ts";
-import { monotonicNow } from "../../../src/os/clock.ts";
+import { monotonicNow } from "../../../src/base/clock.ts";
 import { RelayLease } from "../../../src/zookeeper/relay/relay_lease.ts";
 import { ZooKeeperRelay } from "../../../src/zookeeper/relay/zookeeper_relay.ts";
 import { connect, parseConnectString, type ZooKeeper } from "../../../src/zookeeper/mod.ts";

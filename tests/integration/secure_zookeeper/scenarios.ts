@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { connect, RefusedError, type ZooKeeper } from "zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
 import type { ZooKeeperConfiguration } from "../../../src/config/configuration.ts";
-import { clientOptions } from "../../../src/election/services/zookeeper_access.ts";
+import { clientOptions } from "../../../src/coordination/zookeeper_access.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import type { ProcessLine, TestProcess } from "../../support/process.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

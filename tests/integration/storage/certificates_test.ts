@@ -9,7 +9,7 @@ import {
   createCertificate,
 } from "../../support/certificates.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
-import { recordedLog } from "../../unit/election/services/fakes.ts";
+import { recordedLog } from "../../unit/coordination/fakes.ts";
 import { TestDirectory } from "../../unit/os/test_directory.ts";
 import { textOf } from "../../unit/state/storage/contents.ts";
 import { signal } from "./hdfs_directory.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { until } from "../../support/until.ts";
-import { recordedLog } from "../../unit/election/services/fakes.ts";
+import { recordedLog } from "../../unit/coordination/fakes.ts";
 import { TestDirectory } from "../../unit/os/test_directory.ts";
 import { pieces, textOf } from "../../unit/state/storage/contents.ts";
 import { FaultyStorage } from "./faulty_storage.ts";

@@ -9,7 +9,7 @@ import {
   type S3ServerOptions,
   SECRET_KEY,
 } from "../../support/s3_server.ts";
-import { type RecordedLog, recordedLog } from "../../unit/election/services/fakes.ts";
+import { type RecordedLog, recordedLog } from "../../unit/coordination/fakes.ts";
 import { listed, textOf } from "../../unit/state/storage/contents.ts";
 
 export interface S3DirectoryOptions extends S3ServerOptions {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { openS3Storage } from "../../../src/state/storage/s3/s3_storage.ts";
-import { recordedLog } from "../../unit/election/services/fakes.ts";
+import { recordedLog } from "../../unit/coordination/fakes.ts";
 import { ACCESS_KEY, SECRET_KEY } from "../../support/s3_server.ts";
 import { manyPieces, pieces } from "../../unit/state/storage/contents.ts";
 import { checkInvalidNames, checkStorageContract } from "../../support/storage_contract.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { exitCodeOf } from "../../../src/cli/exit_code.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "../../../src/cli/errors.ts";
-import { ConfigError } from "../../../src/config/config_error.ts";
+import { ConfigError } from "../../../src/base/config_error.ts";
 import { StartError } from "../../../src/base/start_error.ts";
 import { TokenError } from "../../../src/api/access/token_header.ts";
 import { StateError, type StateErrorKind } from "../../../src/state/errors.ts";

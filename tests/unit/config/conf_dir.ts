@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { ConfigError, formatProblem } from "../../../src/config/config_error.ts";
+import { ConfigError, formatProblem } from "../../../src/base/config_error.ts";
 import {
   loadConfiguration,
   type LoadedConfiguration,

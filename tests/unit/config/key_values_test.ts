@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { ConfigError } from "../../../src/config/config_error.ts";
+import { ConfigError } from "../../../src/base/config_error.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import type { Environment } from "../../../src/config/environment.ts";
 import { load, problemsOf, warningsOf, withConfDir } from "./conf_dir.ts";

@@ -10,7 +10,7 @@ import { NotLeadingError, type StateCalls } from "../../../src/api/state_calls.t
 import { StateError } from "../../../src/state/errors.ts";
 import { stateRoutes } from "../../../src/api/state_routes.ts";
 import { type NodeStatus, statusRoutes } from "../../../src/api/status.ts";
-import { switchoverRoutes } from "../../../src/election/switchover/operation/switchover_routes.ts";
+import { switchoverRoutes } from "../../../src/switchover/switchover_routes.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
 import { programRoutes } from "../../../src/master/program/routes.ts";

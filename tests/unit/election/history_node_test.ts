@@ -6,7 +6,7 @@ import {
   HistoryFormatError,
   writeHistory,
 } from "../../../src/election/history_node.ts";
-import { recordedLog } from "./services/fakes.ts";
+import { recordedLog } from "../coordination/fakes.ts";
 import { FakeHistoryNode } from "./fake_history.ts";
 import { led } from "./past_leaderships.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { LeaderCommand, type LeaderCommandOptions } from "../../../src/master/leader_command.ts";
 import type { GuardOrder } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { crashAtStart, endCommand, type FakeGuard, FakeSystem } from "../supervisor/fake_guard.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../election/services/fakes.ts";
+import { FakeLeadership, FakeServices, recordedLog } from "../coordination/fakes.ts";
 
 const ADDRESS = { host: "localhost", webuiPort: 8081, rpcPort: 6123 };
 

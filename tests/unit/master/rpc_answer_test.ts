@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { rpcAnswer } from "../../../src/master/servers.ts";
+import { rpcAnswer } from "../../../src/master/ports.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { Tokens } from "../../../src/auth/tokens.ts";
 import type { WorkerCalls } from "../../../src/api/worker_calls.ts";
-import { testConfiguration } from "../election/services/fakes.ts";
+import { testConfiguration } from "../coordination/fakes.ts";
 
 const STATE = "/rpc/v1/leaderships/current/state";
 const TOKEN = "0123456789abcdef";

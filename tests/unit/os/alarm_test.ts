@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Alarm } from "../../../src/os/alarm.ts";
-import { monotonicNow } from "../../../src/os/clock.ts";
+import { monotonicNow } from "../../../src/base/clock.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseVirtualIps } from "../../../src/config/values/virtual_ip.ts";
+import { parseVirtualIps } from "../../../src/net/virtual_ip.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor } from "../../../src/supervisor/virtual_ip/address_guard.ts";
 import { placeAddress } from "../../../src/supervisor/virtual_ip/placement.ts";
 

@@ -1,5 +1,5 @@
 import { Supervisor, type SupervisorOptions } from "../../../src/supervisor/supervisor.ts";
-import { recordedLog } from "../election/services/fakes.ts";
+import { recordedLog } from "../coordination/fakes.ts";
 import { FakeSystem } from "./fake_guard.ts";
 
 /** A supervisor with fake guards, and its log. */

@@ -13,7 +13,7 @@ const ALLOWED: readonly (readonly [file: string, specifier: string])[] = [
   ["src/config/syntax/flink_conf.ts", "yaml"],
   ["src/zookeeper/client/session.ts", "../wire/records.ts"],
   ["src/election/latch.ts", "zookeeper"],
-  ["src/election/services/open.ts", "../../config/configuration.ts"],
+  ["src/coordination/open.ts", "../../config/configuration.ts"],
   ["src/master/master.ts", "../election/latch.ts"],
   ["main.ts", "./src/cli/run.ts"],
   ["tests/unit/delay_test.ts", "../../src/base/async/delay.ts"],

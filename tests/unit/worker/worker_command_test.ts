@@ -5,7 +5,7 @@ import type { RegistrationState } from "../../../src/worker/registration.ts";
 import { runWorkerCommand } from "../../../src/worker/worker_command.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import { endCommand, FakeSystem } from "../supervisor/fake_guard.ts";
-import { recordedLog } from "../election/services/fakes.ts";
+import { recordedLog } from "../coordination/fakes.ts";
 
 /** A worker's command with fake guards, whose leader the test selects. */
 function followingCommand(onLeaderChange: TaskmanagerCommand["onLeaderChange"]) {

@@ -5,7 +5,7 @@ import { runWorker } from "../../../src/worker/worker.ts";
 import { WorkerRegistry } from "../../../src/master/worker_registry.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../election/services/fakes.ts";
+import { FakeServices, recordedLog, testConfiguration } from "../coordination/fakes.ts";
 import { sanitized } from "../../support/sanitized.ts";
 import { localServer } from "../net/http/server/local_server.ts";
 

@@ -1,4 +1,4 @@
-import { byPlace, formatPlace, formatProblem, type Problem } from "../../../config/config_error.ts";
+import { byPlace, formatPlace, formatProblem, type Problem } from "../../../base/config_error.ts";
 import { type LoadedConfiguration, readConfiguration } from "../../../config/read_configuration.ts";
 import { type LeaseSummary, summarizeLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { checkAccess } from "../../../diagnosis/preflight/access.ts";

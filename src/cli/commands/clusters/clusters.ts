@@ -12,7 +12,7 @@ import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { styleFor } from "../../../base/text/style.ts";
-import { openZooKeeper } from "../../../election/services/command_session.ts";
+import { openZooKeeper } from "../../../coordination/command_session.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 /** Monitoring systems that run Nagios plugins take 1 for a warning, and 2 for a critical state. */

@@ -3,7 +3,7 @@ import { diagnose } from "../../../diagnosis/rules/diagnosis.ts";
 import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
 import { collectEverything } from "../../../diagnosis/collect/doctor_collector.ts";
 import { SILENT_LOGGER } from "../../../base/log/logger.ts";
-import { openClusterStorage } from "../../../state/service/open_state.ts";
+import { openClusterStorage } from "../../../master/state/open_state.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { diagnosisJson, formatDiagnosis, isWell } from "./report.ts";

@@ -1,7 +1,7 @@
 import { switchoverTimeoutMs } from "../../../config/sections/leader_command.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
-import { openHighAvailabilityServices } from "../../../election/services/open.ts";
+import { openHighAvailabilityServices } from "../../../coordination/open.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { SILENT_LOGGER } from "../../../base/log/logger.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
@@ -23,10 +23,10 @@ import type { Options } from "../../options.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
 import { programDirOf } from "../../../os/own_program.ts";
 import { UsageError } from "../../errors.ts";
-import { openZooKeeper, suspendFailback } from "../../../election/services/command_session.ts";
+import { openZooKeeper, suspendFailback } from "../../../coordination/command_session.ts";
 import { targetOf } from "../switchover/switchover.ts";
-import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
-import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
+import { switchoverText } from "../../../switchover/switchover_text.ts";
 
 const MAX_ROUNDS = 10_000;
 const MAX_TIMEOUT_SECONDS = 600;

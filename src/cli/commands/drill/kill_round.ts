@@ -1,8 +1,8 @@
 import { withLimit } from "../../../base/async/abortable.ts";
-import type { HighAvailabilityServices } from "../../../election/services/services.ts";
+import type { HighAvailabilityServices } from "../../../coordination/services.ts";
 import { electionLayout } from "../../../election/layout.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
-import { monotonicNow } from "../../../os/clock.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import { doneRound, type DrilledLeader, type RoundResult } from "./rounds.ts";
 
 export interface KillRoundOptions {

@@ -1,8 +1,4 @@
-import {
-  milliseconds,
-  named,
-  rounded,
-} from "../../../election/switchover/operation/switchover_text.ts";
+import { milliseconds, named, rounded } from "../../../switchover/switchover_text.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";

@@ -6,7 +6,7 @@ import {
 } from "../../../diagnosis/cluster_status.ts";
 import { actingLeader, answering, masterName } from "../../../diagnosis/snapshot.ts";
 import type { Configuration } from "../../../config/configuration.ts";
-import { openHighAvailabilityServices } from "../../../election/services/open.ts";
+import { openHighAvailabilityServices } from "../../../coordination/open.ts";
 import { localHostTest } from "../../../config/local_host.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { SILENT_LOGGER } from "../../../base/log/logger.ts";

@@ -14,7 +14,7 @@ import { printable } from "../../../base/text/printable.ts";
 import { failureText } from "../../../diagnosis/text.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { StartError } from "../../../base/start_error.ts";
-import { openHighAvailabilityServices } from "../../../election/services/open.ts";
+import { openHighAvailabilityServices } from "../../../coordination/open.ts";
 import { firstKnown, leaderChanges } from "../leader/leader_changes.ts";
 import { noLeaderText } from "../leader/leader_text.ts";
 

@@ -1,11 +1,11 @@
 import { LatestValue } from "../../../base/async/latest_value.ts";
 import { runTogether } from "../../../base/async/run_together.ts";
-import { ConfigError } from "../../../config/config_error.ts";
+import { ConfigError } from "../../../base/config_error.ts";
 import { formatHostPort, type HostPort } from "../../../config/values/host_port.ts";
 import { parseForwardAddress } from "../../../config/sections/service.ts";
-import { forwardToLeader, listen } from "../../../net/forwarder/forwarder.ts";
-import { openHighAvailabilityServices } from "../../../election/services/open.ts";
-import { followLeader } from "../../../election/services/leader_follower.ts";
+import { forwardToLeader, listen } from "../../../forwarder/forwarder.ts";
+import { openHighAvailabilityServices } from "../../../coordination/open.ts";
+import { followLeader } from "../../../coordination/leader_follower.ts";
 import { reportToServiceManager } from "../../../os/systemd/service_manager.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import type { CommandContext } from "../../command_context.ts";

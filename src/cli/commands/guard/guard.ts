@@ -4,7 +4,7 @@ import { createLogger } from "../../../base/log/logger.ts";
 import { runGuard } from "../../../supervisor/guard/guard.ts";
 import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts";
 import { LineWriter, readChunks } from "../../../base/text/lines.ts";
-import { DaemonLog } from "../../../base/log/daemon_log.ts";
+import { DaemonLog } from "../../../os/log/daemon_log.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { EXIT_OK } from "../../exit_code.ts";
 

@@ -12,7 +12,7 @@ import { EXIT_OK } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
-import { openZooKeeper } from "../../../election/services/command_session.ts";
+import { openZooKeeper } from "../../../coordination/command_session.ts";
 
 const READ_TIMEOUT_MS = 10_000;
 

@@ -1,5 +1,5 @@
 import { basename, join } from "node:path";
-import { ConfigError, type Problem, ProblemList } from "../../../config/config_error.ts";
+import { ConfigError, type Problem, ProblemList } from "../../../base/config_error.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseDuration } from "../../../config/values/duration.ts";
 import {
@@ -8,7 +8,7 @@ import {
   parseHostLines,
 } from "../../../config/syntax/host_lines.ts";
 import { parsePort } from "../../../config/values/host_port.ts";
-import { hostKey } from "../../../config/values/locality.ts";
+import { hostKey } from "../../../net/locality.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
 import { fromDynamicProperties } from "../../../config/sources.ts";

@@ -3,8 +3,8 @@ import { LatestValue } from "../../../base/async/latest_value.ts";
 import { runTogether } from "../../../base/async/run_together.ts";
 import { AnySignal } from "../../../base/async/any_signal.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
-import type { ConnectionState } from "../../../election/services/services.ts";
-import { monotonicNow } from "../../../os/clock.ts";
+import type { ConnectionState } from "../../../coordination/services.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 
 type Leader = LeaderInformation | undefined;
 

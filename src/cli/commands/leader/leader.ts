@@ -1,5 +1,5 @@
 import { TimeLimit } from "../../../base/async/time_limit.ts";
-import { openHighAvailabilityServices } from "../../../election/services/open.ts";
+import { openHighAvailabilityServices } from "../../../coordination/open.ts";
 import { StartError } from "../../../base/start_error.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { createLogger } from "../../../base/log/logger.ts";

@@ -2,7 +2,7 @@ import { withLimit } from "../../../base/async/abortable.ts";
 import { sleep } from "../../../base/async/delay.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
-import type { HighAvailabilityServices } from "../../../election/services/services.ts";
+import type { HighAvailabilityServices } from "../../../coordination/services.ts";
 import { WebClient } from "../../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { confirmedChanges, type LeaderProbe } from "./confirmed_changes.ts";

@@ -1,4 +1,4 @@
-import type { HighAvailabilityServices } from "../../../election/services/services.ts";
+import type { HighAvailabilityServices } from "../../../coordination/services.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 
 /** Formats the leader as one line of JSON. All fields are null if there is no leader. */

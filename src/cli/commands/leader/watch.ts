@@ -1,5 +1,5 @@
 import { runTogether, type Service } from "../../../base/async/run_together.ts";
-import type { HighAvailabilityServices } from "../../../election/services/services.ts";
+import type { HighAvailabilityServices } from "../../../coordination/services.ts";
 import { StartError } from "../../../base/start_error.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { noLeaderText } from "./leader_text.ts";

@@ -2,7 +2,7 @@ import { delay } from "../../../base/async/delay.ts";
 import { runTogether } from "../../../base/async/run_together.ts";
 import { loadSshHosts, type SshHost } from "../../../config/logins.ts";
 import { parseHost } from "../../../config/values/host_port.ts";
-import { normalHost } from "../../../config/values/locality.ts";
+import { normalHost } from "../../../net/locality.ts";
 import { distinctHosts, type Host, locateHosts } from "../../../hosts/host.ts";
 import { sshSettings } from "../../../hosts/ssh.ts";
 import { describeError } from "../../../base/log/logger.ts";

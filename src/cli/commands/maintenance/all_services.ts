@@ -11,9 +11,9 @@ import {
   type MaintenanceState,
   readMaintenanceState,
 } from "../../../election/maintenance_change.ts";
-import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
-import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
-import { checkSwitchover } from "../../../election/switchover/operation/target_check.ts";
+import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
+import { switchoverText } from "../../../switchover/switchover_text.ts";
+import { checkSwitchover } from "../../../switchover/target_check.ts";
 import { bestOf } from "../../../election/switchover/plan.ts";
 import { errorMessage } from "../../errors.ts";
 import { findServices, ledBy, type Service } from "./find_services.ts";

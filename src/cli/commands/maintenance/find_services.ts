@@ -16,7 +16,7 @@ import {
   type MaintenanceState,
   readMaintenanceState,
 } from "../../../election/maintenance_change.ts";
-import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { errorMessage } from "../../errors.ts";
 import { findHostName, hostOf } from "./host_names.ts";
 import { leaderText, nameProblem, type Request } from "./one_service.ts";

@@ -17,8 +17,8 @@ import {
   type MaintenanceState,
   readMaintenanceState,
 } from "../../../election/maintenance_change.ts";
-import { planAndSwitchOver } from "../../../election/switchover/operation/planned_switchover.ts";
-import { switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
+import { switchoverText } from "../../../switchover/switchover_text.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 const SERVER_LIMIT_MS = 3000;

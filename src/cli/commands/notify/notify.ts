@@ -1,4 +1,4 @@
-import { ConfigError } from "../../../config/config_error.ts";
+import { ConfigError } from "../../../base/config_error.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { testEvent } from "../../../master/notify/event.ts";
 import { runNotifyCommand } from "../../../master/notify/notify_command.ts";

@@ -1,9 +1,9 @@
 import type { ZooKeeper } from "zookeeper";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
-import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { currentUser } from "../../../config/local_host.ts";
-import { named } from "../../../election/switchover/operation/switchover_text.ts";
+import { named } from "../../../switchover/switchover_text.ts";
 import { resetRecord } from "../../../election/failsafe/record.ts";
 import { type ElectionLayout, electionLayout } from "../../../election/layout.ts";
 import type { Pause } from "../../../election/pause.ts";
@@ -20,7 +20,7 @@ import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, printOutcome } from "../../exit_c
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { describePause } from "../../../diagnosis/text.ts";
-import { openZooKeeper } from "../../../election/services/command_session.ts";
+import { openZooKeeper } from "../../../coordination/command_session.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 const NO_FAILOVERS = "there are no failovers to pause";

@@ -1,5 +1,5 @@
 import { delay } from "../../../base/async/delay.ts";
-import { ConfigError } from "../../../config/config_error.ts";
+import { ConfigError } from "../../../base/config_error.ts";
 import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
 import type { ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
@@ -11,7 +11,7 @@ import {
   surveyQuorum,
 } from "../../../diagnosis/ensemble/survey.ts";
 import { evaluateQuorum, type QuorumVerdict } from "../../../diagnosis/ensemble/verdict.ts";
-import { monotonicNow } from "../../../os/clock.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, sourceFor } from "../../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, printOutcome } from "../../exit_code.ts";

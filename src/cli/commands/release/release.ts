@@ -4,7 +4,7 @@ import {
   type ReleaseOutcome,
   releaseSession,
 } from "../../../supervisor/release/release_session.ts";
-import { DaemonLog } from "../../../base/log/daemon_log.ts";
+import { DaemonLog } from "../../../os/log/daemon_log.ts";
 import { createLogger, describeError, type Logger } from "../../../base/log/logger.ts";
 import { isWorkloadId, killWorkload } from "../../../supervisor/workload/workload.ts";
 import type { CommandContext } from "../../command_context.ts";

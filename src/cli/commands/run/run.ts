@@ -1,7 +1,7 @@
 import { resolve } from "node:path";
 import { parseConnectString } from "zookeeper";
 import { withLimit } from "../../../base/async/abortable.ts";
-import { ConfigError, formatProblem } from "../../../config/config_error.ts";
+import { ConfigError, formatProblem } from "../../../base/config_error.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { parseQuorum } from "../../../config/values/quorum.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
@@ -16,7 +16,7 @@ import { checkZooKeeperAccess } from "../../../diagnosis/preflight/zookeeper_acc
 import { warnOfProcessOne } from "../../../os/process_one.ts";
 import { newRunFile } from "../../../supervisor/release/run_files.ts";
 import { StartError } from "../../../base/start_error.ts";
-import { DaemonLog } from "../../../base/log/daemon_log.ts";
+import { DaemonLog } from "../../../os/log/daemon_log.ts";
 import { createLogger, describeError, type Logger } from "../../../base/log/logger.ts";
 import type { Argv } from "../../../supervisor/command_options.ts";
 import { DAEMONIZED, detachingWarnings } from "../../../supervisor/workload/detaching.ts";

@@ -5,7 +5,7 @@ import { recordAction } from "../../../api/access/audit_records.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
 import { requestStatus } from "../../../diagnosis/collect/master_status.ts";
 import { readRecord } from "../../../election/failsafe/record.ts";
-import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { STATE_COMMAND } from "../../../election/candidates.ts";
 import { candidatePrefix, latchQueue } from "../../../election/latch_order.ts";

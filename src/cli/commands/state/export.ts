@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { nodeAcl } from "../../../election/services/zookeeper_access.ts";
+import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
 import {
   decodeManifest,

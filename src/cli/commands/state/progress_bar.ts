@@ -1,6 +1,6 @@
 // @ts-types="../../../../types/cli_progress.d.ts"
 import cliProgress from "cli-progress";
-import { monotonicNow } from "../../../os/clock.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import type { Terminal } from "../../byte_streams.ts";
 import { formatSize } from "../../../base/text/table.ts";
 

@@ -5,7 +5,7 @@ import { localHostTest } from "../../../config/local_host.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { TokenError } from "../../../api/access/token_header.ts";
 import { ignoreMissing } from "../../../os/files.ts";
-import { tokenPath } from "../../../state/service/open_state.ts";
+import { tokenPath } from "../../../master/state/open_state.ts";
 import type { LeaderAddress } from "../../../election/leadership.ts";
 
 /** A token must be valid in an HTTP header. */

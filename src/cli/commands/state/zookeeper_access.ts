@@ -6,7 +6,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import type { Configuration } from "../../../config/configuration.ts";
-import { openClusterStorage } from "../../../state/service/open_state.ts";
+import { openClusterStorage } from "../../../master/state/open_state.ts";
 import { electionLayout } from "../../../election/layout.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { followLeader } from "../../../election/leader_retrieval.ts";
@@ -19,7 +19,7 @@ import { versionOf } from "../../../state/pointer.ts";
 import { readPointer } from "../../../state/pointers.ts";
 import { brokenEntry, checkName, StateReader } from "../../../state/state_reader.ts";
 import type { Storage } from "../../../state/storage/storage.ts";
-import { openZooKeeper } from "../../../election/services/command_session.ts";
+import { openZooKeeper } from "../../../coordination/command_session.ts";
 
 /** Access to the state of a cluster and to its leader. */
 export type StateAccess = Pick<ZooKeeperAccess, keyof ZooKeeperAccess>;

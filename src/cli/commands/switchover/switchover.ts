@@ -3,7 +3,7 @@ import { formatHostPort, parseHostPort } from "../../../config/values/host_port.
 import {
   planAndSwitchOver,
   type PlannedSwitchover,
-} from "../../../election/switchover/operation/planned_switchover.ts";
+} from "../../../switchover/planned_switchover.ts";
 import { MAX_SWITCHOVER_MS } from "../../../election/switchover/documents.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
@@ -11,7 +11,7 @@ import { UsageError } from "../../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK, printOutcome } from "../../exit_code.ts";
 import { interruptible } from "../../interruption.ts";
 import type { Options } from "../../options.ts";
-import { rounded, switchoverText } from "../../../election/switchover/operation/switchover_text.ts";
+import { rounded, switchoverText } from "../../../switchover/switchover_text.ts";
 import { leadershipJson } from "../leader/leader_text.ts";
 
 /** Transfers leadership to another master and prints the result in one line. */

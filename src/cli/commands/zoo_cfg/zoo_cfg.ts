@@ -6,7 +6,7 @@ import { parseServerChoice } from "../../../config/values/zookeeper_server.ts";
 import { isEnabled, parseJavaProperties } from "../../../config/zoo_cfg/java_properties.ts";
 import { JAAS_FILE_KEY } from "../../../config/zoo_cfg/known_settings.ts";
 import { clientListener, findZooServer, type ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
-import { isWildcard } from "../../../config/values/locality.ts";
+import { isWildcard } from "../../../net/locality.ts";
 import { reviewZooCfg } from "../../../config/zoo_cfg/warnings.ts";
 import { withoutOwnLoopback } from "../../../config/zoo_cfg/etc_hosts.ts";
 import { findAddressFor, readEtcHosts } from "../../../config/local_host.ts";
@@ -14,10 +14,10 @@ import {
   claimDataDirectory,
   isOwnDirectory,
   replaceFile,
-} from "../../../zookeeper/server/startup/data_directory.ts";
-import { checkSecurityFiles } from "../../../zookeeper/server/startup/security.ts";
-import { chooseServer, type ServerKind } from "../../../zookeeper/server/startup/server_choice.ts";
-import { refuseEmbeddedData } from "../../../zookeeper/server/startup/embedded_directory.ts";
+} from "../../../zookeeper_daemon/data_directory.ts";
+import { checkSecurityFiles } from "../../../zookeeper_daemon/security.ts";
+import { chooseServer, type ServerKind } from "../../../zookeeper_daemon/server_choice.ts";
+import { refuseEmbeddedData } from "../../../zookeeper_daemon/embedded_directory.ts";
 import type { ApacheServer, Readiness } from "../../../hosts/daemons/apache_zookeeper.ts";
 import { findDirectories } from "../../configuration_files.ts";
 import { EXIT_OK } from "../../exit_code.ts";

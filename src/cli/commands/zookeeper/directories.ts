@@ -3,8 +3,8 @@ import type { DataDirectories } from "../../../config/zoo_cfg/apache_server.ts";
 import { findZooServer, type ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
 import { shareHost } from "../../../config/zoo_cfg/ports.ts";
 import { localHostTest } from "../../../config/local_host.ts";
-import { findDataDirectory } from "../../../zookeeper/server/startup/data_directory.ts";
-import { embeddedDirectory } from "../../../zookeeper/server/startup/embedded_directory.ts";
+import { findDataDirectory } from "../../../zookeeper_daemon/data_directory.ts";
+import { embeddedDirectory } from "../../../zookeeper_daemon/embedded_directory.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Temporary directories. If a server loses its data, acknowledged writes of the whole ensemble can be lost. */

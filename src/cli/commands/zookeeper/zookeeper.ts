@@ -1,4 +1,4 @@
-import type { Problem } from "../../../config/config_error.ts";
+import type { Problem } from "../../../base/config_error.ts";
 import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import {
   type EmbeddedZooCfg,
@@ -6,9 +6,9 @@ import {
 } from "../../../config/zoo_cfg/embedded_server.ts";
 import { reviewZooCfg } from "../../../config/zoo_cfg/warnings.ts";
 import { checkServerSecrets } from "../../../diagnosis/preflight/zookeeper_secrets.ts";
-import { claimDataDirectory } from "../../../zookeeper/server/startup/data_directory.ts";
-import { checkSecurityFiles } from "../../../zookeeper/server/startup/security.ts";
-import { runZooKeeperServer } from "../../../zookeeper/server/startup/zookeeper_server.ts";
+import { claimDataDirectory } from "../../../zookeeper_daemon/data_directory.ts";
+import { checkSecurityFiles } from "../../../zookeeper_daemon/security.ts";
+import { runZooKeeperServer } from "../../../zookeeper_daemon/zookeeper_server.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { embeddedDirectoriesOf, reportDefaultDirectory } from "./directories.ts";

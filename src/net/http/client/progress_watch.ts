@@ -1,4 +1,4 @@
-import { monotonicNow } from "../../../os/clock.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import { ExchangeError } from "./errors.ts";
 
 /** A signal that aborts with the caller's signal, or after a timeout without progress. */

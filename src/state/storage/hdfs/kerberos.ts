@@ -1,6 +1,6 @@
 import { abortable, withLimit } from "../../../base/async/abortable.ts";
 import type { Logger } from "../../../base/log/logger.ts";
-import { monotonicNow } from "../../../os/clock.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import { Initiator } from "../../../auth/kerberos/context.ts";
 import { KerberosError } from "../../../auth/kerberos/errors.ts";
 import type { KerberosLogin } from "../../../auth/kerberos/login.ts";

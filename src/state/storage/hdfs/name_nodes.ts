@@ -1,7 +1,7 @@
 import { backoff } from "../../../base/async/backoff.ts";
 import { delay } from "../../../base/async/delay.ts";
 import type { Logger } from "../../../base/log/logger.ts";
-import { monotonicNow } from "../../../os/clock.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import type { TlsFiles } from "../../../net/tls/files.ts";
 import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
 import type { HttpAnswer } from "../../../net/http/client/client.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadMasters, loadWorkers, loadZooCfg } from "../../../../src/config/syntax/conf_file.ts";
-import { ConfigError } from "../../../../src/config/config_error.ts";
+import { ConfigError } from "../../../../src/base/config_error.ts";
 import { withConfDir } from "../conf_dir.ts";
 
 Deno.test("loadMasters() reads the file of the directory", async () => {

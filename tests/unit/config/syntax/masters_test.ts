@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { formatProblem, type Problem } from "../../../../src/config/config_error.ts";
+import { formatProblem, type Problem } from "../../../../src/base/config_error.ts";
 import { type MastersEntry, parseMasters } from "../../../../src/config/syntax/masters.ts";
 import { adviceOf, problemsOf } from "../problems.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ConfigError } from "../../../../src/config/config_error.ts";
+import { ConfigError } from "../../../../src/base/config_error.ts";
 import { resolveEmbeddedZooCfg } from "../../../../src/config/zoo_cfg/embedded_server.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 

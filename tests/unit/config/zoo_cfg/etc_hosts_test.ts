@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { findAddressFor } from "../../../../src/config/local_host.ts";
-import { formatProblem } from "../../../../src/config/config_error.ts";
+import { formatProblem } from "../../../../src/base/config_error.ts";
 import { checkEtcHosts, withoutOwnLoopback } from "../../../../src/config/zoo_cfg/etc_hosts.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 

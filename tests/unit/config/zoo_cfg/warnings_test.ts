@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { formatProblem } from "../../../../src/config/config_error.ts";
+import { formatProblem } from "../../../../src/base/config_error.ts";
 import { reviewZooCfg } from "../../../../src/config/zoo_cfg/warnings.ts";
 
 function review(text: string): string[] {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { formatProblem } from "../../../../src/config/config_error.ts";
-import { parseVirtualIps } from "../../../../src/config/values/virtual_ip.ts";
+import { formatProblem } from "../../../../src/base/config_error.ts";
+import { parseVirtualIps } from "../../../../src/net/virtual_ip.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 import { checkEnsemble } from "../../../../src/diagnosis/preflight/ensemble.ts";
 

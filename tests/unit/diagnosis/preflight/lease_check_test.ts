@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ConfigError, formatProblem, type Place } from "../../../../src/config/config_error.ts";
+import { ConfigError, formatProblem, type Place } from "../../../../src/base/config_error.ts";
 import type { LoadedConfiguration } from "../../../../src/config/read_configuration.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 import {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { formatProblem } from "../../../../src/config/config_error.ts";
+import { formatProblem } from "../../../../src/base/config_error.ts";
 import { KEYS } from "../../../../src/config/keys.ts";
 import { readConfiguration } from "../../../../src/config/read_configuration.ts";
 import { SECRET_KEYS } from "../../../../src/config/secret_sources.ts";

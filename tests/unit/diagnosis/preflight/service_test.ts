@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { isLoopback } from "../../../../src/config/values/locality.ts";
+import { isLoopback } from "../../../../src/net/locality.ts";
 import { parseForwardAddress, serviceAddressOn } from "../../../../src/config/sections/service.ts";
 import { KEYS } from "../../../../src/config/keys.ts";
-import { parseVirtualIps } from "../../../../src/config/values/virtual_ip.ts";
+import { parseVirtualIps } from "../../../../src/net/virtual_ip.ts";
 import { checkLease, summarizeLease } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { checkService } from "../../../../src/diagnosis/preflight/service.ts";
 import { type ConfFiles, installationOf } from "./installation.ts";

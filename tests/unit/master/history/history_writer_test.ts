@@ -6,7 +6,7 @@ import type {
   Leadership,
   LeadershipEnd,
 } from "../../../../src/election/leadership.ts";
-import type { ConnectionState } from "../../../../src/election/services/services.ts";
+import type { ConnectionState } from "../../../../src/coordination/services.ts";
 import {
   HistoryWriter,
   type HistoryWriterOptions,
@@ -20,7 +20,7 @@ import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 import { FakeHistoryNode } from "../../election/fake_history.ts";
 import { led } from "../../election/past_leaderships.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../election/services/fakes.ts";
+import { FakeLeadership, FakeServices, recordedLog } from "../../coordination/fakes.ts";
 
 const CONNECTED: ConnectionState = {
   kind: "connected",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LatestValue } from "../../../../src/base/async/latest_value.ts";
-import type { ConnectionState } from "../../../../src/election/services/services.ts";
+import type { ConnectionState } from "../../../../src/coordination/services.ts";
 import { JournalWriter } from "../../../../src/master/journal/journal_writer.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
@@ -8,7 +8,7 @@ import type { Pause } from "../../../../src/election/pause.ts";
 import type { Role } from "../../../../src/api/status.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
-import { FakeLeadership, FakeServices } from "../../election/services/fakes.ts";
+import { FakeLeadership, FakeServices } from "../../coordination/fakes.ts";
 import { runInBackground } from "../../../support/background.ts";
 
 function start() {

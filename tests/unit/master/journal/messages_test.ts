@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ConnectionState } from "../../../../src/election/services/services.ts";
+import type { ConnectionState } from "../../../../src/coordination/services.ts";
 import {
   commandNote,
   connectionNote,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LatestValue } from "../../../../src/base/async/latest_value.ts";
-import type { ConnectionState } from "../../../../src/election/services/services.ts";
+import type { ConnectionState } from "../../../../src/coordination/services.ts";
 import { MasterMetrics } from "../../../../src/master/metrics/master_metrics.ts";
 import { VERSION } from "../../../../src/base/version.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";

@@ -3,12 +3,12 @@ import {
   LeaderState,
   type LeaderStateOptions,
 } from "../../../../src/state/service/leader_state.ts";
-import type { MaintenanceTimes } from "../../../../src/state/service/maintenance.ts";
+import type { MaintenanceTimes } from "../../../../src/state/service/housekeeping.ts";
 import type { Entry } from "../../../../src/state/entry.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { StorageError } from "../../../../src/state/storage/errors.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../election/services/fakes.ts";
+import { FakeLeadership, FakeServices, recordedLog } from "../../coordination/fakes.ts";
 
 export const NEVER: MaintenanceTimes = {
   startAfterMs: 3_600_000,

@@ -1,7 +1,7 @@
 import { SystemFiles } from "../../../../src/state/storage/file/system_files.ts";
 import { FileStorage } from "../../../../src/state/storage/file_storage.ts";
 import { FailingFileSystem } from "../../../support/failing_file_system.ts";
-import { type RecordedLog, recordedLog } from "../../election/services/fakes.ts";
+import { type RecordedLog, recordedLog } from "../../coordination/fakes.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
 import { textOf } from "./contents.ts";
 

@@ -11,7 +11,7 @@ import { ownNamespaces } from "../../../../src/os/processes.ts";
 import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../zookeeper/client/fake_server.ts";
 import { connectResponseFrame } from "../../zookeeper/client/frames.ts";
-import { recordedLog } from "../../election/services/fakes.ts";
+import { recordedLog } from "../../coordination/fakes.ts";
 import { TestDirectory } from "../../os/test_directory.ts";
 
 const ID = 0x100_0000_0000_0007n;

@@ -4,7 +4,7 @@ import {
   type KillRoundOptions,
 } from "../../../../../src/cli/commands/drill/kill_round.ts";
 import type { DrilledLeader } from "../../../../../src/cli/commands/drill/rounds.ts";
-import type { HighAvailabilityServices } from "../../../../../src/election/services/services.ts";
+import type { HighAvailabilityServices } from "../../../../../src/coordination/services.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
 import { OTHER_SESSION_ID, published, SESSION_ID } from "../../../diagnosis/snapshots.ts";
 

@@ -5,7 +5,7 @@ import {
   type LeaderProbe,
 } from "../../../../../src/cli/commands/leader/confirmed_changes.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
-import type { ConnectionState } from "../../../../../src/election/services/services.ts";
+import type { ConnectionState } from "../../../../../src/coordination/services.ts";
 import { testTimeout } from "../../../../support/test_timeout.ts";
 import { until } from "../../../../support/until.ts";
 

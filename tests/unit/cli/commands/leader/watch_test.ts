@@ -5,7 +5,7 @@ import { watch, type WatchOptions } from "../../../../../src/cli/commands/leader
 import type {
   ConnectionState,
   HighAvailabilityServices,
-} from "../../../../../src/election/services/services.ts";
+} from "../../../../../src/coordination/services.ts";
 import { StartError } from "../../../../../src/base/start_error.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
 import { aborted } from "../../../../../src/base/async/abortable.ts";

@@ -3,7 +3,7 @@ import {
   credentialsOf,
   credentialSource,
 } from "../../../../../src/state/storage/s3/credentials.ts";
-import { recordedLog } from "../../../election/services/fakes.ts";
+import { recordedLog } from "../../../coordination/fakes.ts";
 import { TestDirectory } from "../../../os/test_directory.ts";
 
 Deno.test("credentialsOf() reports the missing key and its environment variable", () => {

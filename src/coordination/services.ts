@@ -1,0 +1,65 @@
+import type { ClientOptions, SessionCredentials, ZooKeeper } from "zookeeper";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import type { CampaignOptions } from "../election/campaign.ts";
+import type { FailsafeMember } from "../election/failsafe/member.ts";
+import type { HeartbeatObserver } from "../election/heartbeat.ts";
+import type { CanAnotherLead, LeaderInformation, Leadership } from "../election/leadership.ts";
+import type { Logger } from "../base/log/logger.ts";
+
+/** The connection to ZooKeeper; `none` if ZooKeeper is not used. */
+export type ConnectionState =
+  | { kind: "none" }
+  | { kind: "connecting"; lastError?: string }
+  | { kind: "connected"; sessionId: string; server: string; sessionTimeoutMs: number }
+  | { kind: "suspended"; sessionId: string; lastError?: string; lastZxid?: string }
+  | { kind: "lost"; lastError?: string };
+
+/** Receives the events of a session; must not throw. */
+export interface SessionObserver extends HeartbeatObserver {
+  /** The connection was lost. The session may survive. */
+  connectionLost(): void;
+}
+
+/** Provides the current session as soon as it is connected. */
+export interface SessionSource {
+  connected(signal: AbortSignal): Promise<ZooKeeper>;
+}
+
+export type Candidacy = Pick<CampaignOptions, "participant" | "onQueued" | "signal">;
+
+/** Elects and finds the leader, with ZooKeeper, without high availability, or with a module. */
+export interface HighAvailabilityServices extends AsyncDisposable {
+  /** The connection to ZooKeeper, for status and logs. */
+  readonly connection: LatestValue<ConnectionState>;
+  /** The current session, for other data in ZooKeeper; absent if ZooKeeper is not used. */
+  readonly zookeeper?: SessionSource;
+  /** Why ZooKeeper rejects the heartbeats, without which there is no lease. */
+  readonly leaseProblem?: string;
+  /** Waits until this candidate is elected. `participant` is its public name, `host:port`. */
+  campaign(options: Candidacy): Promise<Leadership>;
+  /** Whether another master leads or could take over. Absent in a module, which cannot tell. */
+  readonly canAnotherLead?: CanAnotherLead;
+  /** Whether no other master is running. Absent without ZooKeeper. */
+  readonly isOnlyMaster?: (signal: AbortSignal) => Promise<boolean>;
+  /** The current leader and each change; undefined while there is none. */
+  followLeader(options: { signal: AbortSignal }): AsyncIterable<LeaderInformation | undefined>;
+}
+
+/** Options for opening the services. */
+export interface OpenOptions {
+  logger: Logger;
+  signal: AbortSignal;
+  /** Called with each new session, before it can take part in an election; must not throw. */
+  onSession?: (credentials: SessionCredentials) => void;
+  observer?: SessionObserver;
+  /** What a master needs for failsafe mode. */
+  master?: { member: FailsafeMember; masterCount: LatestValue<number> };
+  /** Lets a master follow its priority and maintenance. */
+  eligibility?: CampaignOptions["eligibility"];
+  /** Whether this master follows `masterd program`; its registration says so. */
+  controlsProgram?: boolean;
+  /** Replaces the configured TCP or TLS connections to ZooKeeper. */
+  openSocket?: ClientOptions["openSocket"];
+  /** The start time that this process reports; now by default. */
+  startedAt?: Date;
+}

@@ -1,0 +1,335 @@
+import {
+  isFinal,
+  parseConnectString,
+  type SessionEvent,
+  type SessionState,
+  ZooKeeper,
+} from "zookeeper";
+import { abortable } from "../base/async/abortable.ts";
+import { backoff } from "../base/async/backoff.ts";
+import { delay } from "../base/async/delay.ts";
+import { LatestValue } from "../base/async/latest_value.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { campaign } from "../election/campaign.ts";
+import { evictWhenSilent, masterEviction } from "../election/eviction.ts";
+import { attestWhenNeeded } from "../election/failsafe/attestation.ts";
+import { FailsafeLeadership } from "../election/failsafe/failsafe_leadership.ts";
+import type { FailsafeMember } from "../election/failsafe/member.ts";
+import { Heartbeat, type HeartbeatObserver } from "../election/heartbeat.ts";
+import type { LatchLeadership } from "../election/latch_leadership.ts";
+import { electionLayout } from "../election/layout.ts";
+import type { LeaderInformation, Leadership } from "../election/leadership.ts";
+import { followLeader } from "../election/leader_retrieval.ts";
+import { canAnotherLead, isOnlyMaster } from "../election/other_candidates.ts";
+import { asError, type Logger } from "../base/log/logger.ts";
+import { monotonicNow } from "../base/clock.ts";
+import { formatSessionId } from "../zookeeper/relay/session_text.ts";
+import { VERSION } from "../base/version.ts";
+import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../zookeeper/access/options.ts";
+import type {
+  Candidacy,
+  ConnectionState,
+  HighAvailabilityServices,
+  OpenOptions,
+  SessionSource,
+} from "./services.ts";
+import { OutageLog } from "./outage_log.ts";
+import { clientOptions, nodeAcl } from "./zookeeper_access.ts";
+
+/** Delays before a new session while the servers refuse this client. */
+const REFUSED_PAUSE = { initialMs: 1000, maxMs: 30_000 };
+
+/** Elects and finds leaders with ZooKeeper. Returns immediately and connects in the background. */
+export function openZooKeeperServices(
+  configuration: Pick<Configuration, "zookeeper">,
+  options: Omit<OpenOptions, "signal">,
+): HighAvailabilityServices {
+  return new ZooKeeperServices(configuration, options);
+}
+
+/** Uses one session at a time, and replaces it when it ends. */
+class ZooKeeperServices implements HighAvailabilityServices {
+  readonly connection = new LatestValue<ConnectionState>({ kind: "connecting" });
+  readonly zookeeper: SessionSource = { connected: (signal) => this.#connected(signal) };
+  readonly #member: FailsafeMember | undefined;
+  readonly #configuration: Configuration["zookeeper"];
+  readonly #logger: Logger;
+  readonly #outage: OutageLog;
+  readonly #closing = new AbortController();
+  readonly #session: LatestValue<ZooKeeper>;
+  readonly #renewal: Promise<void>;
+  readonly #prefetching: Promise<void>;
+  readonly #watching: Promise<void>;
+  readonly #options: Omit<OpenOptions, "signal">;
+  readonly #process: { pid: number; startedAt: string; controlsProgram?: boolean };
+  #heartbeat: { zk: ZooKeeper; heartbeat: Heartbeat } | undefined;
+  #pauses = backoff(REFUSED_PAUSE);
+
+  constructor(
+    configuration: Pick<Configuration, "zookeeper">,
+    options: Omit<OpenOptions, "signal">,
+  ) {
+    this.#configuration = configuration.zookeeper;
+    this.#logger = options.logger.named("zookeeper");
+    this.#outage = new OutageLog(this.#logger, this.#configuration.quorum);
+    this.#options = options;
+    this.#member = options.master?.member;
+    // deno-lint-ignore masterd/wall-clock -- only shown to operators
+    const { startedAt = new Date(), controlsProgram } = options;
+    this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString(), controlsProgram };
+    this.#session = new LatestValue(this.#open());
+    this.#renewal = this.#renewSessions(this.#closing.signal);
+    this.#prefetching = this.#prefetchTickets(this.#closing.signal);
+    this.#watching = this.#watchLeaders(this.#closing.signal);
+  }
+
+  get leaseProblem(): string | undefined {
+    return this.#heartbeat?.heartbeat.problem;
+  }
+
+  readonly isOnlyMaster = (signal: AbortSignal): Promise<boolean> =>
+    isOnlyMaster(this.#session.value, electionLayout(this.#configuration.namespace), signal);
+
+  readonly canAnotherLead = (signal: AbortSignal): Promise<boolean | undefined> =>
+    canAnotherLead(this.#session.value, electionLayout(this.#configuration.namespace), signal);
+
+  async campaign(options: Candidacy): Promise<Leadership> {
+    const latch = await this.#winLatch(options);
+    if (this.#member === undefined) return latch;
+    return new FailsafeLeadership(latch, {
+      layout: electionLayout(this.#configuration.namespace),
+      acl: nodeAcl(this.#configuration),
+      isEnabled: this.#configuration.isFailsafe ?? false,
+      masterCount: this.#options.master!.masterCount,
+      own: this.#member,
+      terms: this.#heartbeat!.heartbeat.terms,
+      rejoin: (continued) => this.#winLatch(options, continued),
+      logger: this.#logger.named("election"),
+    });
+  }
+
+  async #winLatch(options: Candidacy, continued?: Leadership): Promise<LatchLeadership> {
+    const { namespace, tickTimeMs, tolerateSuspendedConnections } = this.#configuration;
+    const candidacy = {
+      layout: electionLayout(namespace),
+      participant: options.participant,
+      onQueued: options.onQueued,
+      member: this.#member,
+      memberId: this.#member?.memberId,
+      eligibility: this.#options.eligibility,
+      continued,
+      version: VERSION,
+      acl: nodeAcl(this.#configuration),
+      logger: this.#logger.named("election"),
+    };
+    return await this.#withSession(options.signal, (zk) => {
+      if (this.#heartbeat?.zk !== zk) {
+        const process = this.#process;
+        const session = { ...candidacy, process, tickTimeMs, observer: this.#observeHeartbeat() };
+        this.#heartbeat = { zk, heartbeat: new Heartbeat(zk, session) };
+      }
+      const { heartbeat } = this.#heartbeat;
+      const { signal } = options;
+      return campaign(zk, { ...candidacy, heartbeat, tolerateSuspendedConnections, signal });
+    });
+  }
+
+  async *followLeader(
+    { signal }: { signal: AbortSignal },
+  ): AsyncGenerator<LeaderInformation | undefined, void, void> {
+    const { namespace, tolerateSuspendedConnections } = this.#configuration;
+    const layout = electionLayout(namespace);
+    const logger = this.#logger.named("retrieval");
+    while (true) {
+      const zk = await this.#connected(signal).catch((error) => {
+        if (!signal.aborted) throw error;
+      });
+      if (zk === undefined) return;
+      try {
+        yield* followLeader(zk, { layout, logger, tolerateSuspendedConnections, signal });
+      } catch (error) {
+        if (!isFinal(zk.state)) throw error;
+        yield undefined;
+      }
+    }
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#closing.abort();
+    await this.#renewal;
+    await this.#prefetching;
+    await this.#watching;
+    await this.#heartbeat?.heartbeat[Symbol.asyncDispose]();
+    await this.#session.value.close();
+  }
+
+  /** Calls a function with the current session; repeats it with the next one if that session ends. */
+  async #withSession<T>(signal: AbortSignal, act: (zk: ZooKeeper) => Promise<T>): Promise<T> {
+    while (true) {
+      const zk = await this.#connected(signal);
+      try {
+        return await act(zk);
+      } catch (error) {
+        if (signal.aborted || !isFinal(zk.state)) throw error;
+      }
+    }
+  }
+
+  async #connected(signal: AbortSignal): Promise<ZooKeeper> {
+    for await (const zk of this.#session.changes({ signal })) {
+      try {
+        await zk.connected({ signal });
+        return zk;
+      } catch (error) {
+        if (!isFinal(zk.state)) throw error;
+      }
+    }
+    throw signal.reason;
+  }
+
+  async #renewSessions(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const final = await finalState(this.#session.value, signal);
+      if (final === undefined) return;
+      if (final.kind === "auth-failed") {
+        // The status keeps the reason until a session is connected.
+        await delay(this.#pauses.next().value, { signal }).catch(() => {});
+      } else {
+        this.#logger.error("session ended, opening a new one", { state: final.kind });
+        this.connection.set({ kind: "connecting" });
+      }
+      if (signal.aborted) return;
+      this.#session.set(this.#open());
+    }
+  }
+
+  /** Lets others take over from a lost leader, whether or not this master is a candidate. */
+  async #watchLeaders(signal: AbortSignal): Promise<void> {
+    const member = this.#member;
+    const layout = electionLayout(this.#configuration.namespace);
+    const logger = this.#logger.named("election");
+    while (member !== undefined && !signal.aborted) {
+      const zk = await this.#connected(signal).catch(() => undefined);
+      if (zk === undefined) continue;
+      await Promise.all([
+        attestWhenNeeded(zk, { layout, member, logger }, signal),
+        evictWhenSilent(zk, masterEviction(zk, { layout, member, logger }), signal),
+      ]);
+    }
+  }
+
+  #observeHeartbeat(): HeartbeatObserver {
+    const { observer } = this.#options;
+    return {
+      heartbeatAnswered: (latencyMs) => {
+        this.#member?.search.wrote(monotonicNow() - latencyMs);
+        observer?.heartbeatAnswered(latencyMs);
+      },
+      heartbeatFailed: () => observer?.heartbeatFailed(),
+    };
+  }
+
+  async #prefetchTickets(signal: AbortSignal): Promise<void> {
+    const { quorum, sasl } = this.#configuration;
+    while (sasl !== undefined && !signal.aborted) {
+      await prefetchTickets(parseConnectString(quorum).servers, sasl, { signal });
+      await delay(PREFETCH_INTERVAL_MS, { signal }).catch(() => {});
+    }
+  }
+
+  #open(): ZooKeeper {
+    const { openSocket } = this.#options;
+    let isKnown = false;
+    const zk = new ZooKeeper(this.#configuration.quorum, {
+      ...clientOptions(this.#configuration),
+      ...(openSocket && { openSocket }),
+      onEvent: (event) => {
+        const isConnected = event.kind === "state" && event.state.kind === "connected";
+        if (isConnected) this.#member?.search.connected();
+        if (isConnected && !isKnown) this.#options.onSession?.(zk.credentials);
+        isKnown ||= isConnected;
+        this.#report(event);
+      },
+    });
+    return zk;
+  }
+
+  #report(event: SessionEvent): void {
+    switch (event.kind) {
+      case "state":
+        if (event.state.kind === "auth-failed") this.#outage.refused(asError(event.state.cause));
+        else this.#outage.end();
+        if (event.state.kind === "connected") this.#pauses = backoff(REFUSED_PAUSE);
+        this.connection.set(toConnection(event.state));
+        return this.#logState(event.state);
+      case "connection-lost":
+        this.#options.observer?.connectionLost();
+        return this.#logger.warn("connection lost", { server: event.server, error: event.error });
+      case "attempt-failed":
+        this.#outage.attemptFailed(event);
+        return this.#setLastError(event.error.message);
+      case "login-skipped":
+        return this.#logger.warn("continuing without a SASL login", { error: event.error });
+      case "close-failed":
+        return this.#logger.warn("session could not be closed, it will expire", {
+          error: event.error,
+        });
+    }
+  }
+
+  #logState(state: SessionState): void {
+    if (state.kind === "connected") {
+      const { server, sessionId, negotiatedTimeoutMs } = state;
+      this.#logger.info("connected", {
+        server,
+        session: formatSessionId(sessionId),
+        sessionTimeoutMs: negotiatedTimeoutMs,
+      });
+    } else if (state.kind !== "auth-failed") {
+      this.#logger.info("session state changed", { state: state.kind });
+    }
+  }
+
+  #setLastError(lastError: string): void {
+    const { value } = this.connection;
+    if (value.kind === "suspended") {
+      const lastZxid = `0x${this.#session.value.lastZxid.toString(16)}`;
+      this.connection.set({ ...value, lastError, lastZxid });
+    } else if (value.kind === "connecting" || value.kind === "lost") {
+      this.connection.set({ ...value, lastError });
+    }
+  }
+}
+
+/** The state in which a session ended, or undefined if the signal aborts first. */
+async function finalState(zk: ZooKeeper, signal: AbortSignal): Promise<SessionState | undefined> {
+  const ended = Promise.withResolvers<void>();
+  const unsubscribe = zk.onStateChange((state) => {
+    if (isFinal(state)) ended.resolve();
+  });
+  if (!isFinal(zk.state)) await abortable(ended.promise, signal).catch(() => {});
+  unsubscribe();
+  return isFinal(zk.state) ? zk.state : undefined;
+}
+
+function toConnection(state: SessionState): ConnectionState {
+  switch (state.kind) {
+    case "connecting":
+      return { kind: "connecting" };
+    case "connected": {
+      const { server, negotiatedTimeoutMs: sessionTimeoutMs } = state;
+      return {
+        kind: "connected",
+        sessionId: formatSessionId(state.sessionId),
+        server,
+        sessionTimeoutMs,
+      };
+    }
+    case "suspended":
+      return { kind: "suspended", sessionId: formatSessionId(state.sessionId) };
+    case "auth-failed":
+      return { kind: "lost", lastError: asError(state.cause).message };
+    default:
+      return { kind: "lost", lastError: `the session is ${state.kind}` };
+  }
+}

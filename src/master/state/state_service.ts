@@ -1,0 +1,354 @@
+import { aborted } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import type {
+  LeaderAddress,
+  LeaderInformation,
+  Leadership,
+  LeadershipEnd,
+} from "../../election/leadership.ts";
+import type { SessionSource } from "../../coordination/services.ts";
+import { nodeAcl } from "../../coordination/zookeeper_access.ts";
+import { rpcOrigin } from "../../api/client/call.ts";
+import type { LeaderPlace, StateCalls } from "../../api/state_calls.ts";
+import type { StandbyFiles, StateAccess, StateStatus } from "../../api/status.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { CommandUser } from "../../supervisor/launch/command_user.ts";
+import { CoolDown } from "../../supervisor/cool_down.ts";
+import { StateReader } from "../../state/state_reader.ts";
+import { StateStore } from "../../state/state_store.ts";
+import { fencedStorage } from "../../state/zookeeper_storage.ts";
+import type { Storage } from "../../state/storage/storage.ts";
+import { isFilesEntry } from "../../state/files/archive.ts";
+import { Disks } from "../../state/files/disk.ts";
+import { Handover } from "../../state/files/handover.ts";
+import { LeaderFiles } from "../../state/files/leader_files.ts";
+import { type LocalPath, localPaths, writeRecords } from "../../state/files/local_path.ts";
+import { watchStandbyFiles } from "../../state/files/standby_files.ts";
+import { UNSAVED_MESSAGES } from "../../state/files/unsaved_messages.ts";
+import {
+  type FencedStore,
+  LeaderState,
+  type StateAccessors,
+} from "../../state/service/leader_state.ts";
+import { LeadershipToken } from "./leadership_token.ts";
+import { MAINTENANCE_TIMES, type MaintenanceTimes } from "../../state/service/housekeeping.ts";
+import { watchAsStandby } from "../../state/service/standby_watch.ts";
+import { notLeading, StateApi } from "./state_api.ts";
+
+export interface StateServiceOptions {
+  configuration: Pick<Configuration, "state" | "zookeeper" | "jobmanager" | "http">;
+  /** The port on 127.0.0.1 that the command uses instead of the RPC port. */
+  commandPort?: number;
+  storage: Storage;
+  /** The session for reads while this master does not lead. */
+  zookeeper: SessionSource;
+  /** The file with the token for the command. */
+  tokenPath: string;
+  /** Owns the token and the saved files, if it is not the user of the daemon. */
+  commandUser?: CommandUser;
+  /** The stored identity of this host, to which its saved files belong. */
+  hostId?: string;
+  /** The published leader. */
+  leader: () => LeaderInformation | undefined;
+  logger: Logger;
+  times?: MaintenanceTimes;
+  /** Called at each failure of the storage while this master leads; must not throw. */
+  onStorageFailure?: () => void;
+  /** Called when the state becomes healthy or degraded; must not throw. */
+  onChange?: (status: StateStatus) => void;
+  /** Opens a StateStore by default. */
+  openStore?: (leadership: FencedLeadership) => FencedStore;
+}
+
+export type FencedLeadership = Leadership & Required<Pick<Leadership, "fence">>;
+
+/** The state during one leadership. */
+export interface OpenedState extends AsyncDisposable {
+  /**
+   * Checks the state and restores the files. Returns the environment variables with which a command accesses the
+   * state, or the reason why this master must not lead.
+   */
+  recover(options: { address: LeaderAddress; signal: AbortSignal }): Promise<StateRecovery>;
+}
+
+export type StateRecovery =
+  | {
+    kind: "recovered";
+    environment: Readonly<Record<string, string>>;
+    /** Set if the check continues, because no result of it could keep the command from starting. */
+    checked?: Promise<void>;
+  }
+  | LeadershipEnd;
+
+/** The cool-down after a failed recovery, unless the command configures one. */
+const COOL_DOWN_MS = 60_000;
+
+/** The state on one master: always readable, writable while it leads. */
+export class StateService implements AsyncDisposable {
+  readonly #options: StateServiceOptions;
+  readonly #api: StateApi;
+  readonly #stopping = new AbortController();
+  readonly #coolDown: CoolDown;
+  readonly #disks = new Disks();
+  readonly #paths: readonly LocalPath[];
+  #standbyFiles: StandbyFiles | undefined;
+  #leaderState: LeaderState | undefined;
+  #files: LeaderFiles | undefined;
+  #access: StateAccess | undefined;
+  #token: LeadershipToken | undefined;
+  #nextToken: LeadershipToken;
+
+  constructor(options: StateServiceOptions) {
+    const { configuration: { jobmanager, state: { files } }, commandUser: owner, hostId, logger } =
+      options;
+    this.#paths = files ? localPaths(files, { owner, hostId, disks: this.#disks, logger }) : [];
+    this.#options = options;
+    this.#nextToken = new LeadershipToken(options.tokenPath);
+    this.#coolDown = new CoolDown(jobmanager.command?.coolDownMs ?? COOL_DOWN_MS);
+    this.#api = new StateApi({
+      leaderState: () => this.#leaderState,
+      openReader: (signal) => this.#openReader(signal),
+      leader: () => placeOf(options),
+      isManaged: (name) => this.#files !== undefined && isFilesEntry(name),
+      stopping: this.#stopping.signal,
+    });
+  }
+
+  /** The health of the state; null unless this master leads. */
+  get status(): StateStatus | null {
+    const status = this.#leaderState?.status ?? null;
+    const { status: files, error } = this.#files ?? {};
+    if (status === null || files === undefined) return status;
+    return { ...status, files, ...(error && { kind: "degraded", lastError: error }) };
+  }
+
+  /** Whether this master could read the state as the leader; undefined if it leads, or does not know. */
+  get access(): StateAccess | undefined {
+    if (this.#leaderState !== undefined) return undefined;
+    const files = this.#standbyFiles;
+    return files ? { kind: "readable", isNeeded: true, ...this.#access, files } : this.#access;
+  }
+
+  /** Whether the command got this token for the latest leadership. */
+  isCommandToken(token: string): boolean {
+    return this.#token?.matches(token) ?? false;
+  }
+
+  /**
+   * Returns the functions for a client whose token was accepted.
+   * @throws {StateError} `not-leading` for the command of a former leadership
+   */
+  callsFor(token: string): StateCalls {
+    if (this.#leaderState !== undefined || !this.isCommandToken(token)) return this.#api;
+    throw notLeading(placeOf(this.#options));
+  }
+
+  /** Opens the state for this leadership; disposing of the result saves the files and closes it. */
+  open(leadership: FencedLeadership): OpenedState {
+    const leaderState = this.#openLeaderState(leadership);
+    const files = this.#files = this.#openFiles(leaderState, leadership);
+    const token = this.#nextToken;
+    this.#nextToken = token.next();
+    this.#token = undefined;
+    this.#leaderState = leaderState;
+    const closed = new AbortController();
+    let checked: Promise<void> | undefined;
+    const becomeReady = (): void => {
+      this.#coolDown.reset();
+      this.#standbyFiles = undefined;
+      leaderState.startMaintenance();
+    };
+    const { configuration: { jobmanager, state: { required } }, commandPort } = this.#options;
+    return {
+      recover: async ({ address, signal }) => {
+        const either = new AnySignal([signal, closed.signal]);
+        const checking = leaderState.recover(either.signal).finally(() => either[Symbol.dispose]());
+        const hasToken = await this.#writeToken(token);
+        const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
+        const environment = stateEnvironment(
+          leadership,
+          rpcOrigin(server),
+          hasToken ? token : undefined,
+        );
+        if (jobmanager.command && !files && required.length === 0 && !signal.aborted) {
+          checked = checking.then(({ kind }) => kind === "recovered" ? becomeReady() : undefined);
+          return { kind: "recovered", environment, checked };
+        }
+        let outcome = await checking;
+        const master = formatHostPort({ host: address.host, port: address.webuiPort });
+        if (files && outcome.kind === "recovered") {
+          outcome = await files.restore({ master, signal });
+        }
+        if (outcome.kind === "interrupted") return { kind: "ended" };
+        if (outcome.kind === "refused") {
+          const { reason, coolDownMs = this.#coolDown.giveUp() } = outcome;
+          return { kind: "gave-up", reason, coolDownMs };
+        }
+        becomeReady();
+        return { kind: "recovered", environment };
+      },
+      [Symbol.asyncDispose]: async () => {
+        closed.abort(new Error("This leadership has ended"));
+        await checked;
+        await token[Symbol.asyncDispose]();
+        await files?.[Symbol.asyncDispose]();
+        await leaderState[Symbol.asyncDispose]();
+        this.#files = undefined;
+        this.#leaderState = undefined;
+      },
+    };
+  }
+
+  /** Checks regularly, while another master leads, whether this one could use the state. */
+  async watch(signal: AbortSignal): Promise<void> {
+    const { configuration: { state }, times = MAINTENANCE_TIMES, logger } = this.#options;
+    const standby = {
+      openReader: (signal: AbortSignal) => this.#openReader(signal),
+      isLeading: () => this.#leaderState !== undefined,
+      logger,
+    };
+    await runTogether([
+      (signal) =>
+        watchAsStandby({
+          ...standby,
+          requiresEntries: state.required.length > 0,
+          onResult: (access) => this.#access = access,
+          times,
+        }, signal),
+      (signal) =>
+        state.files === undefined ? aborted(signal) : watchStandbyFiles({
+          ...standby,
+          paths: this.#paths,
+          disk: this.#disks.data,
+          onResult: (files) => this.#standbyFiles = files,
+        }, signal),
+    ], signal);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#stopping.abort(new Error("This master is stopping"));
+    const unsaved = this.#paths.filter((path) => path.close()).map(({ path }) => path);
+    if (unsaved.length > 0) {
+      this.#options.logger.error(UNSAVED_MESSAGES.exposed, { paths: unsaved.join() });
+    }
+    await writeRecords(this.#paths);
+    this.#disks[Symbol.dispose]();
+  }
+
+  #openAccessors(leadership: FencedLeadership): StateAccessors {
+    const { configuration: { zookeeper, state }, openStore, logger } = this.#options;
+    const { fence: { zk, path }, epoch, lost } = leadership;
+    // This session has read itself that its latch node is the first.
+    const fence = { path, epoch, lost, isCaughtUp: true };
+    const storage = fencedStorage(this.#options.storage, { zk, fence });
+    const store = openStore?.(leadership) ?? new StateStore({
+      zk,
+      fence,
+      storage,
+      namespace: zookeeper.namespace,
+      historyLength: state.history,
+      acl: nodeAcl(zookeeper),
+      logger,
+    });
+    return { store, storage };
+  }
+
+  #openLeaderState(leadership: FencedLeadership): LeaderState {
+    const { configuration, logger, times, onStorageFailure, onChange } = this.#options;
+    let { path } = leadership.fence;
+    return new LeaderState({
+      leadership,
+      ...this.#openAccessors(leadership),
+      reopen: () => {
+        if (path === leadership.fence.path) return undefined;
+        path = leadership.fence.path;
+        return this.#openAccessors(leadership);
+      },
+      configuration: configuration.state,
+      logger,
+      times,
+      onStorageFailure,
+      onChange,
+    });
+  }
+
+  #openFiles(
+    state: LeaderState,
+    leadership: FencedLeadership,
+  ): LeaderFiles | undefined {
+    const { epoch, lost } = leadership;
+    const { configuration: { zookeeper, state: settings }, logger } = this.#options;
+    const { files: configuration, maxTotalBytes } = settings;
+    const onChange = () => this.#options.onChange?.(this.status!);
+    return configuration &&
+      new LeaderFiles({
+        paths: this.#paths,
+        disks: this.#disks,
+        handover: new Handover({
+          // In failsafe mode, a leadership can continue on a new session.
+          get zk() {
+            return leadership.fence.zk;
+          },
+          get fence() {
+            return { path: leadership.fence.path, epoch, lost };
+          },
+          namespace: zookeeper.namespace,
+          acl: nodeAcl(zookeeper),
+          notes: leadership,
+        }),
+        owner: this.#options.commandUser,
+        configuration,
+        state,
+        epoch,
+        maxTotalBytes,
+        logger,
+        onChange,
+      });
+  }
+
+  async #openReader(signal: AbortSignal): Promise<StateReader> {
+    const { configuration: { zookeeper: { namespace } }, storage, zookeeper } = this.#options;
+    return new StateReader({ zk: await zookeeper.connected(signal), namespace, storage });
+  }
+
+  // Continues without a token, because most commands do not use the state.
+  async #writeToken(token: LeadershipToken): Promise<boolean> {
+    const { tokenPath, logger } = this.#options;
+    this.#token = token;
+    try {
+      await token.write(this.#options.commandUser?.uid);
+      return true;
+    } catch (error) {
+      logger.error("the command cannot access the state: cannot write its token", {
+        file: tokenPath,
+        error: error as Error,
+      });
+      return false;
+    }
+  }
+}
+
+function stateEnvironment(
+  { leaderSessionId }: Leadership,
+  rpcUrl: string,
+  token: LeadershipToken | undefined,
+): Record<string, string> {
+  if (token === undefined) return {};
+  return {
+    MASTERD_STATE_URL: `${rpcUrl}/rpc/v1/leaderships/${leaderSessionId}/state`,
+    MASTERD_STATE_TOKEN_FILE: token.path,
+  };
+}
+
+function placeOf(options: StateServiceOptions): LeaderPlace | null {
+  const leader = options.leader();
+  if (leader === undefined) return null;
+  const { address, leaderSessionId, details } = leader;
+  const rpcUrl = details === undefined
+    ? null
+    : rpcOrigin(details, options.configuration.http.internalTls?.client);
+  return { address, rpcUrl, leaderSessionId };
+}

@@ -1,0 +1,113 @@
+import { isFinal } from "zookeeper";
+import { withLimit } from "../base/async/abortable.ts";
+import { longestStartMs } from "../config/sections/leader_command.ts";
+import { longestStopMs } from "../config/sections/command_configuration.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { readNewestHistory } from "../election/history_node.ts";
+import { electionLayout } from "../election/layout.ts";
+import type { LeaderInformation } from "../election/leadership.ts";
+import { openZooKeeper } from "../coordination/command_session.ts";
+import { resetFailback } from "../election/switchover/failback.ts";
+import {
+  type FailureTimeouts,
+  switchOver,
+  type SwitchoverOutcome,
+} from "../election/switchover/switch_over.ts";
+import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/plan.ts";
+import { recordAction, type RecordOptions } from "../api/access/audit_records.ts";
+import { nodeAcl } from "../coordination/zookeeper_access.ts";
+import { StartError } from "../base/start_error.ts";
+import { checkSwitchover, findFilesProblem } from "./target_check.ts";
+
+export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
+  /** The new leader, `host:port`; the first standby by default. */
+  to: string | undefined;
+  timeoutMs: number;
+  /** Accepts the loss of files that are not saved, and a target that seems unable to lead. */
+  isForced?: boolean;
+  /** The leader itself asks for it, not an operator. */
+  isAutomatic?: boolean;
+  /** Called before anything is changed. */
+  onPlan: (plan: SwitchoverPlan) => void | Promise<void>;
+  /** Called once if the target is not ready yet. */
+  onWait?: (message: string) => void;
+  signal: AbortSignal;
+}
+
+export type PlannedSwitchover =
+  | { kind: "leads-already"; leader: LeaderInformation }
+  | { kind: "refused"; refusal: SwitchoverRefusal }
+  | { kind: "session-lost"; plan: SwitchoverPlan; error: Error }
+  | { plan: SwitchoverPlan; filesProblem?: string; wasKilled?: boolean }
+    & Exclude<SwitchoverOutcome, { kind: "refused" }>;
+
+const REQUEST_LIMIT_MS = 10_000;
+
+/**
+ * Moves leadership from the current leader to another master, with its own session.
+ * @throws {StartError} if the cluster has no elections | {StateError} `unavailable`: ZooKeeper is unreachable
+ */
+export async function planAndSwitchOver(
+  configuration: Configuration,
+  options: PlannedSwitchoverOptions,
+): Promise<PlannedSwitchover> {
+  const { to, timeoutMs, isForced, isAutomatic, onPlan, actor, logger, signal } = options;
+  const { highAvailability: { mode }, zookeeper } = configuration;
+  if (mode.kind !== "zookeeper") {
+    throw new StartError("A switchover requires high-availability: zookeeper in the configuration");
+  }
+  const layout = electionLayout(zookeeper.namespace);
+  await using zk = await openZooKeeper(zookeeper, { signal });
+  const record = () =>
+    recordAction(zk, "switchover", { zookeeper, detail: to, actor, logger, signal });
+  // A leader repeats refused requests, which would displace all other records.
+  const recorded = isAutomatic ? undefined : record();
+  // A request whose check fails is recorded, too.
+  const checked = checkSwitchover(zk, configuration, options).finally(() => recorded);
+  const [planning] = await Promise.all([checked, recorded]);
+  if (planning.kind !== "plan") return planning;
+  const { plan } = planning;
+  await onPlan(plan);
+  if (isAutomatic) await record();
+  const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
+  const failureTimeouts = failureTimeoutsOf(configuration);
+  try {
+    const acl = nodeAcl(zookeeper);
+    const outcome = await switchOver(zk, plan, {
+      layout,
+      acl,
+      timeoutMs,
+      isForced,
+      failureTimeouts,
+      signal,
+    });
+    if (outcome.kind === "failed") {
+      return {
+        plan,
+        ...outcome,
+        filesProblem: await findFilesProblem(configuration, plan, signal),
+      };
+    }
+    if (outcome.kind === "refused") return outcome;
+    // The switchover has succeeded, even if these requests fail.
+    const history = await withLimit(async (signal) => {
+      if (!isAutomatic) await resetFailback(zk, { layout, signal });
+      return await readNewestHistory(zk, layout.history, { signal });
+    }, limit).catch(() => []);
+    const { wasKilled } = history.find(({ epoch }) => epoch === String(plan.from.czxid)) ?? {};
+    return { plan, ...outcome, wasKilled };
+  } catch (error) {
+    if (signal.aborted || !isFinal(zk.state)) throw error;
+    return { kind: "session-lost", plan, error: error as Error };
+  }
+}
+
+// A leader stops its command within its stop timeout. The next one may have to wait until a session expires,
+// and then until its own command is ready.
+function failureTimeoutsOf({ zookeeper, jobmanager }: Configuration): FailureTimeouts {
+  const { sessionTimeoutMs, tickTimeMs } = zookeeper;
+  return {
+    handoverMs: sessionTimeoutMs + longestStopMs(jobmanager.command),
+    leaderMs: 2 * (sessionTimeoutMs + tickTimeMs) + longestStartMs(jobmanager.command),
+  };
+}

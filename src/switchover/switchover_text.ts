@@ -1,0 +1,112 @@
+import { formatHostPort } from "../config/values/host_port.ts";
+import { nearest } from "../base/text/edit_distance.ts";
+import type { LeaderInformation } from "../election/leadership.ts";
+import { CONFIRMATION_LIMIT_MS } from "../election/switchover/documents.ts";
+import type { FailureReason } from "../election/switchover/switch_over.ts";
+import type { SwitchoverRefusal } from "../election/switchover/plan.ts";
+import type { PlannedSwitchover } from "./planned_switchover.ts";
+
+/** The result of a switchover on one line. */
+export function switchoverText(result: PlannedSwitchover, timeoutMs: number): string {
+  switch (result.kind) {
+    case "leads-already":
+      return `${named(result.leader)} is already the leader`;
+    case "refused":
+      return refusalMessage(result.refusal);
+    case "session-lost":
+      return "the ZooKeeper session was lost; run `masterd leader` to see the leader: " +
+        result.error.message;
+    case "switched": {
+      const { plan, leader, gapMs, totalMs } = result;
+      const gap = gapMs === undefined ? "not measured" : milliseconds(gapMs);
+      return `switched over from ${named(plan.leader)} to ${named(leader)}: ` +
+        `gap ${gap}, total ${milliseconds(totalMs)}${killWarning(result)}`;
+    }
+    case "failed": {
+      const what = failure(result.why, result.plan.target.participant, timeoutMs);
+      return [what, consequence(result), result.filesProblem].filter(Boolean).join("; ") +
+        killWarning(result);
+    }
+  }
+}
+
+function killWarning({ wasKilled }: { wasKilled?: boolean }): string {
+  return wasKilled
+    ? "; warning: the old command did not stop within masterd.jobmanager.stop-timeout and was killed"
+    : "";
+}
+
+function failure(why: FailureReason, target: string, timeoutMs: number): string {
+  const time = `${timeoutMs / 1000} s`;
+  switch (why) {
+    case "not-ready":
+      return `${target} was not ready within ${
+        Math.min(timeoutMs, CONFIRMATION_LIMIT_MS) / 1000
+      } s`;
+    case "timeout":
+      return `${target} did not become leader within ${time}`;
+    case "target-gone":
+      return `${target} left the election`;
+    case "another-leads":
+      return `another master than ${target} was elected`;
+  }
+}
+
+function consequence({ plan, leader }: PlannedSwitchover & { kind: "failed" }): string {
+  if (leader === undefined) return "no leader is known";
+  if (leader.leaderSessionId === plan.leader.leaderSessionId) {
+    return `${named(leader)} is still the leader`;
+  }
+  const isBack = leader.address === plan.leader.address;
+  return `${isBack ? "rolled back: " : ""}${named(leader)} leads`;
+}
+
+function refusalMessage(refusal: SwitchoverRefusal): string {
+  switch (refusal.kind) {
+    case "no-leader":
+      return "No leader is known";
+    case "changing":
+      return "Leadership is changing: check the leader, and try again";
+    case "foreign-leader":
+      return `The leader at ${refusal.address} is not masterd: it does not support switchovers`;
+    case "no-standby":
+      return "No other master takes part in the election";
+    case "unknown-target":
+      return unknownTarget(refusal.target, refusal.standbys);
+    case "foreign-between":
+      return `${refusal.participant} is before ${refusal.target} in the queue, ` +
+        "and is not masterd: it cannot give up its place";
+    case "files":
+      return `${refusal.problem}. Fix this first, or accept the loss of files with \`masterd switchover --force\``;
+    case "unable":
+      return `${refusal.target} cannot lead: ${refusal.problem}`;
+    case "paused":
+      return "Failovers and switchovers are paused: run `masterd resume` first";
+    case "under-way":
+      return `Another switchover is in progress, to ${refusal.target}`;
+    case "foreign-request":
+      return `The node ${refusal.path} is not a request of masterd; delete it`;
+  }
+}
+
+function unknownTarget(target: string, standbys: readonly string[]): string {
+  const suggestion = nearest(target, standbys);
+  const hint = suggestion === undefined ? "" : `: did you mean ${suggestion}?`;
+  return `${target} is not a standby${hint} (standbys: ${standbys.join(", ")})`;
+}
+
+/** `host:port (epoch 7)`. */
+export function named({ address, details }: LeaderInformation): string {
+  if (details === undefined) return address;
+  const { host, webuiPort: port, epoch } = details;
+  return `${formatHostPort({ host, port })} (epoch ${epoch})`;
+}
+
+export function milliseconds(ms: number): string {
+  return `${rounded(ms)} ms`;
+}
+
+/** Rounds to one decimal place. */
+export function rounded(ms: number | undefined): number | undefined {
+  return ms === undefined ? undefined : Math.round(ms * 10) / 10;
+}
