@@ -1,7 +1,8 @@
 import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
-import type { CommandStatus, StateStatus, WorkerStatus } from "./status.ts";
+import type { CommandStatus, WorkerStatus } from "./status.ts";
+import type { StateStatus } from "../state/status.ts";
 
 /** The answer of `/api/v1/cluster`, and the event `cluster`; the same from every master. */
 export interface ClusterDocument {

@@ -4,6 +4,8 @@ import type { Maintenance } from "../election/maintenance.ts";
 import type { FailbackStatus } from "../election/switchover/failback.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
+import type { VirtualIpConflict } from "../net/virtual_ip.ts";
+import type { StateAccess, StateStatus } from "../state/status.ts";
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
@@ -70,12 +72,6 @@ export interface NodeStatus {
   hostCheck?: HostCheckStatus;
 }
 
-export interface VirtualIpConflict {
-  address: string;
-  /** The hardware address of the other machine. */
-  mac: string;
-}
-
 export const HOST_RESOURCES = [
   "run-directory",
   "log-directory",
@@ -101,48 +97,6 @@ export interface HostProblem {
   name: string;
   condition: typeof HOST_CONDITIONS[number];
   detail: string;
-}
-
-/** Whether a standby could use the stored state if it became the leader. */
-export interface StateAccess {
-  kind: "readable" | "unreadable";
-  /** Whether there are entries, or a leader requires some. */
-  isNeeded: boolean;
-  /** Why it is unreadable, and what to do. */
-  problem?: string;
-  files?: StandbyFiles;
-}
-
-export const STANDBY_FILES_KINDS = ["unrestorable", "originals", "unlisted"] as const;
-
-/** Why a standby could not restore the saved files, or would lose files by that. */
-export interface StandbyFiles {
-  kind: typeof STANDBY_FILES_KINDS[number];
-  problem: string;
-}
-
-/** The state in storageDir; degraded: an operator should check it. */
-export interface StateStatus {
-  kind: "recovering" | "healthy" | "degraded";
-  /** The number of entries, including broken ones; null while unknown. */
-  entries: number | null;
-  /** At most 100. */
-  broken: { name: string; problem: string }[];
-  brokenCount: number;
-  /** The last error of the storage, until it works again. */
-  lastError?: string;
-  /** Absent unless files follow the leader. */
-  files?: FilesStatus;
-}
-
-/** The last save of the files that follow the leader. */
-export interface FilesStatus {
-  count: number;
-  bytes: number;
-  /** A crash loses the changes of this time. A check that finds no change counts as a save. */
-  saveAgeMs: number;
-  /** How close the files are to the nearest limit; absent before the first save of this leader. */
-  limitPercent?: number;
 }
 
 export interface LeaderStatus {

@@ -3,7 +3,7 @@ import { sleep } from "../base/async/delay.ts";
 import { StartError } from "../base/start_error.ts";
 import { ConfigError, formatProblem } from "../base/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
-import { countSuspendedTime } from "../base/clock.ts";
+import { countSuspendedTime } from "../os/boot_clock.ts";
 import { libc, trimMemoryAfterStart } from "../os/libc.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";

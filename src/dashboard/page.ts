@@ -1,4 +1,5 @@
-import type { LeaderStatus, NodeStatus, StateStatus } from "../api/status.ts";
+import type { LeaderStatus, NodeStatus } from "../api/status.ts";
+import type { StateStatus } from "../state/status.ts";
 import { SCRIPT_PATHS } from "./assets.ts";
 import template from "./page/page.html" with { type: "text" };
 import { formatHostPort } from "../config/values/host_port.ts";

@@ -8,13 +8,8 @@ import {
   type LeaderInformation,
   serviceOf,
 } from "../election/leadership.ts";
-import type {
-  LeaderStatus,
-  NodeStatus,
-  StateAccess,
-  StateStatus,
-  WorkerStatus,
-} from "../api/status.ts";
+import type { LeaderStatus, NodeStatus, WorkerStatus } from "../api/status.ts";
+import type { StateAccess, StateStatus } from "../state/status.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { roleName, type RoleState } from "./role.ts";

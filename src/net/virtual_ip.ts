@@ -10,6 +10,12 @@ export interface VirtualIp {
   readonly device?: string;
 }
 
+export interface VirtualIpConflict {
+  address: string;
+  /** The hardware address of the other machine. */
+  mac: string;
+}
+
 /** Who guarantees that the addresses are gone when a lease ends: their lifetime in the kernel, or the address guard. */
 export type AddressRemoval = "kernel" | "guard";
 

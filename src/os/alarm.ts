@@ -1,6 +1,7 @@
 import { aborted } from "../base/async/abortable.ts";
 import { untilTickMs } from "../base/async/delay.ts";
-import { countsSuspendedTime, monotonicNow } from "../base/clock.ts";
+import { monotonicNow } from "../base/clock.ts";
+import { countsSuspendedTime } from "./boot_clock.ts";
 import { libc } from "./libc.ts";
 
 const [CLOCK_BOOTTIME, TFD_CLOEXEC] = [7, 0o2000000];

@@ -7,7 +7,7 @@ import type { FileNeed } from "../../supervisor/launch/program_check.ts";
 import type { Configuration } from "../configuration.ts";
 import type { Key } from "../key.ts";
 import { KEYS } from "../keys.ts";
-import { contains } from "../values/saved_files.ts";
+import { contains } from "../../state/files/options.ts";
 import type { NamedFile } from "./named_files.ts";
 import { type Step, stepsOf } from "./steps.ts";
 

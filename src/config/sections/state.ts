@@ -6,7 +6,8 @@ import { parseDelay, parsePositiveDuration } from "../values/duration.ts";
 import { parseEntryNames } from "../values/entry_list.ts";
 import { sizeFrom } from "../values/memory_size.ts";
 import { integerIn } from "../values/plain_values.ts";
-import { contains, parseSavedPaths } from "../values/saved_files.ts";
+import { parseSavedPaths } from "../values/saved_files.ts";
+import { contains, FILE_PART_BYTES, type FilesConfiguration } from "../../state/files/options.ts";
 import type { HighAvailabilityConfiguration } from "./high_availability.ts";
 
 /** How the leader stores, deletes and recovers the state. */
@@ -57,18 +58,6 @@ const STATE_ONLY_KEYS: readonly Key<unknown>[] = [
   KEYS.stateRecoverTimeout,
   KEYS.files,
 ];
-
-/** The maximum size of the entries in which files are saved. */
-export const FILE_PART_BYTES = 256 * 1024;
-
-/** Files that follow the leader. */
-export interface FilesConfiguration {
-  /** The absolute path for each path as it is configured. */
-  readonly paths: ReadonlyMap<string, string>;
-  readonly intervalMs: number;
-  /** Directory for the local files that a restore replaces. */
-  readonly backupDir: string;
-}
 
 export function resolveState(
   resolver: SettingResolver,

@@ -1,4 +1,5 @@
 import { posix } from "node:path";
+import { contains } from "../../state/files/options.ts";
 import { invalidValue } from "../../base/config_error.ts";
 import type { ParseContext } from "../key.ts";
 import { parsePath, splitList } from "./plain_values.ts";
@@ -33,9 +34,4 @@ function problemOf(
   }
   const other = others.find((other) => contains(other, path) || contains(path, other));
   return other && `overlaps ${other}; write only one of them`;
-}
-
-/** Whether an absolute path is this directory or below it. */
-export function contains(directory: string, path: string): boolean {
-  return `${path}/`.startsWith(posix.join(directory, "/"));
 }

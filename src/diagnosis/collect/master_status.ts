@@ -4,7 +4,8 @@ import { formatHostPort } from "../../config/values/host_port.ts";
 import { WebClient, type WebPort } from "../../api/client/web_client.ts";
 import { fields } from "../../base/json_document.ts";
 import type { NodeStatus, Role, WorkerStatus } from "../../api/status.ts";
-import { HOST_CONDITIONS, HOST_RESOURCES, STANDBY_FILES_KINDS } from "../../api/status.ts";
+import { HOST_CONDITIONS, HOST_RESOURCES } from "../../api/status.ts";
+import { STANDBY_FILES_KINDS } from "../../state/status.ts";
 import {
   Amount,
   Digits,

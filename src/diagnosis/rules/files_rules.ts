@@ -1,4 +1,4 @@
-import type { StandbyFiles } from "../../api/status.ts";
+import type { StandbyFiles } from "../../state/status.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
 import { answering, type ClusterSnapshot, reportedLeaders } from "../snapshot.ts";
 import { type Rule, rule } from "./finding.ts";

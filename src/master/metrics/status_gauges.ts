@@ -4,8 +4,8 @@ import {
   isReady,
   type NodeStatus,
   type Role,
-  type StateStatus,
 } from "../../api/status.ts";
+import type { StateStatus } from "../../state/status.ts";
 import { HOST_CHECK_KINDS } from "../../supervisor/health/host_check.ts";
 import type { Reading } from "./gauges.ts";
 

@@ -13,7 +13,7 @@ import type { SessionSource } from "../../coordination/services.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import { rpcOrigin } from "../../api/client/call.ts";
 import type { LeaderPlace, StateCalls } from "../../api/state_calls.ts";
-import type { StandbyFiles, StateAccess, StateStatus } from "../../api/status.ts";
+import type { StandbyFiles, StateAccess, StateStatus } from "../../state/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { CommandUser } from "../../supervisor/launch/command_user.ts";
 import { CoolDown } from "../../supervisor/cool_down.ts";

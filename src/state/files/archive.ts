@@ -7,7 +7,7 @@
 import * as v from "valibot";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { FILE_PART_BYTES } from "../../config/sections/state.ts";
+import { FILE_PART_BYTES } from "./options.ts";
 import { StateError } from "../errors.ts";
 import { asObject, parseJson } from "../../base/json_document.ts";
 import { Flag, Integer, NonEmpty, orAbsent, tryParse, validItems } from "../../base/schema.ts";

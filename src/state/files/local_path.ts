@@ -1,8 +1,7 @@
 import { Buffer } from "node:buffer";
 import { dirname } from "node:path";
 import { abortable } from "../../base/async/abortable.ts";
-import { contains } from "../../config/values/saved_files.ts";
-import type { FilesConfiguration } from "../../config/sections/state.ts";
+import { contains, type FilesConfiguration } from "./options.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { idOf, type Manifest, type SavedFile, shortHash } from "./archive.ts";
 import type { Disks } from "./disk.ts";

@@ -1,4 +1,4 @@
-import { FILE_PART_BYTES } from "../../config/sections/state.ts";
+import { FILE_PART_BYTES } from "./options.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import {
   encodeArchive,

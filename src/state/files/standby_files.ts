@@ -2,7 +2,7 @@ import { dirname } from "node:path";
 import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { findDisks } from "../../os/disk_space.ts";
-import type { StandbyFiles } from "../../api/status.ts";
+import type { StandbyFiles } from "../status.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { StateError } from "../errors.ts";
 import type { StateReader } from "../state_reader.ts";

@@ -1,8 +1,7 @@
 import { withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
-import type { Configuration } from "../../config/configuration.ts";
-import type { StateStatus } from "../../api/status.ts";
+import type { StateStatus } from "../status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { isHeld, type Leadership } from "../../election/leadership.ts";
 import type { Collection } from "../garbage_collector.ts";
@@ -25,7 +24,12 @@ export interface LeaderStateOptions {
   storage: Pick<Storage, "write" | "delete">;
   /** Returns a new store and storage if the leadership has got another fence. */
   reopen?: () => StateAccessors | undefined;
-  configuration: Configuration["state"];
+  configuration: {
+    readonly required: readonly string[];
+    readonly maxBytes: number;
+    readonly recoverTimeoutMs: number;
+    readonly collectGraceMs: number;
+  };
   logger: Logger;
   times?: MaintenanceTimes;
   /** Called at each failure of the storage; must not throw. */

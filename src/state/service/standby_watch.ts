@@ -1,6 +1,6 @@
 import { withLimit } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
-import type { StateAccess } from "../../api/status.ts";
+import type { StateAccess } from "../status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { verifyStorage } from "../identity.ts";
 import type { StateReader } from "../state_reader.ts";

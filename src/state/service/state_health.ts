@@ -1,4 +1,4 @@
-import type { StateStatus } from "../../api/status.ts";
+import type { StateStatus } from "../status.ts";
 import type { BrokenEntry } from "../entry.ts";
 import type { Recovery } from "../recovery.ts";
 

@@ -1,6 +1,5 @@
 import { join } from "node:path";
 import type { SessionCredentials } from "zookeeper";
-import type { Configuration } from "../../config/configuration.ts";
 import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { takeOverSessionFile } from "./release_session.ts";
 import type { SessionFile } from "./session_file.ts";
@@ -19,7 +18,7 @@ import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.t
  */
 export async function openSessionRecorder(
   { configuration, sessionFile, logger }: {
-    configuration: Configuration;
+    configuration: { zookeeper: AccessSettings & { quorum: string }; env: { pidDir: string } };
     /** In the directory of pid files by default. */
     sessionFile?: string;
     logger: Logger;

@@ -9,7 +9,8 @@ import { describeError } from "../../base/log/logger.ts";
 import { type LineWriter, readLines } from "../../base/text/lines.ts";
 import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import { Alarm } from "../../os/alarm.ts";
-import { monotonicNow, sinceBootMs } from "../../base/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import { sinceBootMs } from "../../os/boot_clock.ts";
 import { addAddress, KILL_WAIT_MS, removeAddress } from "./addresses.ts";
 import { MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { delay } from "../../base/async/delay.ts";
-import type { VirtualIpConflict } from "../../api/status.ts";
+import type { VirtualIpConflict } from "../../net/virtual_ip.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { libc } from "../../os/libc.ts";

@@ -1,14 +1,19 @@
-import type { VirtualIpConflict } from "../../api/status.ts";
 import { abortable, aborted, withLimit } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, sleep, untilTickMs } from "../../base/async/delay.ts";
-import { type AddressRemoval, formatVirtualIp, type VirtualIp } from "../../net/virtual_ip.ts";
+import {
+  type AddressRemoval,
+  formatVirtualIp,
+  type VirtualIp,
+  type VirtualIpConflict,
+} from "../../net/virtual_ip.ts";
 import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor, RENEWAL_INTERVAL_MS } from "./address_guard.ts";
 import { AddressGuardGoneError, AddressGuardLink } from "./address_guard_link.ts";
 import { missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
-import { monotonicNow, sinceBootMs } from "../../base/clock.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import { sinceBootMs } from "../../os/boot_clock.ts";
 import { CoolDown } from "../cool_down.ts";
 import { announceAddress, requireAnnouncer } from "./announcement.ts";
 import { findConflicts } from "./conflicts.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { StateStatus } from "../../../src/api/status.ts";
+import type { StateStatus } from "../../../src/state/status.ts";
 import { StateCluster } from "./state_cluster.ts";
 import { PUBLISHED } from "./masterd_home.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { OPEN_ACL } from "zookeeper";
 import { createLogger } from "../../../src/base/log/logger.ts";
-import type { StandbyFiles } from "../../../src/api/status.ts";
+import type { StandbyFiles } from "../../../src/state/status.ts";
 import { Disks } from "../../../src/state/files/disk.ts";
 import { Handover } from "../../../src/state/files/handover.ts";
 import { localPaths, writeRecords } from "../../../src/state/files/local_path.ts";

@@ -11,7 +11,8 @@ import type {
 import { countWorkers } from "../../../src/diagnosis/collect/worker_count.ts";
 import { formatHostPort, parseHostPort } from "../../../src/config/values/host_port.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
-import type { LeaderStatus, Role, StateAccess } from "../../../src/api/status.ts";
+import type { LeaderStatus, Role } from "../../../src/api/status.ts";
+import type { StateAccess } from "../../../src/state/status.ts";
 
 export const SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
 export const OTHER_SESSION_ID = "ffffffff-4455-6677-8899-aabbccddeeff";

@@ -20,7 +20,7 @@ import {
 import type { WorkerCount } from "../../../diagnosis/collect/worker_count.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { ADD_COMMAND, lacksCommand } from "../../../diagnosis/preflight/missing_command.ts";
-import type { FilesStatus } from "../../../api/status.ts";
+import type { FilesStatus } from "../../../state/status.ts";
 import {
   type Cell,
   formatSize,

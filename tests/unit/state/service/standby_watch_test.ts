@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { StateAccess } from "../../../../src/api/status.ts";
+import type { StateAccess } from "../../../../src/state/status.ts";
 import { watchAsStandby } from "../../../../src/state/service/standby_watch.ts";
 import {
   encodeIdentity,
