@@ -1,5 +1,5 @@
 import { type ResolveHost, resolveHost } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { isInIpRange } from "../net/ip_ranges.ts";
 import { isIPv6 } from "./values/host_port.ts";
@@ -36,7 +36,7 @@ export async function resolveLocalNames(
         isLoopback(address) ? isFullName(name) : isLocalHost(address, identity);
       if (addresses.length > 0 && addresses.every(isOwn) && !signal.aborted) found.add(name);
     });
-  await withLimit(lookUpAll, { act: "Looking up hosts", timeoutMs: LOOKUP_LIMIT_MS }).catch(
+  await abandonAfter(lookUpAll, { act: "Looking up hosts", timeoutMs: LOOKUP_LIMIT_MS }).catch(
     () => {},
   );
   return found;
@@ -54,7 +54,10 @@ export async function findAddressFor(
   } = {},
 ): Promise<string | undefined> {
   const lookUpAll = () => Promise.all(hosts.map((host) => resolve(host)));
-  const found = await withLimit(lookUpAll, { act: "Looking up hosts", timeoutMs: LOOKUP_LIMIT_MS })
+  const found = await abandonAfter(lookUpAll, {
+    act: "Looking up hosts",
+    timeoutMs: LOOKUP_LIMIT_MS,
+  })
     .catch(() => undefined);
   // Java prefers IPv4.
   const peers = found?.map((addresses) => addresses.find((one) => !isIPv6(one)) ?? addresses[0]);

@@ -1,5 +1,5 @@
 import { type SessionEvent, ZooKeeper } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../config/configuration.ts";
 import { electionLayout } from "../election/layout.ts";
@@ -33,7 +33,7 @@ export async function openZooKeeper(
   };
   const zk = new ZooKeeper(quorum, { ...clientOptions(zookeeper), onEvent });
   try {
-    await withLimit((limited) => zk.connected({ signal: limited }), {
+    await abandonAfter((limited) => zk.connected({ signal: limited }), {
       act: "Connecting",
       timeoutMs: Math.min(timeoutMs, CONNECT_TIMEOUT_MS),
       signal: either.signal,
@@ -58,6 +58,6 @@ export async function suspendFailback(
   const zk = stack.use(await openZooKeeper(zookeeper, { signal }));
   const place = { layout: electionLayout(zookeeper.namespace), acl: nodeAcl(zookeeper) };
   const limit = { act: "Suspending failback", timeoutMs: CONNECT_TIMEOUT_MS, signal };
-  await withLimit((signal) => holdFailback(zk, { ...place, signal }), limit);
+  await abandonAfter((signal) => holdFailback(zk, { ...place, signal }), limit);
   return stack.move();
 }

@@ -8,7 +8,7 @@ import {
   type TransactionStep,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { type Candidate, readCandidates } from "./candidates.ts";
@@ -144,7 +144,7 @@ export function readMaintenanceState(
     };
   };
   const limit = { act: "Reading the election", timeoutMs, signal };
-  return withLimit((signal) => retryOnConnectionLoss(() => read(signal), { signal }), limit);
+  return abandonAfter((signal) => retryOnConnectionLoss(() => read(signal), { signal }), limit);
 }
 
 /** The state that meets the condition, or the last one before the timeout. */
@@ -183,7 +183,7 @@ async function write(
     ? { kind: "create", path, data, acl }
     : { kind: "setData", path, data, version };
   try {
-    await withLimit(async (signal) => {
+    await abandonAfter(async (signal) => {
       await zk.createPath(parentPath(request), { acl, signal });
       await zk.multi([...checks, step], { signal });
     }, { act: "Writing to ZooKeeper", timeoutMs, signal });

@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { readCandidates, STATE_COMMAND } from "./candidates.ts";
 import { rankOf, UNFIT } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
@@ -20,7 +20,7 @@ export async function canAnotherLead(
   if (zk.state.kind !== "connected") return undefined;
   const limit = { act: "Reading the queue", timeoutMs: ANSWER_LIMIT_MS, signal };
   // The campaign reads the same nodes, and reports what is wrong with them.
-  return await withLimit((signal) => hasOtherCandidate(zk, layout, signal), limit)
+  return await abandonAfter((signal) => hasOtherCandidate(zk, layout, signal), limit)
     .catch(() => undefined);
 }
 
@@ -32,7 +32,7 @@ export async function isOnlyMaster(
 ): Promise<boolean> {
   if (zk.state.kind !== "connected") return false;
   const limit = { act: "Reading the masters", timeoutMs: ANSWER_LIMIT_MS, signal };
-  return await withLimit((signal) => zk.getChildren(layout.masters, { signal }), limit)
+  return await abandonAfter((signal) => zk.getChildren(layout.masters, { signal }), limit)
     .then(({ children }) => children.length === 1, () => false);
 }
 

@@ -11,7 +11,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import { isTimeoutError, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../base/async/abortable.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { LeaderInformation } from "./leadership.ts";
 import { encodePause, type Pause, readPause } from "./pause.ts";
@@ -57,7 +57,7 @@ export async function pauseFailovers(
       obstacle,
     });
   try {
-    return await withLimit(attempts, { act: "Pausing", timeoutMs, signal });
+    return await abandonAfter(attempts, { act: "Pausing", timeoutMs, signal });
   } catch (error) {
     const isLate = isTimeoutError(error);
     if (!isLate || signal.aborted) throw error;

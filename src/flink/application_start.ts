@@ -1,5 +1,5 @@
 import { joinPath, orGone, type TransactionStep, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { encodeJson } from "../base/json_document.ts";
 import { listed } from "../base/text/phrases.ts";
 import { shortText } from "../base/text/printable.ts";
@@ -41,7 +41,7 @@ export async function chooseMode(
   const { zk, flink, snapshot, print } = options;
   const { zookeeper } = flink.configuration;
   const limited = <T>(step: (signal: AbortSignal) => Promise<T>) =>
-    withLimit(step, {
+    abandonAfter(step, {
       act: "A request to ZooKeeper",
       timeoutMs: TIMEOUT_MS,
       signal: options.signal,

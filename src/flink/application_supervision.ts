@@ -1,4 +1,4 @@
-import { abortable, aborted, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, abortable, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
@@ -149,7 +149,7 @@ class Follower {
         [];
     if (directory === undefined) return undefined;
     const args = [`${directory}/job/${application.jobId}.json`];
-    const output = await withLimit(
+    const output = await abandonAfter(
       (signal) => abortable(new Deno.Command("cat", { args, signal }).output(), signal),
       { act: "Reading", timeoutMs: TIMEOUT_MS, signal },
     ).catch(() => undefined);
@@ -179,7 +179,7 @@ class Follower {
   ): Promise<T> {
     for (let isFirst = true;; isFirst = false) {
       try {
-        return await withLimit(request, { act: "The request", timeoutMs: TIMEOUT_MS, signal });
+        return await abandonAfter(request, { act: "The request", timeoutMs: TIMEOUT_MS, signal });
       } catch (error) {
         signal.throwIfAborted();
         if (isFirst) {

@@ -1,5 +1,5 @@
 import { basename, join, resolve } from "node:path";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { KEYS } from "../config/keys.ts";
 import { instanceName } from "../hosts/daemons/settings.ts";
 import { shortHash } from "../state/files/archive.ts";
@@ -124,7 +124,7 @@ export class Launch {
     const child = new Deno.Command(program, { args, stdin: "null", stdout: "null" }).spawn();
     const limit = { act: "Removing the temporary files", timeoutMs: REMOVE_TIMEOUT_MS };
     try {
-      await withLimit(() => child.status, limit);
+      await abandonAfter(() => child.status, limit);
     } catch (error) {
       // The next run must not lose its files to this process, and removes the rest itself.
       child.kill("SIGKILL");

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { call } from "../api/client/call.ts";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { fields, type JsonObject } from "../base/json_document.ts";
 import { KEYS } from "../config/keys.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
@@ -64,7 +64,7 @@ export async function ping(
   { timeoutMs = TIMEOUT_MS, signal }: { timeoutMs?: number; signal: AbortSignal },
 ): Promise<void> {
   const url = `http://${formatHostPort(address)}/config`;
-  await withLimit((signal) => call(url, { method: "GET", signal }), {
+  await abandonAfter((signal) => call(url, { method: "GET", signal }), {
     act: "The request",
     timeoutMs,
     signal,
@@ -154,7 +154,7 @@ export class RestApi {
       ? this.#flink.configuration.http.restTls?.client ?? {}
       : undefined;
     const url = `${tls ? "https" : "http"}://${formatHostPort(this.#address)}/${path}`;
-    const { status, body } = await withLimit(
+    const { status, body } = await abandonAfter(
       (signal) => call(url, { method: "GET", tls, maxBytes: MAX_BYTES, signal }),
       { act: "The request", timeoutMs: TIMEOUT_MS, signal: this.#signal },
     );

@@ -1,4 +1,4 @@
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { shortText } from "../base/text/printable.ts";
 
 /** What the output of a run says about its end. */
@@ -104,7 +104,7 @@ function loggedErrors(log: string): string[] {
 }
 
 function infoOf(path: string, signal: AbortSignal): Promise<Deno.FileInfo | undefined> {
-  return withLimit(() => Deno.stat(path), { act: "Reading", timeoutMs: TIMEOUT_MS, signal })
+  return abandonAfter(() => Deno.stat(path), { act: "Reading", timeoutMs: TIMEOUT_MS, signal })
     .catch(() => undefined);
 }
 
@@ -117,5 +117,5 @@ function tail(
     const { stdout } = await new Deno.Command("tail", { args, stderr: "null", signal }).output();
     return new TextDecoder().decode(stdout);
   };
-  return withLimit(read, { act: "Reading", timeoutMs: TIMEOUT_MS, signal }).catch(() => "");
+  return abandonAfter(read, { act: "Reading", timeoutMs: TIMEOUT_MS, signal }).catch(() => "");
 }

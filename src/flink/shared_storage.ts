@@ -5,7 +5,7 @@
  * @module
  */
 import { join } from "node:path";
-import { abortable, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { failureText } from "../diagnosis/text.ts";
 import { shortHash } from "../state/files/archive.ts";
@@ -34,7 +34,7 @@ export async function checkStorage(
     for (;; await delay(CHECK_INTERVAL_MS, { signal })) {
       const listing = runScript([marksIn(path), owner, run]);
       const limit = { act: "The check", timeoutMs: CHECK_TIMEOUT_MS, signal };
-      const result = await withLimit(() => listing, limit).then(
+      const result = await abandonAfter(() => listing, limit).then(
         (seen) => ({ seen }),
         (error) => ({ seen: [], problem: failureText(error) }),
       );
@@ -50,7 +50,7 @@ export async function checkStorage(
   await Promise.allSettled(directories.map(follow));
   const remove = () =>
     Promise.all(directories.map(({ path }) => runScript([marksIn(path), owner])));
-  await withLimit(remove, { act: "Removing", timeoutMs: REMOVE_TIMEOUT_MS }).catch(() => {});
+  await abandonAfter(remove, { act: "Removing", timeoutMs: REMOVE_TIMEOUT_MS }).catch(() => {});
 }
 
 async function runScript(args: readonly string[]): Promise<string[]> {

@@ -1,5 +1,5 @@
 import { joinPath, orGone, resolveHost, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { poll } from "../base/async/delay.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { SILENT_LOGGER } from "../base/log/logger.ts";
@@ -177,7 +177,7 @@ export class FlinkCollector implements AsyncDisposable {
       await readElection(await this.#services.zookeeper!.connected(signal), namespace, { signal });
     try {
       const limit = { act: "Reading the election", timeoutMs: TIMEOUT_MS, signal: this.#signal };
-      return await withLimit(read, limit);
+      return await abandonAfter(read, limit);
     } catch (error) {
       const { value } = this.#services.connection;
       const failure = "lastError" in value && value.lastError || failureText(error);
@@ -200,7 +200,7 @@ export class FlinkCollector implements AsyncDisposable {
     const limit = { act: "Resolving", timeoutMs: TIMEOUT_MS, signal: this.#signal };
     const [own, ...others] = await Promise.all(
       [{ host }, ...candidates].map(({ host }) =>
-        withLimit(() => resolveHost(host), limit).catch((): string[] => [])
+        abandonAfter(() => resolveHost(host), limit).catch((): string[] => [])
       ),
     );
     return candidates.find((_, index) => others[index]!.some((ip) => own!.includes(ip))) ??

@@ -1,6 +1,6 @@
 import { TokenFile } from "../api/access/token_file.ts";
 import { metricsRoutes } from "../api/metrics.ts";
-import { aborted, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { type Logger, SILENT_LOGGER } from "../base/log/logger.ts";
@@ -172,7 +172,7 @@ class SharedReading<T> {
   readOrLast(signal: AbortSignal): Promise<Reading<T>> {
     const last = this.#lastWithin(STALE_MS);
     if (last === undefined) return this.read();
-    return withLimit(() => this.read(), { act: "Reading", timeoutMs: PATIENCE_MS, signal })
+    return abandonAfter(() => this.read(), { act: "Reading", timeoutMs: PATIENCE_MS, signal })
       .catch(() => last);
   }
 

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { joinPath, orGone, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
@@ -97,7 +97,7 @@ export async function publishReport(
     try {
       if (written !== value || needsCheck) {
         node.written = undefined;
-        await withLimit(write, { act: "Writing", timeoutMs: WRITE_TIMEOUT_MS, signal });
+        await abandonAfter(write, { act: "Writing", timeoutMs: WRITE_TIMEOUT_MS, signal });
       }
       node.written = value;
     } catch (error) {

@@ -1,6 +1,6 @@
 import { setImmediate } from "node:timers/promises";
 import { writeAll } from "zookeeper";
-import { abortable, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { delay } from "../base/async/delay.ts";
@@ -147,7 +147,7 @@ class Forwarder {
     using client = accepted;
     try {
       const limit = { act: "Waiting for the leader's service", timeoutMs, signal };
-      const { connection, target } = await withLimit((signal) => this.#connect(signal), limit);
+      const { connection, target } = await abandonAfter((signal) => this.#connect(signal), limit);
       using service = connection;
       if (target !== this.#target) return resetConnection(client);
       this.#forwarded.add(closing);

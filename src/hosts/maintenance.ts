@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatAddress } from "../config/values/host_port.ts";
 import { type ElectionLayout, electionLayout } from "../election/layout.ts";
@@ -36,7 +36,7 @@ async function tryToRead<T>(
   signal: AbortSignal,
 ): Promise<T | undefined> {
   try {
-    return await withLimit(async (signal) => {
+    return await abandonAfter(async (signal) => {
       const access = { ...zookeeper, connectionTimeoutMs: CONNECT_LIMIT_MS };
       // A name can have an IPv4 and an IPv6 address.
       await using zk = await openZooKeeper(access, {

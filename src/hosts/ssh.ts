@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
@@ -103,7 +103,7 @@ export async function runShell(
     forEachLine(child.stderr, collect("errors"), drained.signal),
   ]);
   const limit = { act: `Calling ${host.name}`, timeoutMs: ssh.timeoutMs, signal };
-  const status = await withLimit(() => child.status, limit).catch(() => stopShell(child));
+  const status = await abandonAfter(() => child.status, limit).catch(() => stopShell(child));
   const timer = setTimeout(() => drained.abort(), DRAIN_TIMEOUT_MS);
   await reading;
   clearTimeout(timer);
@@ -125,7 +125,7 @@ export async function pipeToShell(
   // The exit code and the errors of the script explain a broken pipe.
   const copy = () => Promise.all([child.output(), input.pipeTo(child.stdin).catch(() => {})]);
   const limit = { act: "Copying", timeoutMs: ssh.timeoutMs, signal };
-  const [result] = await withLimit(copy, limit).catch(() => stopShell(child)) ?? [];
+  const [result] = await abandonAfter(copy, limit).catch(() => stopShell(child)) ?? [];
   signal.throwIfAborted();
   if (result?.success) return undefined;
   const errors = new TextDecoder().decode(result?.stderr).split("\n");

@@ -1,5 +1,5 @@
 import { connect, openServer } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { findClusters, type ListedNode } from "../diagnosis/listing/find_clusters.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
@@ -42,7 +42,9 @@ async function askServers(
   const replies = await Promise.all(servers.map(({ host: hostname, port }) => {
     const request = async (signal: AbortSignal) =>
       await ask(await openServer({ hostname, port }, { ...options, signal }), "srvr", signal);
-    return withLimit(request, { act: "Asking", timeoutMs: ASK_LIMIT_MS, signal }).catch(() => []);
+    return abandonAfter(request, { act: "Asking", timeoutMs: ASK_LIMIT_MS, signal }).catch(
+      () => [],
+    );
   }));
   signal.throwIfAborted();
   return replies.flat().filter((reply) => !reply.includes("not currently serving"));
@@ -56,7 +58,7 @@ function countClients(replies: readonly string[]): number {
 
 function otherClusters(zookeeper: ZooKeeperConfiguration, signal: AbortSignal): Promise<string[]> {
   const { quorum, root, namespace } = zookeeper;
-  return withLimit(async (signal) => {
+  return abandonAfter(async (signal) => {
     await using zk = await connect(quorum, { ...clientOptions(zookeeper), signal });
     const { nodes } = await findClusters(zk, { root, signal });
     return nodes.filter(isRunning).map(({ path }) => path).filter((path) => path !== namespace);

@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
 import { dirname } from "node:path";
 import type { HostProblem } from "../api/status.ts";
-import { abortable, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import { delay, repeat, untilTickMs } from "../base/async/delay.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { DaemonLog } from "../os/log/daemon_log.ts";
@@ -153,7 +153,7 @@ class DirectoryWatch {
       } catch (error) {
         // A check must not outlast its master, unless the disk hangs.
         const timeoutMs = Math.max(0, this.#busySince + DISK_LIMIT_MS - monotonicNow());
-        await withLimit(() => check, { act: "Checking a directory", timeoutMs }).catch(() => {});
+        await abandonAfter(() => check, { act: "Checking a directory", timeoutMs }).catch(() => {});
         throw error;
       }
       this.#busySince = undefined;

@@ -1,4 +1,4 @@
-import { aborted, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { delay } from "../base/async/delay.ts";
@@ -173,7 +173,7 @@ async function publish(
   { address, logger, stepTimeoutMs = 10_000 }: Candidate,
   signal: AbortSignal,
 ): Promise<void> {
-  await withLimit((limited) => leadership.publish(address, { signal: limited }), {
+  await abandonAfter((limited) => leadership.publish(address, { signal: limited }), {
     act: "Publishing the leader's address",
     timeoutMs: stepTimeoutMs,
     signal,
@@ -193,7 +193,7 @@ async function release(
     logger.info("releasing leadership on request", { epoch, reason: asError(handover.reason) });
   }
   try {
-    await withLimit(() => leadership.release(), {
+    await abandonAfter(() => leadership.release(), {
       act: "Releasing leadership",
       timeoutMs: stepTimeoutMs,
     });

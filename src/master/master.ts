@@ -44,14 +44,8 @@ import { Notifications } from "./notify/notifications.ts";
 import type { ProgramService } from "./program/service.ts";
 import { type Obstacle, watchProgram } from "./program_watch.ts";
 import { MasterRole } from "./role.ts";
-import {
-  claimRpcServer,
-  claimWebServer,
-  connectionLimits,
-  openCommandServer,
-  rpcAnswer,
-  webAnswer,
-} from "./ports.ts";
+import { claimRpcServer, claimWebServer, connectionLimits, openCommandServer } from "./ports.ts";
+import { rpcAnswer, webAnswer } from "./routes.ts";
 import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
 import { openStateService } from "./state/open_state.ts";
 import type { StateService } from "./state/state_service.ts";

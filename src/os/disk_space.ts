@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 
 /** What `df` reports about a mounted file system. */
 export interface Disk {
@@ -21,7 +21,7 @@ export async function findDisks(
   { signal }: { signal?: AbortSignal } = {},
 ): Promise<readonly Disk[]> {
   try {
-    return await withLimit((limited) => askDf(paths, limited), {
+    return await abandonAfter((limited) => askDf(paths, limited), {
       act: "Reading the file systems",
       timeoutMs: LIMIT_MS,
       signal,

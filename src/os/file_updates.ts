@@ -1,5 +1,5 @@
 import { abortable } from "../base/async/abortable.ts";
-import { withTimeout } from "../base/async/time_limit.ts";
+import { abortAfter } from "../base/async/time_limit.ts";
 import { monotonicNow } from "../base/clock.ts";
 
 /** A disk that needs longer for one small write counts as hung. */
@@ -25,7 +25,7 @@ export class FileUpdates {
     if (this.#busySince === undefined) void this.#runAll();
     const ms = Math.max(0, this.#busySince! + limitMs - monotonicNow());
     const reason = new Error(`Cannot write ${this.#path}: the disk does not respond`);
-    return withTimeout({ ms, reason }, (signal) => abortable(done.promise, signal));
+    return abortAfter({ ms, reason }, (signal) => abortable(done.promise, signal));
   }
 
   async #runAll(): Promise<void> {

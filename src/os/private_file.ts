@@ -1,4 +1,4 @@
-import { abortable, isTimeoutError, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, abortable, isTimeoutError } from "../base/async/abortable.ts";
 import { ignoreMissing } from "./files.ts";
 
 /** The result of opening a file that only its owner can read and write. */
@@ -62,7 +62,7 @@ export async function lockWithin(
     // Deno 2.6 cannot try without waiting, and cannot cancel the wait. After false, the caller must close the
     // file, which also releases a lock that is acquired later.
     if (limitMs === Infinity) await abortable(file.lock(true), signal);
-    else await withLimit(() => file.lock(true), { act: "Locking", timeoutMs: limitMs, signal });
+    else await abandonAfter(() => file.lock(true), { act: "Locking", timeoutMs: limitMs, signal });
     return true;
   } catch (error) {
     if (isTimeoutError(error)) return false;

@@ -1,4 +1,4 @@
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { libc, listKernelDirectory, readKernelFile, readKernelLink } from "./libc.ts";
 
 export interface ProcessStatus {
@@ -98,7 +98,7 @@ export async function setLockLimitAsOwner(
   if (Deno.uid() !== 0 || uid === undefined) return false;
   const args = [`--pid=${pid}`, `--locks=${limit}:`];
   const options = { args, uid: Number(uid), gid: Number(gid), clearEnv: true, cwd: "/" };
-  return await withLimit(
+  return await abandonAfter(
     (signal) => new Deno.Command("/usr/bin/prlimit", { ...options, signal }).output(),
     { act: "prlimit", timeoutMs: PRLIMIT_TIMEOUT_MS, signal },
   ).then(({ success }) => success, () => false);

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { Configuration } from "../config/configuration.ts";
 import {
@@ -69,7 +69,7 @@ export class LiveConfiguration {
   /** Applies the changes that need no restart. If this rejects, nothing has changed. Calls must not overlap. */
   async reload(signal: AbortSignal): Promise<Omit<Changes, "given">> {
     const limit = { act: "Reading the configuration", timeoutMs: READ_TIMEOUT_MS, signal };
-    const { next, given, applied, needsRestart } = await withLimit(() => this.#read(), limit);
+    const { next, given, applied, needsRestart } = await abandonAfter(() => this.#read(), limit);
     for (const check of this.checks) await check(next.configuration, signal);
     const { masters, workerHosts } = this.applied.value;
     if (!isDeepStrictEqual(masters, next.masters)) applied.push("conf/masters");

@@ -1,4 +1,4 @@
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import type { Bytes, Storage } from "./storage/storage.ts";
 import { isStateError, StateError } from "./errors.ts";
@@ -113,7 +113,7 @@ async function copyAndSwitch(
   } catch (error) {
     if (isStateError(error, "unknown-outcome")) throw error;
     const limit = { act: "Deleting the incomplete copy", timeoutMs: CLEANUP_LIMIT_MS };
-    await withLimit((signal) => deleteDirectory(target, identity, { signal }), limit)
+    await abandonAfter((signal) => deleteDirectory(target, identity, { signal }), limit)
       .catch(() => {});
     throw error;
   }

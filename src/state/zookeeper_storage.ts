@@ -7,7 +7,7 @@ import {
   ZkError,
   type ZooKeeper,
 } from "zookeeper";
-import { isTimeoutError, untilAborted, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError, untilAborted } from "../base/async/abortable.ts";
 import { Semaphore } from "../base/async/semaphore.ts";
 import { TokenBucket } from "../base/async/token_bucket.ts";
 import { StorageError, type StorageErrorKind } from "./storage/errors.ts";
@@ -182,7 +182,7 @@ export class ZooKeeperStorage implements Storage {
     const { session, timeoutMs } = this.#options;
     const limit = { act: "Reading the storage in ZooKeeper", timeoutMs, signal };
     try {
-      return await withLimit(async (signal) => send(await session(signal), signal), limit);
+      return await abandonAfter(async (signal) => send(await session(signal), signal), limit);
     } catch (error) {
       signal.throwIfAborted();
       throw toStorageError(error);

@@ -1,5 +1,5 @@
 import { isFinal } from "zookeeper";
-import { withLimit } from "../base/async/abortable.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
 import { longestStartMs } from "../config/sections/leader_command.ts";
 import { longestStopMs } from "../config/sections/command_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -90,7 +90,7 @@ export async function planAndSwitchOver(
     }
     if (outcome.kind === "refused") return outcome;
     // The switchover has succeeded, even if these requests fail.
-    const history = await withLimit(async (signal) => {
+    const history = await abandonAfter(async (signal) => {
       if (!isAutomatic) await resetFailback(zk, { layout, signal });
       return await readNewestHistory(zk, layout.history, { signal });
     }, limit).catch(() => []);

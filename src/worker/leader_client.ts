@@ -1,4 +1,4 @@
-import { isTimeoutError, withLimit } from "../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../base/async/abortable.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import { type Answer, call, type CallOptions, rpcOrigin } from "../api/client/call.ts";
 import type { TlsClientSettings } from "../net/tls/connect.ts";
@@ -67,7 +67,7 @@ export class LeaderClient {
       const token = this.#options.token?.();
       const step = (signal: AbortSignal) =>
         call(url, { ...request, token, tls: this.#options.tls, signal });
-      return outcomeOf(await withLimit(step, { act: `${request.method} ${url}`, ...options }));
+      return outcomeOf(await abandonAfter(step, { act: `${request.method} ${url}`, ...options }));
     } catch (error) {
       if (options.signal?.aborted) throw options.signal.reason;
       if (isTimeoutError(error)) {

@@ -1,5 +1,5 @@
 import { connect, OPEN_ACL, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../../src/base/async/abortable.ts";
+import { abandonAfter } from "../../src/base/async/abortable.ts";
 import { resetRecord } from "../../src/election/failsafe/record.ts";
 import { UNFIT } from "../../src/election/latch_order.ts";
 import { electionLayout } from "../../src/election/layout.ts";
@@ -321,7 +321,7 @@ export class Cluster {
     };
     actor.after(0, async () => {
       const limit = { act, timeoutMs: 2 * sessionTimeoutMs };
-      actor.log(`${act}: ${await withLimit(inSession, limit).catch(String)}`);
+      actor.log(`${act}: ${await abandonAfter(inSession, limit).catch(String)}`);
       actor.isDead = true;
       this.#isOperating = false;
     });

@@ -14,7 +14,7 @@ import { LocalPath } from "../../src/state/files/local_path.ts";
 import { UNSAVED_MESSAGES } from "../../src/state/files/unsaved_messages.ts";
 import { stateLayout } from "../../src/state/layout.ts";
 import { LeadershipToken } from "../../src/master/state/leadership_token.ts";
-import { MAINTENANCE_TIMES } from "../../src/state/service/housekeeping.ts";
+import { HOUSEKEEPING_TIMES } from "../../src/state/service/housekeeping.ts";
 import {
   type FencedLeadership,
   type OpenedState,
@@ -218,7 +218,7 @@ export class SavedFiles {
       tokenPath: `${backupDir}.token`,
       hostId: host.id,
       leader: () => undefined,
-      times: { ...MAINTENANCE_TIMES, startAfterMs: NEVER_MS, examineEveryMs: NEVER_MS },
+      times: { ...HOUSEKEEPING_TIMES, startAfterMs: NEVER_MS, examineEveryMs: NEVER_MS },
       logger,
     });
   }

@@ -7,7 +7,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { electionLayout } from "../../election/layout.ts";
@@ -72,7 +72,7 @@ export async function recordAction(
     detail: options.detail?.slice(0, MAX_DETAIL),
   };
   try {
-    await withLimit(
+    await abandonAfter(
       // Readers recognize by its ID a record that was written twice.
       (signal) =>
         retryOnConnectionLoss(() => append(zk, record, { ...options, signal }), { signal }),

@@ -43,7 +43,7 @@ export function aborted(signal: AbortSignal): Promise<void> {
 }
 
 /** Runs a step that must not hang: its signal aborts, and waiting ends, after `timeoutMs`. */
-export async function withLimit<T>(
+export async function abandonAfter<T>(
   step: (signal: AbortSignal) => T | Promise<T>,
   options: { act: string; timeoutMs: number; signal?: AbortSignal },
 ): Promise<T> {
@@ -53,7 +53,7 @@ export async function withLimit<T>(
   return await abortable(Promise.resolve(step(limit.signal)), limit.signal);
 }
 
-/** True for the errors of `withLimit()` and `AbortSignal.timeout()`. */
+/** True for the errors of `abandonAfter()` and `AbortSignal.timeout()`. */
 export function isTimeoutError(error: unknown): error is DOMException & { name: "TimeoutError" } {
   return error instanceof DOMException && error.name === "TimeoutError";
 }

@@ -27,8 +27,8 @@ export class TimeLimit implements Disposable {
   readonly #onAbort = (): void => this.#controller.abort(this.#source?.reason);
 }
 
-/** Unlike `withLimit()`, waits for `act` to end, so that its result is never lost. It must react to its signal. */
-export async function withTimeout<T>(
+/** Unlike `abandonAfter()`, waits for `act` to end, so that its result is never lost. It must react to its signal. */
+export async function abortAfter<T>(
   limit: Limit,
   act: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {

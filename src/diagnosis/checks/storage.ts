@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
-import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { StartError } from "../../base/start_error.ts";
 import { isStateError } from "../../state/errors.ts";
@@ -42,7 +42,7 @@ export async function checkStorage(
       await storage.write(name, ReadableStream.from([new Uint8Array(1)]), { signal });
       await storage.delete(name, { signal });
     };
-    await withLimit(check, { act: "Checking the storage", timeoutMs: LIMIT_MS, signal });
+    await abandonAfter(check, { act: "Checking the storage", timeoutMs: LIMIT_MS, signal });
     return { url: storage.url };
   } catch (error) {
     signal.throwIfAborted();

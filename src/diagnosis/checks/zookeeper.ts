@@ -8,7 +8,7 @@ import {
   TransactionError,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { clientOptions } from "../../coordination/zookeeper_access.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
@@ -43,10 +43,10 @@ export async function checkZooKeeper(
     const open = (signal: AbortSignal) =>
       connect(zookeeper.quorum, { ...clientOptions(zookeeper), signal });
     const limit = { act: "Connecting", timeoutMs: CONNECT_LIMIT_MS, signal };
-    await using zk = await withLimit(open, limit);
+    await using zk = await abandonAfter(open, limit);
     const check = (signal: AbortSignal) => checkNodes(zk, configuration, signal);
     const [nodes, storage] = await Promise.all([
-      withLimit(check, { act: "Checking permissions", timeoutMs: READ_LIMIT_MS, signal }),
+      abandonAfter(check, { act: "Checking permissions", timeoutMs: READ_LIMIT_MS, signal }),
       storageWith(zk),
     ]);
     return { ...nodes, isRefused: false, storage };

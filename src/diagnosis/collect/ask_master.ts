@@ -1,5 +1,5 @@
 import type { ResolveHost } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
 import { HiddenMasterError, type WebClient, type WebPort } from "../../api/client/web_client.ts";
@@ -29,7 +29,7 @@ export async function askMaster(place: HostPort, options: AskOptions): Promise<M
   const act = `Asking ${formatHostPort(place)}`;
   const ask = (limited: AbortSignal) => askAddresses(place, { ...options, signal: limited });
   try {
-    return await withLimit(ask, { act, timeoutMs, signal });
+    return await abandonAfter(ask, { act, timeoutMs, signal });
   } catch (error) {
     if (signal.aborted) throw signal.reason;
     const isUnknownHost = error instanceof UnknownHostError;

@@ -1,5 +1,5 @@
 import { ChangeListener, isZkError, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../coordination/open.ts";
 import type { HighAvailabilityServices } from "../../coordination/services.ts";
@@ -51,7 +51,7 @@ export class ElectionSource implements AsyncDisposable {
     const { limitMs: timeoutMs, signal } = options;
     try {
       const read = (limited: AbortSignal) => this.#read(services, limited);
-      const facts = await withLimit(read, { act: "Reading the election", timeoutMs, signal });
+      const facts = await abandonAfter(read, { act: "Reading the election", timeoutMs, signal });
       return { kind: "seen", ...facts };
     } catch (error) {
       if (signal.aborted) throw signal.reason;

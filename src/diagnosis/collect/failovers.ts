@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { WebClient } from "../../api/client/web_client.ts";
 import type { ResolveHost } from "zookeeper";
@@ -43,7 +43,7 @@ export async function askFailovers(
     }
   };
   try {
-    return await withLimit(ask, { act: "Asking for the last failovers", timeoutMs, signal });
+    return await abandonAfter(ask, { act: "Asking for the last failovers", timeoutMs, signal });
   } catch {
     signal.throwIfAborted();
     return undefined;

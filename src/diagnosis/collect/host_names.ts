@@ -1,5 +1,5 @@
 import { type ResolveHost, resolveHost } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { localHostTest } from "../../config/local_host.ts";
 import { normalHost } from "../../net/locality.ts";
@@ -61,7 +61,7 @@ export class HostNames {
         if (addresses !== undefined) this.#found.set(host, addresses);
       });
     try {
-      await withLimit(lookUpAll, { act: "Looking up hosts", timeoutMs, signal });
+      await abandonAfter(lookUpAll, { act: "Looking up hosts", timeoutMs, signal });
     } catch {
       signal.throwIfAborted();
     }

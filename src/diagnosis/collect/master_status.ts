@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { WebClient, type WebPort } from "../../api/client/web_client.ts";
 import { fields } from "../../base/json_document.ts";
@@ -75,7 +75,7 @@ export async function requestStatus(
   const request = (signal: AbortSignal) =>
     web.get(master, "/api/v1/status", { maxBytes: MAX_ANSWER_BYTES, signal });
   const act = `Requesting the status of ${name}`;
-  const { status: httpStatus, body } = await withLimit(request, { act, timeoutMs, signal });
+  const { status: httpStatus, body } = await abandonAfter(request, { act, timeoutMs, signal });
   return { httpStatus, status: parseMasterStatus(body, limits) };
 }
 

@@ -1,5 +1,5 @@
 import { openServer, type OpenSocket, RefusedError } from "zookeeper";
-import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { connect } from "../../net/connect.ts";
@@ -82,7 +82,7 @@ export async function stateOf(
       if (tls === undefined) return await askServer(server, "srvr", { signal });
       return await ask(await openServer(server, { openSocket, timeoutMs, signal }), "srvr", signal);
     };
-    const answer = await withLimit(askState, { act: "Asking", timeoutMs, signal });
+    const answer = await abandonAfter(askState, { act: "Asking", timeoutMs, signal });
     state = parseServerAnswer(answer);
     isClosed = answer === "";
   } catch (error) {
@@ -130,7 +130,7 @@ export async function closesNewConnections(
   try {
     const closed = (signal: AbortSignal) => askServer(server, "", { signal });
     const limit = { act: "Waiting for the end of a connection", timeoutMs: CLOSE_LIMIT_MS, signal };
-    return await withLimit(closed, limit) === "";
+    return await abandonAfter(closed, limit) === "";
   } catch (error) {
     signal.throwIfAborted();
     return isClosedByPeer(error);

@@ -1,5 +1,5 @@
 import { resolveHost } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
 import { isLoopback, isWildcard } from "../../net/locality.ts";
 import { clientListener, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
@@ -70,7 +70,7 @@ async function isHere(
   if (isLocal(host)) return true;
   try {
     const limit = { act: "Resolving", timeoutMs, signal };
-    return (await withLimit(() => resolveHost(host), limit)).some(isLocal);
+    return (await abandonAfter(() => resolveHost(host), limit)).some(isLocal);
   } catch {
     signal.throwIfAborted();
     return false;

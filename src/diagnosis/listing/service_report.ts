@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { WebClient } from "../../api/client/web_client.ts";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { TimeLimit } from "../../base/async/time_limit.ts";
 import { orAbsent, orNull, Printable, tryParse, validItems } from "../../base/schema.ts";
@@ -160,7 +160,7 @@ async function ask(
   const answer = await askMaster(master, asking);
   if (answer.kind === "unreachable") throw new Error(answer.cause);
   if (answer.kind !== "master") throw new Error("no master of this cluster answers there");
-  const { body } = await withLimit(
+  const { body } = await abandonAfter(
     (signal) => web.get(master, "/api/v1/cluster", { maxBytes: MAX_DOCUMENT_BYTES, signal }),
     { act: "Requesting its verdict", timeoutMs: DOCUMENT_LIMIT_MS, signal },
   );

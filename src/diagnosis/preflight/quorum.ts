@@ -1,5 +1,5 @@
 import { connect, isZkError, joinPath, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isForeign, readCandidates } from "../../election/candidates.ts";
@@ -27,7 +27,7 @@ export async function checkQuorum(
   const { quorum, servers } = zookeeper;
   const addresses = servers.map(formatHostPort).join(",");
   const chroot = quorum.slice(addresses.length);
-  const { serverTickMs, isChrootMissing, foreign } = await withLimit(async (signal) => {
+  const { serverTickMs, isChrootMissing, foreign } = await abandonAfter(async (signal) => {
     const open = (sessionTimeoutMs: number) =>
       connect(addresses, { ...clientOptions(zookeeper), sessionTimeoutMs, signal }).catch(
         (error) => {

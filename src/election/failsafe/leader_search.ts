@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Peers } from "./messages.ts";
 import type { FailsafeRecord } from "./record.ts";
@@ -73,7 +73,7 @@ export class LeaderSearch {
     const others = [...new Set([...peers.configured(), ...members])].filter((one) => one !== own);
     const limit = { act: "The request", timeoutMs: ANSWER_LIMIT_MS, signal };
     const ask = async (other: string): Promise<string> => {
-      if (await withLimit((signal) => peers.isLeading(other, signal), limit)) return other;
+      if (await abandonAfter((signal) => peers.isLeading(other, signal), limit)) return other;
       throw new Error(`${other} does not lead`);
     };
     // This master gives no promises meanwhile, so a dead host must not delay the answer of the leader.

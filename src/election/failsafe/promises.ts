@@ -65,7 +65,7 @@
  * the members before it in the queue.
  * @module
  */
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { invariant } from "../../base/invariant.ts";
 import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -182,7 +182,7 @@ export class Promises {
     const request = signer.request(terms);
     const limit = { act: "The request", timeoutMs: Math.ceil(promiseMs / 2), signal };
     try {
-      const answer = await withLimit(
+      const answer = await abandonAfter(
         (signal) => own.peers.send(participant, request, signal),
         limit,
       );

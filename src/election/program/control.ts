@@ -7,7 +7,7 @@ import {
   retryOnConnectionLoss,
   type ZooKeeper,
 } from "zookeeper";
-import { isTimeoutError, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import { delay, poll } from "../../base/async/delay.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -62,7 +62,7 @@ export async function controlProgram(
   const operate = (signal: AbortSignal) =>
     OPERATIONS[action](zk, { ...options, ...progress, signal });
   try {
-    return await withLimit(operate, { act: `The ${action}`, timeoutMs, signal });
+    return await abandonAfter(operate, { act: `The ${action}`, timeoutMs, signal });
   } catch (error) {
     if (signal.aborted || !isTimeoutError(error) && !isFinal(zk.state)) throw error;
     const fact = zk.state.kind !== "connected"

@@ -1,5 +1,5 @@
 import type { ZooKeeper } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
@@ -69,7 +69,7 @@ export class Evacuation {
     if (isCommandDown?.()) return "its command is not ready";
     if (zk.state.kind !== "connected") return "ZooKeeper is unreachable";
     const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
-    const { to, problem } = await withLimit((signal) => this.#choose(zk, signal), limit);
+    const { to, problem } = await abandonAfter((signal) => this.#choose(zk, signal), limit);
     if (to === undefined) return problem;
     logger.info("switching over because the host check fails", { to });
     let longestMs = LONGEST_PAUSE_MS.refused;

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { type Acl, joinPath, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay, untilTickMs } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
@@ -94,12 +94,12 @@ export class Failback {
     if (zk === undefined || delayMs === undefined) return;
     const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
     const record = (change: (attempts: string[]) => string[]) =>
-      withLimit((signal) => updateAttempts(zk, change, { ...this.#options, signal }), limit);
+      abandonAfter((signal) => updateAttempts(zk, change, { ...this.#options, signal }), limit);
     if (monotonicNow() >= this.#term!.stableAt) {
       await record((attempts) => attempts.filter((name) => name !== participant));
       this.#term!.stableAt = Infinity;
     }
-    this.#status = await withLimit(
+    this.#status = await abandonAfter(
       (signal) => this.#plan(zk, { priority, delayMs, signal }),
       limit,
     );

@@ -7,7 +7,7 @@ import {
   TransactionError,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
@@ -27,7 +27,7 @@ import {
   type SwitchoverPlan,
   type SwitchoverRefusal,
 } from "./plan.ts";
-import { withTimeout } from "../../base/async/time_limit.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 
 export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced"> {
   layout: ElectionLayout;
@@ -109,7 +109,7 @@ export async function switchOver(
     const refusal = await createRequest(zk, request, plan, options);
     if (refusal !== undefined) return { kind: "refused", refusal };
     const endWithin = (limitMs: number) =>
-      withTimeLimit(
+      undefinedAfter(
         limitMs,
         options.signal,
         (signal) => observer.until((progress) => switchoverEnd(progress, plan), signal),
@@ -190,14 +190,14 @@ async function leaderAfterFailure(
   if (observer.wasReady) {
     // The old leader may still be handing over, and remains published until it has.
     const isNew = (leader?: LeaderInformation) => leader?.leaderSessionId !== old.leaderSessionId;
-    const next = await withTimeLimit(
+    const next = await undefinedAfter(
       failureTimeouts.handoverMs,
       signal,
       (limited) => observer.until(({ leader }) => isNew(leader) ? leader : undefined, limited),
     );
     if (next !== undefined) return next;
   }
-  return await withTimeLimit(
+  return await undefinedAfter(
     failureTimeouts.leaderMs,
     signal,
     (limited) => observer.until(({ leader }) => leader, limited),
@@ -205,14 +205,14 @@ async function leaderAfterFailure(
 }
 
 /** The result of `act`, or undefined after the time limit. */
-async function withTimeLimit<T>(
+async function undefinedAfter<T>(
   limitMs: number,
   signal: AbortSignal,
   act: (signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
   const reason = new DOMException("The time is over", "AbortError");
   try {
-    return await withTimeout({ ms: limitMs, reason, signal }, act);
+    return await abortAfter({ ms: limitMs, reason, signal }, act);
   } catch (error) {
     if (error !== reason) throw error;
   }
@@ -221,7 +221,7 @@ async function withTimeLimit<T>(
 // Errors are ignored, because the session ends next.
 async function removeRequest(zk: ZooKeeper, layout: ElectionLayout, id: string): Promise<void> {
   const { request, ready } = layout.switchover;
-  await withLimit(async (signal) => {
+  await abandonAfter(async (signal) => {
     await retryOnConnectionLoss(async () => {
       const [requestNode, readyNode] = await Promise.all(
         [request, ready].map((path) => orGone(zk.getData(path, { signal }))),

@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { askServer } from "../../diagnosis/ensemble/server_state.ts";
 import type { Environment } from "../../config/environment.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
@@ -111,5 +111,5 @@ export function responds(
     const reply = await askServer({ hostname, port }, question, { signal });
     return reply !== "" && reply.startsWith(answer);
   };
-  return withLimit(probe, { act: "Asking", timeoutMs: PROBE_TIMEOUT_MS }).catch(() => false);
+  return abandonAfter(probe, { act: "Asking", timeoutMs: PROBE_TIMEOUT_MS }).catch(() => false);
 }

@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { programDirOf } from "../../os/own_program.ts";
 import { OperationError } from "../errors.ts";
 import { type Instance, updatePidFile } from "./pid_file.ts";
@@ -29,7 +29,7 @@ export async function launchInBackground(
   const input = child.stdin.getWriter();
   try {
     const limit = { act: "Starting a shell", timeoutMs: LAUNCH_TIMEOUT_MS };
-    const watchPid = Number(await withLimit(() => new Response(child.stdout).text(), limit));
+    const watchPid = Number(await abandonAfter(() => new Response(child.stdout).text(), limit));
     const instance = await register({ name, pid: child.pid, watchPid }, settings);
     await input.write(new TextEncoder().encode("\n"));
     return { instance, status: child.status };

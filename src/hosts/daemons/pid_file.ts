@@ -1,6 +1,6 @@
 import { lchown, readdir, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { OperationError } from "../errors.ts";
 import type { ProcessId } from "./process_table.ts";
 import { type DaemonSettings, instanceName } from "./settings.ts";
@@ -34,7 +34,7 @@ export async function lockPidDirectory(
   const directory = await Deno.open(pidDir).catch(ignoreMissing);
   const timeoutMs = Math.max(lockMs, MIN_LOCK_TIMEOUT_MS);
   try {
-    await withLimit(() => directory?.lock(true), { act: "Locking", timeoutMs });
+    await abandonAfter(() => directory?.lock(true), { act: "Locking", timeoutMs });
     return directory;
   } catch (cause) {
     directory?.close();

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { OperationError } from "../errors.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
@@ -111,7 +111,7 @@ async function readProc(script: string, args: readonly string[]): Promise<string
     }).output();
   const failure = (reason: string) => new OperationError(`Cannot list processes: ${reason}.`);
   const limit = { act: "reading /proc", timeoutMs: READ_TIMEOUT_MS };
-  const { success, stdout, stderr } = await withLimit(run, limit).catch((error: Error) => {
+  const { success, stdout, stderr } = await abandonAfter(run, limit).catch((error: Error) => {
     throw failure(error.message);
   });
   if (!success) throw failure(new TextDecoder().decode(stderr).trim());

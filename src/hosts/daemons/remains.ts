@@ -1,5 +1,5 @@
 import { rm } from "node:fs/promises";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { filesIn, type Instance } from "./pid_file.ts";
 import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
@@ -58,7 +58,7 @@ async function releaseSession(
       signal,
     }).spawn().status;
   const limit = { act: "Releasing", timeoutMs: timeouts.releaseMs };
-  if (await withLimit(release, limit).then(({ success }) => success, () => false)) return;
+  if (await abandonAfter(release, limit).then(({ success }) => success, () => false)) return;
   output.printError(
     `[WARN] The session of ${kind} daemon ${instance.name} is not released: see ${logFile}`,
   );

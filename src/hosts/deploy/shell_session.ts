@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
@@ -80,11 +80,14 @@ export class ShellSession implements AsyncDisposable {
     clearInterval(this.#keepAlive);
     let output: string | undefined;
     try {
-      [output] = await withLimit(() => Promise.all([this.#receive(), this.#send(script, input)]), {
-        act: `Calling ${this.#host.name}`,
-        timeoutMs: ssh.timeoutMs,
-        signal,
-      });
+      [output] = await abandonAfter(
+        () => Promise.all([this.#receive(), this.#send(script, input)]),
+        {
+          act: `Calling ${this.#host.name}`,
+          timeoutMs: ssh.timeoutMs,
+          signal,
+        },
+      );
     } catch (error) {
       await this.#close(0);
       throw (error as Error).name === "TimeoutError" ? this.#failure(undefined) : error;
@@ -141,7 +144,7 @@ export class ShellSession implements AsyncDisposable {
     clearInterval(this.#keepAlive);
     // Not awaited: it waits for a write that may be blocked.
     this.#input.close().catch(() => {});
-    await withLimit(() => this.#child.status, { act: "Closing the shell", timeoutMs })
+    await abandonAfter(() => this.#child.status, { act: "Closing the shell", timeoutMs })
       .catch(() => stopShell(this.#child));
     const timer = setTimeout(() => this.#drained.abort(), DRAIN_TIMEOUT_MS);
     await Promise.allSettled([this.#readingErrors, this.#output.cancel()]);

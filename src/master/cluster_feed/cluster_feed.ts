@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
@@ -145,7 +145,7 @@ export class ClusterFeed implements MasterObserver {
     if (candidates !== undefined && election().kind === "seen") {
       // A survey without the registrations would be out of date immediately.
       const limit = { act: "Reading the candidates", timeoutMs: SURVEY_LIMIT_MS, signal };
-      await withLimit((signal) => candidates.until(Boolean, { signal }), limit).catch(() =>
+      await abandonAfter((signal) => candidates.until(Boolean, { signal }), limit).catch(() =>
         signal.throwIfAborted()
       );
     }
@@ -163,7 +163,7 @@ export class ClusterFeed implements MasterObserver {
   async #untilComplete(timeoutMs: number, signal?: AbortSignal): Promise<void> {
     const wait = (signal: AbortSignal) => this.#isComplete.until(Boolean, { signal });
     // After the timeout, the document contains what is known by then.
-    await withLimit(wait, { act: "Collecting the cluster", timeoutMs, signal }).catch(() => {});
+    await abandonAfter(wait, { act: "Collecting the cluster", timeoutMs, signal }).catch(() => {});
     signal?.throwIfAborted();
   }
 

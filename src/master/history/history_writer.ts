@@ -1,5 +1,5 @@
 import type { Acl } from "zookeeper";
-import { aborted, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
@@ -97,7 +97,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     const keeper = this.#keeper(fence);
     const write = (signal: AbortSignal) =>
       writeHistory(keeper, { leaderships, version: written.version }, signal);
-    this.#lastEnding = withLimit(write, { act: "Writing the end", timeoutMs: ENDING_LIMIT_MS })
+    this.#lastEnding = abandonAfter(write, { act: "Writing the end", timeoutMs: ENDING_LIMIT_MS })
       .then(() => {}, (error) => {
         this.#options.logger.debug("could not write the end of the leadership to the history", {
           epoch,
@@ -156,7 +156,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
         Promise.resolve(withDown(all, { epoch, isDown }));
       using ended = new AnySignal([signal, leadership!.lost]);
       try {
-        const written = await withLimit(
+        const written = await abandonAfter(
           (signal) => changeHistory(this.#keeper(leadership!.fence), mark, signal),
           { act: "Writing the history", timeoutMs, signal: ended.signal },
         );
@@ -176,7 +176,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       if (published === undefined) continue;
       using ended = new AnySignal([signal, published.leadership.lost]);
       const limit = { act: "Writing the history", timeoutMs, signal: ended.signal };
-      await withLimit((signal) => this.#write(published, signal), limit).catch((error) => {
+      await abandonAfter((signal) => this.#write(published, signal), limit).catch((error) => {
         if (ended.signal.aborted) return;
         const { epoch } = published.leadership;
         logger.warn("could not write the leadership to the history", { epoch, error });

@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { trySignal } from "../../os/processes.ts";
 import type { Argv } from "../../supervisor/command_options.ts";
@@ -48,7 +48,7 @@ export async function runNotifyCommand(
     }).spawn();
     await using output = new CheckOutput([child.stdout, child.stderr]);
     const finish = () => Promise.all([child.status, writeInput(child, event)]);
-    const problem = await withLimit(finish, { act: "it", timeoutMs, signal }).then(
+    const problem = await abandonAfter(finish, { act: "it", timeoutMs, signal }).then(
       ([status]) => problemOf(status),
       (error) => kill(child, workloadId).then(() => describeError(error)),
     );
@@ -81,7 +81,7 @@ async function kill(child: Deno.ChildProcess, workloadId: string): Promise<void>
   }).spawn();
   const exits = () => Promise.all([child.status, killer.status]);
   // A process that hangs in a system call survives SIGKILL, and must not hold up later events.
-  await withLimit(exits, { act: "Killing it", timeoutMs: KILL_LIMIT_MS }).catch(() => {
+  await abandonAfter(exits, { act: "Killing it", timeoutMs: KILL_LIMIT_MS }).catch(() => {
     child.unref();
     killer.unref();
   });

@@ -8,7 +8,7 @@ import {
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -111,7 +111,7 @@ export class SharedRecord {
     if (this.#view === undefined) return;
     const { zk, own } = this.#view;
     const remove = (signal: AbortSignal) => orGone(zk.delete(joinPath(path, own), { signal }));
-    await withLimit(remove, { act: "Writing to ZooKeeper", timeoutMs: WRITE_LIMIT_MS })
+    await abandonAfter(remove, { act: "Writing to ZooKeeper", timeoutMs: WRITE_LIMIT_MS })
       .catch((error) => logger.warn("cannot leave the masters that notify", { error }));
   }
 
@@ -121,7 +121,7 @@ export class SharedRecord {
     const set = (signal: AbortSignal) =>
       zk.setData(this.#options.path, encodeRecord(record), { version, signal });
     try {
-      await withLimit(set, { act: "Writing to ZooKeeper", timeoutMs: WRITE_LIMIT_MS, signal });
+      await abandonAfter(set, { act: "Writing to ZooKeeper", timeoutMs: WRITE_LIMIT_MS, signal });
     } catch (error) {
       if (isZkError(error, "BadVersion", "NoNode")) return false;
       throw error;

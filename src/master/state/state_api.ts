@@ -1,4 +1,4 @@
-import { abortable, isTimeoutError, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable, isTimeoutError } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import {
   type LeaderPlace,
@@ -135,7 +135,7 @@ export class StateApi implements StateCalls {
     read: (reader: Reader, signal: AbortSignal) => Promise<T>,
   ): Promise<T> {
     try {
-      return await withLimit(async (signal) => read(await this.#reader(call, signal), signal), {
+      return await abandonAfter(async (signal) => read(await this.#reader(call, signal), signal), {
         act: "Reading the state",
         timeoutMs: READ_LIMIT_MS,
         signal: call.signal,

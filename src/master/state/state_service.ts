@@ -34,7 +34,7 @@ import {
   type StateAccessors,
 } from "../../state/service/leader_state.ts";
 import { LeadershipToken } from "./leadership_token.ts";
-import { MAINTENANCE_TIMES, type MaintenanceTimes } from "../../state/service/housekeeping.ts";
+import { HOUSEKEEPING_TIMES, type HousekeepingTimes } from "../../state/service/housekeeping.ts";
 import { watchAsStandby } from "../../state/service/standby_watch.ts";
 import { notLeading, StateApi } from "./state_api.ts";
 
@@ -54,7 +54,7 @@ export interface StateServiceOptions {
   /** The published leader. */
   leader: () => LeaderInformation | undefined;
   logger: Logger;
-  times?: MaintenanceTimes;
+  times?: HousekeepingTimes;
   /** Called at each failure of the storage while this master leads; must not throw. */
   onStorageFailure?: () => void;
   /** Called when the state becomes healthy or degraded; must not throw. */
@@ -159,7 +159,7 @@ export class StateService implements AsyncDisposable {
     const becomeReady = (): void => {
       this.#coolDown.reset();
       this.#standbyFiles = undefined;
-      leaderState.startMaintenance();
+      leaderState.startHousekeeping();
     };
     const { configuration: { jobmanager, state: { required } }, commandPort } = this.#options;
     return {
@@ -204,7 +204,7 @@ export class StateService implements AsyncDisposable {
 
   /** Checks regularly, while another master leads, whether this one could use the state. */
   async watch(signal: AbortSignal): Promise<void> {
-    const { configuration: { state }, times = MAINTENANCE_TIMES, logger } = this.#options;
+    const { configuration: { state }, times = HOUSEKEEPING_TIMES, logger } = this.#options;
     const standby = {
       openReader: (signal: AbortSignal) => this.#openReader(signal),
       isLeading: () => this.#leaderState !== undefined,

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { FilesConfiguration } from "./options.ts";
@@ -94,7 +94,7 @@ export class LeaderFiles implements AsyncDisposable {
   ): Promise<RecoveryOutcome> {
     const { configuration: { backupDir }, state, maxTotalBytes, logger } = this.#options;
     try {
-      const takeover = await withLimit(
+      const takeover = await abandonAfter(
         async (signal) => {
           const error = await this.#noteError;
           if (error !== undefined) throw error;
@@ -153,7 +153,7 @@ export class LeaderFiles implements AsyncDisposable {
   /** Compares the files with the last save, without ZooKeeper. In doubt, they have changed. */
   #findChanges(started: Started): Promise<"none" | "unsaved" | "lost-path"> {
     const { manifest } = started.store;
-    return withLimit(async (signal) => {
+    return abandonAfter(async (signal) => {
       for (const path of this.#options.paths) {
         await path.rememberUnsaved({ isSaved: manifest?.paths.has(path.name) ?? false, signal });
       }
@@ -189,7 +189,10 @@ export class LeaderFiles implements AsyncDisposable {
       return isMarked;
     } catch {
       // The backlog stays, because a note is lost with the hosts that have it.
-      const isNoted = await withLimit((signal) => handover.noteUnsaved(unsaved, { signal }), limit)
+      const isNoted = await abandonAfter(
+        (signal) => handover.noteUnsaved(unsaved, { signal }),
+        limit,
+      )
         .catch(() => false);
       for (const path of paths) path.setExposed(!isNoted);
       return isNoted;
@@ -205,7 +208,7 @@ export class LeaderFiles implements AsyncDisposable {
     return !isForced;
   }
 
-  /** Like `withLimit()`, but ends with the leadership, and early if only failsafe mode keeps it. */
+  /** Like `abandonAfter()`, but ends with the leadership, and early if only failsafe mode keeps it. */
   async #withZooKeeper<T>(
     step: (signal: AbortSignal) => Promise<T>,
     limit: { act: string; timeoutMs: number },
@@ -223,7 +226,7 @@ export class LeaderFiles implements AsyncDisposable {
     unconfirmed?.addEventListener("abort", onOutage);
     using any = new AnySignal([ended, outage.signal]);
     try {
-      return await withLimit(step, { ...limit, signal: any.signal });
+      return await abandonAfter(step, { ...limit, signal: any.signal });
     } finally {
       unconfirmed?.removeEventListener("abort", onOutage);
       clearTimeout(timer);

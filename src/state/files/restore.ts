@@ -1,6 +1,6 @@
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { DISK_LIMIT_MS } from "../../os/file_updates.ts";
 import type { SavedFile } from "./archive.ts";
@@ -144,7 +144,7 @@ export class Backup {
       );
     if (this.#hasOriginals) return void await copy({ signal });
     try {
-      const failures = await withLimit(
+      const failures = await abandonAfter(
         (signal) => copy({ signal, stallMs: DISK_LIMIT_MS }),
         { act: "The backup", timeoutMs: BACKUP_LIMIT_MS, signal },
       );

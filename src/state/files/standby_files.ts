@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { findDisks } from "../../os/disk_space.ts";
 import type { StandbyFiles } from "../status.ts";
@@ -54,7 +54,7 @@ export async function watchStandbyFiles(
   while (true) {
     const limit = { act: "Checking the files", timeoutMs: CHECK_LIMIT_MS, signal };
     // Problems of ZooKeeper and of the storage have their own checks.
-    const next = isLeading() ? undefined : await withLimit(check, limit).catch(() => result);
+    const next = isLeading() ? undefined : await abandonAfter(check, limit).catch(() => result);
     const before = result;
     result = isLeading() ? undefined : next;
     if (result && result.problem !== before?.problem) {

@@ -6,8 +6,8 @@ import type { Collection } from "../garbage_collector.ts";
 import type { BrokenEntry } from "../entry.ts";
 import { scrub, type ScrubbedReader } from "./scrub.ts";
 
-/** The state during one leadership, as maintenance uses it. */
-export interface MaintainedState {
+/** The state during one leadership, as housekeeping uses it. */
+export interface KeptState {
   readonly reader: ScrubbedReader;
   collect(): Promise<Collection>;
   /** Lets standbys check that they use the same storage. */
@@ -21,11 +21,11 @@ export interface MaintainedState {
   /** Resolves when the storage has failed. */
   untilStorageFails(options: { signal: AbortSignal }): Promise<void>;
   foundBroken(broken: BrokenEntry): void;
-  /** A maintenance step failed. */
+  /** A housekeeping step failed. */
   failed(act: string, error: unknown): void;
 }
 
-export interface MaintenanceTimes {
+export interface HousekeepingTimes {
   /** Delay before the first step, because clients that wait for the new leader have priority. */
   startAfterMs: number;
   collectEveryMs: number;
@@ -37,7 +37,7 @@ export interface MaintenanceTimes {
   standbyRetryEveryMs: number;
 }
 
-export const MAINTENANCE_TIMES: MaintenanceTimes = {
+export const HOUSEKEEPING_TIMES: HousekeepingTimes = {
   startAfterMs: 2000,
   collectEveryMs: 600_000,
   examineEveryMs: 30_000,
@@ -45,9 +45,9 @@ export const MAINTENANCE_TIMES: MaintenanceTimes = {
   standbyRetryEveryMs: 5000,
 };
 
-interface Maintenance {
-  state: MaintainedState;
-  times: MaintenanceTimes;
+interface Housekeeping {
+  state: KeptState;
+  times: HousekeepingTimes;
   logger: Logger;
   signal: AbortSignal;
 }
@@ -56,9 +56,9 @@ interface Maintenance {
  * Maintains the state during a leadership: collects garbage, reads all content once, and checks a failed
  * storage again. A failure never ends the leadership.
  */
-export async function maintain(
-  state: MaintainedState,
-  { times, logger }: { times: MaintenanceTimes; logger: Logger },
+export async function keepHouse(
+  state: KeptState,
+  { times, logger }: { times: HousekeepingTimes; logger: Logger },
   signal: AbortSignal,
 ): Promise<void> {
   const tasks = [markOnce, collectRegularly, readAllOnce, examineAfterFailure];
@@ -69,7 +69,7 @@ export async function maintain(
 }
 
 // A failure is not a problem of the state, because there is none yet: most commands never use it.
-async function markOnce({ state, times, logger, signal }: Maintenance): Promise<void> {
+async function markOnce({ state, times, logger, signal }: Housekeeping): Promise<void> {
   await delay(times.startAfterMs, { signal });
   while (true) {
     try {
@@ -83,7 +83,7 @@ async function markOnce({ state, times, logger, signal }: Maintenance): Promise<
   }
 }
 
-async function collectRegularly({ state, times, logger, signal }: Maintenance): Promise<void> {
+async function collectRegularly({ state, times, logger, signal }: Housekeeping): Promise<void> {
   await delay(times.startAfterMs, { signal });
   while (true) {
     await attempt(state, "collect garbage", signal, async () => {
@@ -103,7 +103,7 @@ async function collectRegularly({ state, times, logger, signal }: Maintenance): 
   }
 }
 
-async function readAllOnce({ state, times, logger, signal }: Maintenance): Promise<void> {
+async function readAllOnce({ state, times, logger, signal }: Housekeeping): Promise<void> {
   await delay(times.startAfterMs, { signal });
   const onBroken = (broken: BrokenEntry) => state.foundBroken(broken);
   const readAll = async () => {
@@ -117,7 +117,7 @@ async function readAllOnce({ state, times, logger, signal }: Maintenance): Promi
   await aborted(signal);
 }
 
-async function examineAfterFailure({ state, times, signal }: Maintenance): Promise<void> {
+async function examineAfterFailure({ state, times, signal }: Housekeeping): Promise<void> {
   while (true) {
     await state.untilStorageFails({ signal });
     await delay(times.examineEveryMs, { signal });
@@ -131,7 +131,7 @@ async function examineAfterFailure({ state, times, signal }: Maintenance): Promi
  * that a storage that does not answer cannot delay the release of leadership.
  */
 async function attempt(
-  state: MaintainedState,
+  state: KeptState,
   act: string,
   signal: AbortSignal,
   step: () => Promise<void>,

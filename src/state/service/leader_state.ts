@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import type { StateStatus } from "../status.ts";
@@ -11,10 +11,10 @@ import type { Recovery } from "../recovery.ts";
 import type { StateStore } from "../state_store.ts";
 import type { Bytes, Storage } from "../storage/storage.ts";
 import {
-  maintain,
-  type MaintainedState,
-  MAINTENANCE_TIMES,
-  type MaintenanceTimes,
+  HOUSEKEEPING_TIMES,
+  type HousekeepingTimes,
+  keepHouse,
+  type KeptState,
 } from "./housekeeping.ts";
 import { describeHealth, nextHealth, type StateEvent, type StateHealth } from "./state_health.ts";
 
@@ -31,7 +31,7 @@ export interface LeaderStateOptions {
     readonly collectGraceMs: number;
   };
   logger: Logger;
-  times?: MaintenanceTimes;
+  times?: HousekeepingTimes;
   /** Called at each failure of the storage; must not throw. */
   onStorageFailure?: () => void;
   /** Called when the state becomes healthy or degraded; must not throw. */
@@ -58,7 +58,7 @@ const CLOSE_LIMIT_MS = 2000;
 const EXAMINE_LIMIT_MS = 60_000;
 
 /** The state during one leadership: checked before the command starts, then written and maintained. */
-export class LeaderState implements MaintainedState, AsyncDisposable {
+export class LeaderState implements KeptState, AsyncDisposable {
   readonly #options: LeaderStateOptions;
   readonly #health = new LatestValue<StateHealth>({ kind: "recovering" });
   readonly #closing = new AbortController();
@@ -68,7 +68,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   #retired: Promise<unknown> = Promise.resolve();
   /** Changes wait for it, because it would miss them in its count of entries. */
   #recovery: Promise<RecoveryOutcome> | undefined;
-  #maintenance: Promise<void> = Promise.resolve();
+  #housekeeping: Promise<void> = Promise.resolve();
 
   constructor(options: LeaderStateOptions) {
     this.#options = options;
@@ -133,9 +133,9 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   }
 
   /** Starts garbage collection and checks, which run until this is disposed or leadership is lost. */
-  startMaintenance(): void {
-    const { logger, times = MAINTENANCE_TIMES } = this.#options;
-    this.#maintenance = maintain(this, { times, logger }, this.ended).catch((error) => {
+  startHousekeeping(): void {
+    const { logger, times = HOUSEKEEPING_TIMES } = this.#options;
+    this.#housekeeping = keepHouse(this, { times, logger }, this.ended).catch((error) => {
       if (!this.ended.aborted) logger.error("maintenance of the state ended", { error });
     });
   }
@@ -222,9 +222,9 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const { logger } = this.#options;
     this.#closing.abort(new Error("This leadership has ended"));
-    await this.#maintenance;
+    await this.#housekeeping;
     try {
-      await withLimit(() => this.#closeStores(), {
+      await abandonAfter(() => this.#closeStores(), {
         act: "Waiting for writes of the state",
         timeoutMs: CLOSE_LIMIT_MS,
       });
@@ -257,7 +257,7 @@ export class LeaderState implements MaintainedState, AsyncDisposable {
       signal: AbortSignal;
     },
   ): Promise<Recovery> {
-    const recovery = await withLimit(async (signal) => {
+    const recovery = await abandonAfter(async (signal) => {
       const found = await this.#current().store.recover({ required, signal });
       if (testsWriting) await this.#testWriting(signal);
       return found;

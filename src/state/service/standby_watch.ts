@@ -1,21 +1,21 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { StateAccess } from "../status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { verifyStorage } from "../identity.ts";
 import type { StateReader } from "../state_reader.ts";
 import { isStorageError } from "../storage/errors.ts";
-import type { MaintenanceTimes } from "./housekeeping.ts";
+import type { HousekeepingTimes } from "./housekeeping.ts";
 
 export interface StandbyWatchOptions {
   openReader: (signal: AbortSignal) => Promise<Pick<StateReader, "storage" | "sharedDirectory">>;
-  /** While this master leads, maintenance checks the state. */
+  /** While this master leads, housekeeping checks the state. */
   isLeading: () => boolean;
   /** Whether a leader refuses to lead without some entries. */
   requiresEntries: boolean;
   /** Receives the result of each check; undefined while it is unknown. */
   onResult: (access: StateAccess | undefined) => void;
-  times: MaintenanceTimes;
+  times: HousekeepingTimes;
   logger: Logger;
 }
 
@@ -65,7 +65,7 @@ async function checkAccess(
     return { storage: reader.storage, shared: await reader.sharedDirectory({ signal }) };
   };
   const limit = { act: "Finding the state", timeoutMs: ZOOKEEPER_LIMIT_MS, signal };
-  const found = await withLimit(find, limit).catch(() => undefined);
+  const found = await abandonAfter(find, limit).catch(() => undefined);
   signal.throwIfAborted();
   if (found === undefined) return "unknown";
   const { storage, shared } = found;

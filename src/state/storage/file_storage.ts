@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { StorageError } from "./errors.ts";
 import { ignoreMissing, isFileError } from "./file/file_error.ts";
@@ -121,7 +121,7 @@ export class FileStorage implements Storage {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const { timeoutMs } = this.#options;
-    await withLimit(() => this.#operations.idle(), { act: "Ending calls", timeoutMs }).catch(
+    await abandonAfter(() => this.#operations.idle(), { act: "Ending calls", timeoutMs }).catch(
       () => {},
     );
     this.#files[Symbol.dispose]();

@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Logger } from "../../base/log/logger.ts";
 
 const PATTERN = /^\.unfinished-[0-9a-f-]{36}$/;
@@ -29,7 +29,7 @@ export class Cleanups {
   /** Does not use the signal of the write, which may have caused the failure. */
   start(name: string, remove: (options: { signal: AbortSignal }) => Promise<unknown>): void {
     const limit = { act: `Deleting the leftovers of ${name}`, timeoutMs: this.#timeoutMs };
-    const cleanup = withLimit((signal) => remove({ signal }), limit)
+    const cleanup = abandonAfter((signal) => remove({ signal }), limit)
       .then(() => {}, (error) => {
         this.#logger.warn("leftovers of a failed write were not deleted", { name, error });
       })

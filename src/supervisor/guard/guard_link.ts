@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { EXIT_VIOLATION } from "../../base/invariant.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -49,7 +49,7 @@ export class GuardLink {
 
   /** Whether a guard that is gone has exited because of a violated invariant. */
   hasViolated({ limitMs: timeoutMs }: { limitMs: number }): Promise<boolean> {
-    return withLimit(() => this.#process.status, { act: "The exit of the guard", timeoutMs })
+    return abandonAfter(() => this.#process.status, { act: "The exit of the guard", timeoutMs })
       .then(({ code }) => code === EXIT_VIOLATION, () => false);
   }
 
@@ -138,7 +138,7 @@ export class GuardLink {
     report: Promise<T>,
     { act, limitMs: timeoutMs, signal }: { act: string; limitMs: number; signal: AbortSignal },
   ): Promise<T> {
-    return withLimit((signal) => abortable(abortable(report, signal), this.gone), {
+    return abandonAfter((signal) => abortable(abortable(report, signal), this.gone), {
       act,
       timeoutMs,
       signal,

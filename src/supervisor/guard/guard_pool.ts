@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { backoff } from "../../base/async/backoff.ts";
 import { delay } from "../../base/async/delay.ts";
@@ -105,7 +105,7 @@ export class GuardPool implements AsyncDisposable {
     await this.#filling;
     for (const link of this.#links) link.kill();
     const { answerMs: timeoutMs } = this.#options.system.limits;
-    await withLimit(() => Promise.all([...this.#links].map((link) => link.exited)), {
+    await abandonAfter(() => Promise.all([...this.#links].map((link) => link.exited)), {
       act: "The end of the guard processes",
       timeoutMs,
     }).catch((error) => this.#options.logger.warn("a guard process cannot be killed", { error }));

@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { type KillResult, killWorkload, type Workload } from "../workload/workload.ts";
 
@@ -45,7 +45,7 @@ export const HOST: GuardSystem = {
 
 /** Kills the processes of a workload whose guard cannot do it. */
 export function killWithLimit(workload: Workload, system: GuardSystem): Promise<KillResult> {
-  return withLimit(
+  return abandonAfter(
     (signal) => system.killWorkload(workload, { signal }),
     { act: "Killing the command", timeoutMs: system.limits.killWorkloadMs },
   );

@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { printable } from "../../base/text/printable.ts";
 
 /** With the exit code, it fits into a text of the status. */
@@ -22,7 +22,7 @@ export class CheckOutput implements AsyncDisposable {
   /** The end of the output as one printable line. Call it when the command has exited. */
   async end(): Promise<string> {
     const limit = { act: "Reading the output", timeoutMs: END_LIMIT_MS };
-    await withLimit(() => this.#reading, limit).catch(() => {});
+    await abandonAfter(() => this.#reading, limit).catch(() => {});
     // deno-lint-ignore no-control-regex
     const withoutColors = this.#text.replace(/\x1b\[[\d;]*m/g, "");
     const line = printable(withoutColors.replace(/\s+/g, " ").trim());

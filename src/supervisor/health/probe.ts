@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import type { Argv } from "../command_options.ts";
 import { confined, type Confinement } from "../launch/confinement.ts";
@@ -100,7 +100,7 @@ function requireSuccess({ code, signal }: Deno.CommandStatus): void {
 async function kill(child: Deno.ChildProcess, { onSurvivor }: ProbeOptions): Promise<void> {
   try {
     Deno.kill(-child.pid, "SIGKILL");
-    await withLimit(() => child.status, { act: "Killing it", timeoutMs: KILL_LIMIT_MS });
+    await abandonAfter(() => child.status, { act: "Killing it", timeoutMs: KILL_LIMIT_MS });
   } catch {
     // It has exited or cannot be killed. The check has ended in either case.
     onSurvivor?.(child.status);

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { confined, type Confinement } from "./confinement.ts";
 import { withoutComments } from "./shell.ts";
 import provisionScript from "./may_be_provided.sh" with { type: "text" };
@@ -85,7 +85,7 @@ async function run(
   // A command of another user also starts in a directory that it could not enter.
   const text = `[ "$0" = . ] || cd -- "$0" >/dev/null || exit\n${withoutComments(script)}`;
   const [first, ...rest] = confined(["/bin/sh", "-c", text, cwd, ...args], { user });
-  const { stdout } = await withLimit(
+  const { stdout } = await abandonAfter(
     (signal) =>
       new Deno.Command(first, { args: rest, stdin: "null", stderr: "null", signal }).output(),
     { act: `Looking for ${args[1]}`, timeoutMs: LIMIT_MS, signal },

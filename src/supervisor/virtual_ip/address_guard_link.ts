@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { readLines } from "../../base/text/lines.ts";
 import { signalChild } from "../../os/processes.ts";
 import { type GuardProcess, HOST } from "../guard/guard_system.ts";
@@ -48,7 +48,7 @@ export class AddressGuardLink implements AsyncDisposable {
     const replied = new Promise<AddressReply | undefined>((resolve) => this.#waiting.push(resolve));
     this.send(order);
     const timeoutMs = this.#hasReplied ? REPLY_LIMIT_MS : HOST.limits.readyMs;
-    const reply = await withLimit(() => replied, { act: "The address guard", timeoutMs })
+    const reply = await abandonAfter(() => replied, { act: "The address guard", timeoutMs })
       .catch(() => this.kill());
     if (!reply) throw new AddressGuardGoneError("The address guard has exited or does not reply");
     if ("error" in reply) throw new Error(reply.error);

@@ -3,7 +3,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
@@ -91,7 +91,7 @@ export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> 
 export async function removeOrphanedAddresses(ips: readonly VirtualIp[]): Promise<void> {
   if (ips.length === 0) return;
   const scripts = listProcesses().filter((pid) => readLockLimit(pid) === ADDING_MARK);
-  await withLimit(async (signal) => {
+  await abandonAfter(async (signal) => {
     while (scripts.some((pid) => readProcess(pid)?.isAlive)) await delay(1, { signal });
   }, { act: "The last renewal", timeoutMs: LIMIT_MS });
   await removeAddresses(ips);
@@ -208,7 +208,7 @@ async function readLinks(name?: string): Promise<Link[]> {
 }
 
 function limited<T>(read: () => Promise<T>): Promise<T> {
-  return withLimit(read, { act: "A request to the kernel", timeoutMs: LIMIT_MS });
+  return abandonAfter(read, { act: "A request to the kernel", timeoutMs: LIMIT_MS });
 }
 
 function familyOf(address: string): number {

@@ -3,7 +3,7 @@
  * or an unsolicited neighbor advertisement (RFC 4861, 7.2.6).
  * @module
  */
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { readKernelFile } from "../../os/libc.ts";
@@ -90,7 +90,7 @@ export async function runScript(
     stderr: "piped",
   }).spawn();
   const limit = { act: `"${args.join(" ")}"`, timeoutMs: RUN_LIMIT_MS, signal };
-  const { success, code, stdout, stderr } = await withLimit(() => child.output(), limit)
+  const { success, code, stdout, stderr } = await abandonAfter(() => child.output(), limit)
     .catch((error) => {
       signalChild(child, "SIGKILL");
       throw error;

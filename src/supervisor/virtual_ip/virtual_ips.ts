@@ -1,4 +1,4 @@
-import { abortable, aborted, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, sleep, untilTickMs } from "../../base/async/delay.ts";
 import {
@@ -254,7 +254,7 @@ export class VirtualIps implements AsyncDisposable {
     const guard = this.#guard!;
     if (guard.isBusy) guard.kill();
     if (guard.gone.aborted) {
-      await withLimit(() => guard.exited, {
+      await abandonAfter(() => guard.exited, {
         act: "The exit of the guard",
         timeoutMs: EXIT_LIMIT_MS,
       });

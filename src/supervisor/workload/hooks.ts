@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { trySignal } from "../../os/processes.ts";
 import type { HookCall } from "../command_options.ts";
@@ -87,7 +87,7 @@ async function statusOf(
   }).spawn();
   onSpawn?.(child.pid);
   try {
-    return await withLimit(() => child.status, { act: "it", timeoutMs, signal });
+    return await abandonAfter(() => child.status, { act: "it", timeoutMs, signal });
   } catch (error) {
     trySignal(-child.pid, "SIGKILL");
     throw error;

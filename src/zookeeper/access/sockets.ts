@@ -8,7 +8,7 @@ import {
   writeAll,
 } from "zookeeper";
 import { connectTcpEagerly } from "../../net/connect.ts";
-import { abortable, withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
 import { TlsError } from "../../net/tls/errors.ts";
@@ -129,7 +129,7 @@ async function probe(
   word = "srvr",
 ): Promise<"answered" | "closed" | "unverified" | "failed"> {
   try {
-    return await withLimit(async (signal) => {
+    return await abandonAfter(async (signal) => {
       const socket = await open([server, { serverName, signal }], tls);
       // ZooKeeper answers with text even if it has no quorum or does not allow this word.
       const answer = await ask(socket, word, signal).catch(() => "");

@@ -5,7 +5,7 @@ import type { Connection } from "./connection.ts";
 import { isZkError, RefusedError } from "./errors.ts";
 import { ErrorCode } from "../wire/constants.ts";
 import { operations } from "../wire/operations.ts";
-import { withTimeout } from "../../base/async/time_limit.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 
 /** A session does not wait longer for the credentials of a login that it may not need. */
 const OPTIONAL_LOGIN_MS = 1000;
@@ -57,7 +57,7 @@ export class Admission {
       "login",
       `Got no credentials for ${server.hostname} within ${ms} ms: with Kerberos, check that the KDC responds`,
     );
-    return await withTimeout({ ms, reason, signal }, (signal) => login.prepare(server, { signal }));
+    return await abortAfter({ ms, reason, signal }, (signal) => login.prepare(server, { signal }));
   }
 
   /** A server needs the login; returns whether it was skipped so far. */

@@ -14,7 +14,7 @@ import { operations } from "../wire/operations.ts";
 import { connectRequest, connectResponse, replyHeader, requestHeader } from "../wire/records.ts";
 import { writeAll } from "../../base/bytes.ts";
 import { abortable } from "../../base/async/abortable.ts";
-import { withTimeout } from "../../base/async/time_limit.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 import { sleep } from "../../base/async/delay.ts";
 
 /** `ended`: the session had expired or was closed before. */
@@ -143,7 +143,7 @@ async function prepareLogin(
   const prepare = (signal: AbortSignal) => login.prepare(server, { signal });
   if (loginUse === "required") return await prepare(signal);
   const reason = new Error("The credentials are late");
-  return await withTimeout({ ms: LOGIN_WAIT_MS, reason, signal }, prepare).catch(() => undefined);
+  return await abortAfter({ ms: LOGIN_WAIT_MS, reason, signal }, prepare).catch(() => undefined);
 }
 
 function attempt(
@@ -155,7 +155,7 @@ function attempt(
   const reason = new Error(
     `Server ${formatServer(server)} did not respond within ${ATTEMPT_LIMIT_MS} ms`,
   );
-  return withTimeout({ ms: ATTEMPT_LIMIT_MS, reason, signal }, async (limited) => {
+  return abortAfter({ ms: ATTEMPT_LIMIT_MS, reason, signal }, async (limited) => {
     const socket = await openServer(server, {
       timeoutMs: ATTEMPT_LIMIT_MS,
       // Each attempt starts at another address, because a server without a quorum accepts connections, too.

@@ -10,7 +10,7 @@ import { SpecialXid } from "../wire/constants.ts";
 import { operations } from "../wire/operations.ts";
 import type { ConnectRequest, ConnectResponse } from "../wire/records.ts";
 import { abortable } from "../../base/async/abortable.ts";
-import { withTimeout } from "../../base/async/time_limit.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 
 /** How to connect to one server. */
 export interface ConnectionOptions {
@@ -47,13 +47,13 @@ export class NoResponseError extends Error {
 export function openConnection(options: ConnectionOptions): Promise<OpenedConnection> {
   const { server, timeoutMs, signal } = options;
   const reason = new Error(`Server ${formatServer(server)} did not respond within ${timeoutMs} ms`);
-  return withTimeout({ ms: timeoutMs, reason, signal }, async (limited) => {
+  return abortAfter({ ms: timeoutMs, reason, signal }, async (limited) => {
     const addresses = await abortable(options.resolveHost(server.hostname), limited);
     let failure: unknown = new Error(`Server ${server.hostname} has no address`);
     for (const [index, hostname] of addresses.entries()) {
       const shareMs = Math.ceil(timeoutMs / (addresses.length - index));
       try {
-        return await withTimeout(
+        return await abortAfter(
           { ms: shareMs, reason, signal: limited },
           (share) => openAddress({ hostname, port: server.port }, options, share),
         );
@@ -105,7 +105,7 @@ export async function probeServer(options: ConnectionOptions): Promise<void> {
   const reason = new Error(`The server did not close the session within ${ms} ms`);
   const operation = operations.closeSession;
   try {
-    await withTimeout({ ms, reason, signal }, (limited) => {
+    await abortAfter({ ms, reason, signal }, (limited) => {
       return abortable(connection.call({ operation, body: undefined }), limited);
     });
   } catch {

@@ -27,7 +27,7 @@ import { connectTimeoutFor, reconnectPauseMs } from "./timing.ts";
 import { operations } from "../wire/operations.ts";
 import type { Acl, ConnectResponse } from "../wire/records.ts";
 import { abortable } from "../../base/async/abortable.ts";
-import { withTimeout } from "../../base/async/time_limit.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 import { sleep } from "../../base/async/delay.ts";
 
 /** A request with a signal that stops waiting for the reply. */
@@ -171,7 +171,7 @@ export class Session {
       if (error === 0) this.#change({ kind: "closed" });
     };
     try {
-      await withTimeout(limit, (signal) => {
+      await abortAfter(limit, (signal) => {
         const call = { operation, body: undefined, signal, onReply };
         return retryOnConnectionLoss(() => this.call(call), { signal });
       });
@@ -362,7 +362,7 @@ export class Session {
       ...what,
       detail: `not sent: no connection for ${ms} ms`,
     });
-    await withTimeout({ ms, reason, signal }, (limit) => this.connected(what, limit));
+    await abortAfter({ ms, reason, signal }, (limit) => this.connected(what, limit));
   }
 
   #change(change: SessionChange): void {

@@ -4,7 +4,7 @@ import { concatenate, writeAll } from "../../base/bytes.ts";
 import { connectTcpEagerly } from "../../net/connect.ts";
 import { resolve } from "../../net/name_lookup.ts";
 import { abortable } from "../../base/async/abortable.ts";
-import { withTimeout } from "../../base/async/time_limit.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 
 /** An open byte stream to a server. */
 export interface Socket {
@@ -72,7 +72,7 @@ export async function openServer(
   const reason = new Error(`Host ${hostname} did not respond`);
   for (const address of addresses) {
     try {
-      return await withTimeout(
+      return await abortAfter(
         { ms, reason, signal },
         (signal) => openSocket({ hostname: address, port }, { serverName: hostname, signal }),
       );

@@ -1,6 +1,6 @@
 /** How the bytes of one relayed connection are passed on, and the ways in which it ends. */
 import { type Socket, writeAll } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { type Addresses, resetConnection } from "../../net/tcp_reset.ts";
 import { watchSilence } from "../../net/tcp_silence.ts";
@@ -23,7 +23,7 @@ interface Exchange {
 export async function halfClose(server: Socket, exchange: Exchange): Promise<void> {
   await untilSessionKnown(exchange);
   const finish = () => Promise.all([server.closeWrite?.().catch(() => {}), exchange.replies]);
-  await withLimit(finish, { act: "Closing", timeoutMs: HALF_CLOSED_LIMIT_MS }).catch(() => {});
+  await abandonAfter(finish, { act: "Closing", timeoutMs: HALF_CLOSED_LIMIT_MS }).catch(() => {});
 }
 
 /** Closes the connection of the client, and then that to the server; if one was reset, so is the other. */
@@ -48,7 +48,7 @@ function isTcp(socket: Socket): socket is Socket & Addresses {
 async function untilSessionKnown({ watch, replies }: Exchange): Promise<void> {
   if (!watch.isOpeningSession) return;
   const limit = { act: "Opening a session", timeoutMs: OPENING_LIMIT_MS };
-  await withLimit(() => replies, limit).catch(() => {});
+  await abandonAfter(() => replies, limit).catch(() => {});
 }
 
 /** Passes bytes on until they end or a side fails. A slow receiver slows down the sender. */

@@ -10,7 +10,7 @@ import {
   type SessionCredentials,
   type Socket,
 } from "zookeeper";
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { AccessSettings } from "../access/settings.ts";
@@ -160,7 +160,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
     if (lease === undefined) return await this.#serve(client, target);
     const limit = { act: "Waiting", timeoutMs: LEASE_WAIT_MS, signal: this.#stop.signal };
     // It fails only if the time is over, or the relay is closed.
-    const term = await withLimit((signal) => lease.term(signal), limit).catch(() => undefined);
+    const term = await abandonAfter((signal) => lease.term(signal), limit).catch(() => undefined);
     if (term !== undefined) return await this.#serve(client, target, term);
     if (!this.#stop.signal.aborted) {
       this.#warnOnce("refusing the command's connections to ZooKeeper while it has no lease");

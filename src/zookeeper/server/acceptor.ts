@@ -1,4 +1,4 @@
-import { withLimit } from "../../base/async/abortable.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { TlsError } from "../../net/tls/errors.ts";
 import type { Accepted, Listener } from "../../net/listen.ts";
@@ -101,7 +101,7 @@ export class Acceptor {
   async #serve(accepted: Accepted, peer: Peer, signal: AbortSignal): Promise<void> {
     const { commitBarrier, clientLog, settings: { maxFrameBytes } } = this.#context;
     const limit = { act: "The TLS handshake", timeoutMs: HANDSHAKE_TIMEOUT_MS, signal };
-    const opened = await withLimit(() => accepted.open(), limit).catch((error) => {
+    const opened = await abandonAfter(() => accepted.open(), limit).catch((error) => {
       // Port checks close their connections without a handshake.
       if (!(error instanceof TlsError) || error.kind === "closed") return;
       clientLog.warn("TLS handshake failed", { client: peer.host, error });

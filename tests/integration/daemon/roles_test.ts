@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Route } from "../../../src/net/http/server/router.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
-import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/ports.ts";
+import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/routes.ts";
 import { tokenPath } from "../../../src/master/state/open_state.ts";
 import { testConfiguration } from "../../unit/coordination/fakes.ts";
 import { firstOrAll } from "../../support/full_run.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { withLimit } from "../../../src/base/async/abortable.ts";
+import { abandonAfter } from "../../../src/base/async/abortable.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { until } from "../../support/until.ts";
 import { shortOrFull } from "../../support/full_run.ts";
@@ -131,7 +131,7 @@ Deno.test("HAProxy with the shipped configuration routes only to the leader duri
   await assertStandbyIsLeftOut(mastersPort);
   const stream = await streamOfEvents(mastersPort);
   await balanced.switchOver();
-  await withLimit(() => stream.ended, { act: "Cutting the stream off", timeoutMs: 10_000 });
+  await abandonAfter(() => stream.ended, { act: "Cutting the stream off", timeoutMs: 10_000 });
   assertNoOutdatedAnswer(clients, leaderHistory);
 });
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { withLimit } from "../../../src/base/async/abortable.ts";
+import { abandonAfter } from "../../../src/base/async/abortable.ts";
 import { connectTls, type TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../../src/net/tls/files.ts";
@@ -264,7 +264,7 @@ test("TLS stops a writer whose peer does not read, in both directions", async ({
   const megabyte = new Uint8Array(1_000_000);
   const writing = async () => {
     for (let count = 0; count < 100; count++) {
-      await withLimit(() => socket.write(megabyte), { act: "Writing", timeoutMs: 500 });
+      await abandonAfter(() => socket.write(megabyte), { act: "Writing", timeoutMs: 500 });
     }
   };
   await assert.rejects(writing().finally(() => socket.close()), { name: "TimeoutError" });

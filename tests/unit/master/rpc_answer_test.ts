@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { rpcAnswer } from "../../../src/master/ports.ts";
+import { rpcAnswer } from "../../../src/master/routes.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { Tokens } from "../../../src/auth/tokens.ts";
 import type { WorkerCalls } from "../../../src/api/worker_calls.ts";

@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import type { HighAvailabilityServices } from "../../../coordination/services.ts";
 import { electionLayout } from "../../../election/layout.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
@@ -39,7 +39,7 @@ export async function killRound(
   };
   const follow = (signal: AbortSignal) => successor(services, { leader, kill: killNow, signal });
   try {
-    const end = await withLimit(follow, { act: `The failover of ${name}`, timeoutMs });
+    const end = await abandonAfter(follow, { act: `The failover of ${name}`, timeoutMs });
     if (end === undefined) return { kind: "bad", reason: `${name} had already lost leadership` };
     return doneRound("kill", leader, end);
   } catch (error) {
@@ -59,7 +59,7 @@ async function obstacleOf(
     return await zk?.exists(pause, { signal: limited });
   };
   const act = "Asking ZooKeeper whether failovers are paused";
-  const paused = await withLimit(read, { act, timeoutMs: READ_TIMEOUT_MS, signal });
+  const paused = await abandonAfter(read, { act, timeoutMs: READ_TIMEOUT_MS, signal });
   if (paused !== undefined) return "failovers are paused: no standby would take over";
   if (await isMaster(pid)) return undefined;
   return `process ${pid} of ${name} was not found on this host, or is not a master`;

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import type { DrilledLeader } from "./rounds.ts";
 import { filesIn } from "../../../hosts/daemons/pid_file.ts";
 import { ignoreMissing } from "../../../os/files.ts";
@@ -32,7 +32,7 @@ export async function restartByScript(
     if (code !== 0) onFailure(`${script} exited with code ${code}`);
   };
   try {
-    await withLimit(run, { act: script, timeoutMs: TIMEOUT_MS });
+    await abandonAfter(run, { act: script, timeoutMs: TIMEOUT_MS });
   } catch (error) {
     onFailure(`Cannot restart ${host}:${port}: ${(error as Error).message}`);
   }

@@ -1,4 +1,4 @@
-import { aborted, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, aborted } from "../../../base/async/abortable.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../../../config/values/host_port.ts";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { TokenError } from "../../../api/access/token_header.ts";
@@ -64,7 +64,7 @@ export async function events(context: CommandContext): Promise<number> {
 function findLeader(leaders: FollowOptions["masters"], signal: AbortSignal): Promise<HostPort> {
   const find = async (signal: AbortSignal) =>
     await firstKnown(leaders(signal), signal) ?? Promise.reject(signal.reason);
-  return withLimit(find, { act: "Finding the leader", timeoutMs: FIND_TIMEOUT_MS, signal });
+  return abandonAfter(find, { act: "Finding the leader", timeoutMs: FIND_TIMEOUT_MS, signal });
 }
 
 async function readJournal(
@@ -77,7 +77,7 @@ async function readJournal(
     web.get(master, "/api/v1/journal", { maxBytes: MAX_RESPONSE_BYTES, signal });
   try {
     const limit = { act: `The request to ${name}`, timeoutMs: REQUEST_TIMEOUT_MS, signal };
-    const { status, body } = await withLimit(request, limit);
+    const { status, body } = await abandonAfter(request, limit);
     const read = parseJournal(body);
     if (read !== undefined) return read;
     throw new Error(`the response contains no journal (HTTP ${status})`);

@@ -1,6 +1,6 @@
 import type { Configuration } from "../../../config/configuration.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import type { PastLeadership } from "../../../election/history.ts";
 import { readNewestHistory } from "../../../election/history_node.ts";
 import { electionLayout } from "../../../election/layout.ts";
@@ -37,7 +37,7 @@ async function read(
   const { history: path } = electionLayout(zookeeper.namespace);
   const readNewest = (signal: AbortSignal) => readNewestHistory(zk, path, { signal });
   const limit = { act: "Reading the history", timeoutMs: READ_TIMEOUT_MS, signal };
-  return await asStateError("read the history", () => withLimit(readNewest, limit)).catch(
+  return await asStateError("read the history", () => abandonAfter(readNewest, limit)).catch(
     (cause) => {
       signal.throwIfAborted();
       if (!(cause instanceof DOMException)) throw cause;

@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { LatestValue } from "../../../base/async/latest_value.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { signalChild } from "../../../os/processes.ts";
@@ -49,7 +49,7 @@ export class ExecCommand {
     const child = start(argv, leaderEnvironment(leader));
     try {
       const act = `${argv[0]} for ${leader?.address ?? "no leader"}`;
-      const { code } = await withLimit(() => child.status, { act, timeoutMs, signal });
+      const { code } = await abandonAfter(() => child.status, { act, timeoutMs, signal });
       if (code !== 0) onFailure(`${argv[0]} exited with code ${code}`);
     } catch (error) {
       await stop(child);
@@ -75,5 +75,8 @@ async function stop(child: Deno.ChildProcess): Promise<void> {
 }
 
 function exitsWithin(child: Deno.ChildProcess, timeoutMs: number): Promise<boolean> {
-  return withLimit(() => child.status, { act: "Exiting", timeoutMs }).then(() => true, () => false);
+  return abandonAfter(() => child.status, { act: "Exiting", timeoutMs }).then(
+    () => true,
+    () => false,
+  );
 }

@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { sleep } from "../../../base/async/delay.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseHostPort } from "../../../config/values/host_port.ts";
@@ -76,7 +76,7 @@ async function probeLeader(
     web.get(parseHostPort(address.split("//")[1]!), "/leader", { signal });
   try {
     const limit = { act: "Asking the leader", timeoutMs: PROBE_TIMEOUT_MS, signal };
-    const { status } = await withLimit(ask, limit);
+    const { status } = await abandonAfter(ask, limit);
     return status === 200 ? "leads" : status === 503 ? "denies" : "silent";
   } catch {
     return "silent";

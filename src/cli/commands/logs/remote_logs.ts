@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { Host } from "../../../hosts/host.ts";
 import { quoted, spawnShell, type SshSettings, stopShell } from "../../../hosts/ssh.ts";
@@ -39,7 +39,7 @@ export async function readRemoteLogs(
   };
   try {
     if (selection.isFollowing) await abortable(read(), signal);
-    else await withLimit(read, { act: "The call", timeoutMs: ssh.timeoutMs, signal });
+    else await abandonAfter(read, { act: "The call", timeoutMs: ssh.timeoutMs, signal });
   } finally {
     await child.stdin.close().catch(() => {});
     await stopShell(child);

@@ -1,5 +1,5 @@
 import { parentPath, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";
 import type { Configuration } from "../../../config/configuration.ts";
@@ -52,7 +52,7 @@ export async function warnOfOtherLeaders(zk: ZooKeeper, request: Request): Promi
 
 function list(zk: ZooKeeper, { configuration, signal }: Request): Promise<ClusterListing> {
   const { root } = configuration.zookeeper;
-  return withLimit(async (signal) => {
+  return abandonAfter(async (signal) => {
     await retryOnConnectionLoss(() => zk.sync(root, { signal }), { signal });
     return await findClusters(zk, { root, signal });
   }, { act: "Listing the clusters", timeoutMs: LIST_LIMIT_MS, signal });

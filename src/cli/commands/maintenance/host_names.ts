@@ -1,5 +1,5 @@
 import { resolveHost } from "zookeeper";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 
 const LOOKUP_LIMIT_MS = 3000;
 
@@ -26,7 +26,7 @@ export async function findHostName(
 async function lookUp(host: string, signal: AbortSignal): Promise<readonly string[]> {
   const limit = { act: "The lookup", timeoutMs: LOOKUP_LIMIT_MS, signal };
   try {
-    return await withLimit(() => resolveHost(host.replace(/^\[|\]$/g, "")), limit);
+    return await abandonAfter(() => resolveHost(host.replace(/^\[|\]$/g, "")), limit);
   } catch {
     // The caller lists the services in which it has not found the host.
     signal.throwIfAborted();

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { parseConnectString } from "zookeeper";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { ConfigError, formatProblem } from "../../../base/config_error.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { parseQuorum } from "../../../config/values/quorum.ts";
@@ -163,7 +163,7 @@ async function awaitRest(
   { code, logger }: { code: number; logger: Logger },
 ): Promise<void> {
   if (stopSignal !== undefined) {
-    await withLimit((signal) => tree.untilExited({ group, stopSignal, signal }), {
+    await abandonAfter((signal) => tree.untilExited({ group, stopSignal, signal }), {
       act: "Stopping the command",
       timeoutMs: STOP_TIMEOUT_MS,
       signal: stopRepeated,

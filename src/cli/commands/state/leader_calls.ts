@@ -1,4 +1,4 @@
-import { isTimeoutError, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../../../base/async/abortable.ts";
 import { AnySignal } from "../../../base/async/any_signal.ts";
 import { StateClient } from "../../../api/client/state_client.ts";
 import type { LeaderDetails, LeaderInformation } from "../../../election/leadership.ts";
@@ -104,7 +104,7 @@ export class LeaderCalls {
     const { signal, leaderTimeoutMs: timeoutMs = LEADER_TIMEOUT_MS } = this.#options;
     const find = (signal: AbortSignal) => this.#find(signal);
     try {
-      return await withLimit(find, { act: "Finding the leader", timeoutMs, signal });
+      return await abandonAfter(find, { act: "Finding the leader", timeoutMs, signal });
     } catch (error) {
       if (!isTimeoutError(error)) throw error;
       const which = this.#leaderSessionId === undefined ? "No leader" : "No other leader";

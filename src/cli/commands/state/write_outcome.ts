@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { delay } from "../../../base/async/delay.ts";
 import { StateError } from "../../../state/errors.ts";
 import type { StateAccess } from "./zookeeper_access.ts";
@@ -39,7 +39,7 @@ export async function findWriteOutcome<T>(
   const { timeoutMs = isInterrupted ? INTERRUPTED_TIMEOUT_MS : TIMEOUT_MS } = options;
   const limits = { act: "Reading back", timeoutMs, ...(isInterrupted ? {} : { signal }) };
   try {
-    return await withLimit((limited) => watch(options, limited), limits);
+    return await abandonAfter((limited) => watch(options, limited), limits);
   } catch (error) {
     const isInconclusive = signal.aborted || error instanceof StateError ||
       error instanceof DOMException;

@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
 import { connectTls, type TlsClientSettings } from "../../tls/connect.ts";
 import { TlsError } from "../../tls/errors.ts";
 import type { ByteSocket } from "../../tls/socket.ts";
@@ -100,7 +100,7 @@ async function connectWithin(
 ): Promise<ByteSocket> {
   let opened: ByteSocket | undefined;
   try {
-    return await withLimit(async (signal) => {
+    return await abandonAfter(async (signal) => {
       const socket = await connect(signal);
       if (signal.aborted) socket.close();
       else opened = socket;

@@ -1,5 +1,5 @@
 import { Buffer } from "node:buffer";
-import { abortable, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
 import { AnySignal } from "../../../base/async/any_signal.ts";
 import { asChunk } from "../client/request.ts";
 import type { RequestHead } from "./request_reader.ts";
@@ -98,7 +98,7 @@ async function probeUntil(
   using either = new AnySignal([signal, halfClosed]);
   if (await abortable(arrived, either.signal).catch(() => false)) return;
   const limit = { act: "Waiting for an event", timeoutMs: PROBE_INTERVAL_MS, signal };
-  while (!await withLimit(() => arrived, limit).catch(() => signal.aborted)) await write(probe);
+  while (!await abandonAfter(() => arrived, limit).catch(() => signal.aborted)) await write(probe);
 }
 
 function encodeHead(

@@ -1,4 +1,4 @@
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { delay } from "../../../base/async/delay.ts";
 import type { Logger } from "../../../base/log/logger.ts";
 import { RateLimitedLog } from "../../../base/log/rate_limited_log.ts";
@@ -126,7 +126,7 @@ export class HttpServer implements AsyncDisposable {
     await this.#accepting;
     for (const connection of this.#connections.list("idle")) connection.close();
     try {
-      await withLimit(() => Promise.all(this.#serving), { act: "Closing", timeoutMs });
+      await abandonAfter(() => Promise.all(this.#serving), { act: "Closing", timeoutMs });
     } catch {
       logger.warn("closing connections before their responses are complete", { port: this.port });
       for (const connection of this.#connections.list("all")) connection.close();

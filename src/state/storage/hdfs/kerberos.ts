@@ -1,4 +1,4 @@
-import { abortable, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
 import type { Logger } from "../../../base/log/logger.ts";
 import { monotonicNow } from "../../../base/clock.ts";
 import { Initiator } from "../../../auth/kerberos/context.ts";
@@ -93,7 +93,7 @@ export class KerberosIdentity extends Identity {
     if (token === undefined) return;
     const cancel = (signal: AbortSignal) =>
       this.#ask("CANCEL", { token: token.text, signal, read: (answer) => answer.discard() });
-    await withLimit(cancel, { act: "Cancelling", timeoutMs: CANCEL_TIMEOUT_MS }).catch(() => {});
+    await abandonAfter(cancel, { act: "Cancelling", timeoutMs: CANCEL_TIMEOUT_MS }).catch(() => {});
   }
 
   #refreshInBackground(token: Token): void {

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { isTimeoutError, withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../../../base/async/abortable.ts";
 import { LOCK_NAME } from "./data_files.ts";
 import { DataDirectoryError, wrapStorageErrors } from "./errors.ts";
 import { writeAll } from "../../../base/bytes.ts";
@@ -26,7 +26,7 @@ export class DirectoryLock implements Disposable {
     // released below.
     const locked = file.lock(true);
     try {
-      await withLimit(() => locked, { act, timeoutMs, signal });
+      await abandonAfter(() => locked, { act, timeoutMs, signal });
       await wrapStorageErrors(act, () => sign(file));
       return new DirectoryLock(file);
     } catch (error) {

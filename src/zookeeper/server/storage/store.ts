@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { withLimit } from "../../../base/async/abortable.ts";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import type { Logger } from "../../../base/log/logger.ts";
 import {
   deleteOldFiles,
@@ -128,7 +128,7 @@ export class Store {
   /** Makes all records durable, unless the disk has failed, and unlocks the directory. */
   async close(): Promise<void> {
     const closed = this.#recovered?.writer.close() ?? Promise.resolve();
-    await withLimit(() => closed, { act: "close the log", timeoutMs: CLOSE_LIMIT_MS });
+    await abandonAfter(() => closed, { act: "close the log", timeoutMs: CLOSE_LIMIT_MS });
     // Not unlocked after a timeout: a late write must not reach the log of another server.
     this.#lock[Symbol.dispose]();
   }

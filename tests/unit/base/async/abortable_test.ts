@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { abortable, aborted, withLimit } from "../../../../src/base/async/abortable.ts";
-import { withTimeout } from "../../../../src/base/async/time_limit.ts";
+import { abandonAfter, abortable, aborted } from "../../../../src/base/async/abortable.ts";
+import { abortAfter } from "../../../../src/base/async/time_limit.ts";
 
 const never = new Promise<never>(() => {});
 
@@ -29,37 +29,37 @@ Deno.test("aborted() resolves when the signal aborts", async () => {
   await aborted(stop.signal);
 });
 
-Deno.test("withLimit() aborts a step that takes too long, and names it in the error", async () => {
+Deno.test("abandonAfter() aborts a step that takes too long, and names it in the error", async () => {
   let seen: AbortSignal | undefined;
   const step = (signal: AbortSignal) => {
     seen = signal;
     return never;
   };
-  await assert.rejects(withLimit(step, { act: "Waiting", timeoutMs: 1 }), {
+  await assert.rejects(abandonAfter(step, { act: "Waiting", timeoutMs: 1 }), {
     name: "TimeoutError",
     message: "Waiting took longer than 1 ms",
   });
   assert.ok(seen?.aborted);
 });
 
-Deno.test("withLimit() aborts the step when its signal aborts", async () => {
+Deno.test("abandonAfter() aborts the step when its signal aborts", async () => {
   const signal = AbortSignal.abort(new Error("enough"));
-  await assert.rejects(withLimit(() => never, { act: "Waiting", timeoutMs: 1000, signal }), {
+  await assert.rejects(abandonAfter(() => never, { act: "Waiting", timeoutMs: 1000, signal }), {
     message: "enough",
   });
 });
 
-Deno.test("withTimeout() aborts with its reason, and waits for the result", async () => {
+Deno.test("abortAfter() aborts with its reason, and waits for the result", async () => {
   const reason = new Error("too slow");
   const act = (signal: AbortSignal) => aborted(signal).then(() => signal.reason);
-  assert.equal(await withTimeout({ ms: 1, reason }, act), reason);
+  assert.equal(await abortAfter({ ms: 1, reason }, act), reason);
 });
 
-Deno.test("withTimeout() leaves no timer, however it ends", { sanitizeOps: true }, async () => {
+Deno.test("abortAfter() leaves no timer, however it ends", { sanitizeOps: true }, async () => {
   const stop = new AbortController();
   const limit = { ms: 60_000, signal: stop.signal };
-  assert.equal(await withTimeout(limit, () => Promise.resolve(5)), 5);
-  const waiting = withTimeout(limit, (signal) => abortable(never, signal));
+  assert.equal(await abortAfter(limit, () => Promise.resolve(5)), 5);
+  const waiting = abortAfter(limit, (signal) => abortable(never, signal));
   stop.abort(new Error("enough"));
   await assert.rejects(waiting, /enough/);
 });

@@ -3,14 +3,14 @@ import {
   LeaderState,
   type LeaderStateOptions,
 } from "../../../../src/state/service/leader_state.ts";
-import type { MaintenanceTimes } from "../../../../src/state/service/housekeeping.ts";
+import type { HousekeepingTimes } from "../../../../src/state/service/housekeeping.ts";
 import type { Entry } from "../../../../src/state/entry.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { StorageError } from "../../../../src/state/storage/errors.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import { FakeLeadership, FakeServices, recordedLog } from "../../coordination/fakes.ts";
 
-export const NEVER: MaintenanceTimes = {
+export const NEVER: HousekeepingTimes = {
   startAfterMs: 3_600_000,
   collectEveryMs: 3_600_000,
   examineEveryMs: 3_600_000,
@@ -68,7 +68,7 @@ export class FakeStore implements FencedStore {
 export function fakeLeaderState(
   changes: {
     configuration?: Partial<LeaderStateOptions["configuration"]>;
-    times?: MaintenanceTimes;
+    times?: HousekeepingTimes;
   } = {},
 ) {
   const leadership = new FakeLeadership(new FakeServices(), 1n);

@@ -103,7 +103,7 @@ Deno.test("LeaderState checks a failed storage periodically with a test write", 
     trials++;
     return Promise.reject(new StorageError("full", "no space left"));
   };
-  state.startMaintenance();
+  state.startHousekeeping();
   await state.put("a", pieces("x"), {}).catch(() => {});
   await until(() => trials, (trials) => trials >= 3);
   assert.equal(state.status.kind, "degraded");
@@ -130,7 +130,7 @@ Deno.test("LeaderState detects a repaired entry at the next garbage collection",
     times: { ...NEVER, startAfterMs: 1, collectEveryMs: 5 },
   });
   await state.recover(signal);
-  state.startMaintenance();
+  state.startHousekeeping();
   state.foundBroken(BROKEN);
   store.recover = () => Promise.resolve({ entries: 2, broken: [BROKEN], missing: [] });
   await assert.rejects(
@@ -141,7 +141,7 @@ Deno.test("LeaderState detects a repaired entry at the next garbage collection",
   await state[Symbol.asyncDispose]();
 });
 
-Deno.test("LeaderState continues its maintenance after a failure until it is closed", async () => {
+Deno.test("LeaderState continues its housekeeping after a failure until it is closed", async () => {
   const { state, store } = fakeLeaderState({
     times: { ...NEVER, startAfterMs: 1, collectEveryMs: 1 },
   });
@@ -153,7 +153,7 @@ Deno.test("LeaderState continues its maintenance after a failure until it is clo
       ? Promise.reject(diskFull())
       : Promise.resolve({ removed: [], waiting: [], finishedDeletions: [] });
   };
-  state.startMaintenance();
+  state.startHousekeeping();
   await until(() => collections, (count) => count >= 3);
   await state[Symbol.asyncDispose]();
   const before = collections;
@@ -161,20 +161,20 @@ Deno.test("LeaderState continues its maintenance after a failure until it is clo
   assert.equal(collections, before);
 });
 
-Deno.test("LeaderState can be closed whatever its maintenance waits for", async () => {
+Deno.test("LeaderState can be closed whatever its housekeeping waits for", async () => {
   const { state, store } = fakeLeaderState({ times: { ...NEVER, startAfterMs: 1 } });
   const begun = Promise.withResolvers<void>();
   store.collect = () => {
     begun.resolve();
     return new Promise(() => {});
   };
-  state.startMaintenance();
+  state.startHousekeeping();
   await begun.promise;
   await state[Symbol.asyncDispose]();
   assert.ok(store.isDisposed);
 });
 
-Deno.test("LeaderState stops its maintenance when leadership is lost", async () => {
+Deno.test("LeaderState stops its housekeeping when leadership is lost", async () => {
   const { state, store, leadership, log } = fakeLeaderState({
     times: { ...NEVER, startAfterMs: 1 },
   });
@@ -183,13 +183,13 @@ Deno.test("LeaderState stops its maintenance when leadership is lost", async () 
     begun.resolve();
     return new Promise(() => {});
   };
-  state.startMaintenance();
+  state.startHousekeeping();
   await begun.promise;
   leadership.lose("the session expired");
   assert.ok(state.ended.aborted);
   assert.ok(!state.isHeld());
   await state[Symbol.asyncDispose]();
-  assert.ok(!log.lines.some((line) => /maintenance/.test(line)));
+  assert.ok(!log.lines.some((line) => /housekeeping/.test(line)));
 });
 
 Deno.test("LeaderState aborts running operations when it is closed", async () => {

@@ -1,0 +1,124 @@
+import type { Configuration } from "../config/configuration.ts";
+import type { HostPort } from "../config/values/host_port.ts";
+import type { FailsafeMember } from "../election/failsafe/member.ts";
+import { type ClusterCalls, clusterRoutes } from "../api/cluster_routes.ts";
+import { dashboardRoutes } from "../dashboard/routes.ts";
+import { flinkRoutes } from "../api/flink_routes.ts";
+import { metricsRoutes, type MetricsText } from "../api/metrics.ts";
+import { openapiRoutes } from "../api/openapi_routes.ts";
+import { RequestError } from "../net/http/server/responses.ts";
+import { withRole } from "../api/role_header.ts";
+import { answerBy, type Route } from "../net/http/server/router.ts";
+import type { StateCalls } from "../api/state_calls.ts";
+import { stateRoutes } from "../api/state_routes.ts";
+import { type NodeStatus, type Role, statusRoutes } from "../api/status.ts";
+import { switchoverRoutes } from "../switchover/switchover_routes.ts";
+import { tokenOf } from "../api/access/token_header.ts";
+import { type WorkerCalls, workerRoutes } from "../api/worker_calls.ts";
+import { StateError } from "../state/errors.ts";
+import type { AccessControl } from "./access/access_control.ts";
+import { failsafeRoutes } from "./failsafe_calls.ts";
+import { type ProgramCalls, programRoutes } from "./program/routes.ts";
+import type { StateService } from "./state/state_service.ts";
+import type { SwitchoverService } from "../switchover/switchover_service.ts";
+
+export type Answer = (request: Request) => Promise<Response>;
+
+export interface WebCalls {
+  status: (options?: { maxWorkers?: number }) => NodeStatus;
+  role: () => Role;
+  /** The page of a master. */
+  link?: (master: HostPort) => string | undefined;
+  cluster: ClusterCalls;
+  metrics: () => Promise<MetricsText>;
+  /** Undefined if switchovers cannot be requested over HTTP. */
+  switchovers: Pick<SwitchoverService, "switchOver"> | undefined;
+  /** Undefined if the program cannot be controlled over HTTP. */
+  program?: ProgramCalls;
+  /** Undefined if ZooKeeper is not used. */
+  member?: () => FailsafeMember | undefined;
+  access: AccessControl;
+}
+
+/** Answers the requests to the web UI port. */
+export function webAnswer(calls: WebCalls): Answer {
+  return withRole(answerBy(calls.access.protect(webRoutes(calls))), calls.role);
+}
+
+/** All routes of the web UI port. */
+export function webRoutes(
+  { status, link, cluster, metrics, switchovers, program, member, access }: WebCalls,
+): Route[] {
+  return [
+    ...statusRoutes(status),
+    ...dashboardRoutes(access.isOpen("status") ? () => withLeaderLink(status(), link) : undefined),
+    ...clusterRoutes(cluster),
+    ...metricsRoutes(metrics),
+    ...openapiRoutes(),
+    ...switchoverRoutes(
+      switchovers && {
+        switchOver: (to, request, options) =>
+          switchovers.switchOver(to, access.actorOf(request), options),
+      },
+    ),
+    ...programRoutes(program, (request) => access.actorOf(request)),
+    ...failsafeRoutes(member),
+    ...flinkRoutes(),
+  ];
+}
+
+/** The page links to the address of the leader, which browsers behind a proxy cannot reach. */
+function withLeaderLink(status: NodeStatus, link: WebCalls["link"]): NodeStatus {
+  const { leader } = status;
+  const [, host, port] = /^https?:\/\/\[?([^\]/]+)\]?:(\d+)$/.exec(leader?.address ?? "") ?? [];
+  const address = host && link?.({ host, port: Number(port) });
+  return leader?.epoch && address ? { ...status, leader: { ...leader, address } } : status;
+}
+
+export interface RpcCalls {
+  configuration: Pick<Configuration, "highAvailability" | "state">;
+  workers: WorkerCalls;
+  /** Undefined while the master is starting, or if no state is stored. */
+  state: () => StateService | undefined;
+  access: AccessControl;
+}
+
+/** How long an upload may make no progress. */
+const IDLE_LIMIT_MS = 30_000;
+
+/** Answers the requests of workers, commands and operators to the RPC port. */
+export function rpcAnswer(options: RpcCalls): Answer {
+  const { access, state } = options;
+  const answer = answerBy(access.protect(rpcRoutes(options)));
+  // Without state, its routes only tell everybody why there is none.
+  const stateless = rpcRoutes({ ...options, state: () => undefined })
+    .map((route): Route =>
+      route.access.endsWith("-state") ? { ...route, access: "public" } : route
+    );
+  const answerWithoutState = answerBy(access.protect(stateless));
+  return (request) => state() === undefined ? answerWithoutState(request) : answer(request);
+}
+
+/** All routes of the RPC port. */
+export function rpcRoutes(options: RpcCalls): Route[] {
+  const { configuration: { state: { maxBytes } }, workers } = options;
+  return [
+    ...workerRoutes(workers),
+    ...stateRoutes({
+      callsFor: (request) => stateCallsFor(request, options),
+      limits: { maxBytes, idleMs: IDLE_LIMIT_MS },
+    }),
+  ];
+}
+
+function stateCallsFor(request: Request, { configuration, state }: RpcCalls): StateCalls {
+  if (configuration.highAvailability.mode.kind !== "zookeeper") {
+    throw new RequestError(
+      404,
+      "This cluster stores no state: this requires high-availability: zookeeper",
+    );
+  }
+  const service = state();
+  if (service === undefined) throw new StateError("unavailable", "This master is starting");
+  return service.callsFor(tokenOf(request)!);
+}
