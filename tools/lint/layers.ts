@@ -3,37 +3,35 @@ import { dirname, relative, resolve } from "node:path";
 
 const ROOT = resolve(import.meta.dirname!, "../..");
 
-/**
- * The directories of src, from the bottom up. Each may import those of its own layer and of the layers below. A
- * subdirectory that is not listed belongs to its parent. So a subject stays in one directory, while its core cannot
- * depend on configuration or routes.
- */
-const LAYERS: readonly (readonly string[])[] = [
-  ["base", "os", "deno.json"],
-  ["net", "auth"],
-  ["zookeeper/wire"],
-  ["zookeeper"],
-  ["zookeeper/access", "zookeeper/relay", "zookeeper/server"],
-  ["election", "state", "supervisor"],
-  ["config"],
-  [
-    "api",
-    "dashboard",
-    "election/services",
-    "net/forwarder",
-    "supervisor/release",
-    "supervisor/virtual_ip",
-    "zookeeper/server/startup",
-  ],
-  ["diagnosis"],
-  ["election/switchover/operation", "reload", "state/files", "state/service"],
-  ["master", "worker", "hosts"],
-  ["flink"],
-  ["cli"],
-  ["main.ts"],
+/** The directories of src, from the bottom up. Each may import only those before it, so there is no cycle. */
+const LAYERS: readonly string[] = [
+  "deno.json",
+  "base",
+  "os",
+  "net",
+  "auth",
+  "zookeeper",
+  "election",
+  "supervisor",
+  "state",
+  "config",
+  "coordination",
+  "zookeeper_daemon",
+  "forwarder",
+  "api",
+  "dashboard",
+  "diagnosis",
+  "switchover",
+  "reload",
+  "master",
+  "worker",
+  "hosts",
+  "flink",
+  "cli",
+  "main.ts",
 ];
 
-const LEVELS = new Map(LAYERS.flatMap((names, level) => names.map((name) => [name, level])));
+const LEVELS = new Map(LAYERS.map((name, level) => [name, level]));
 
 /** The allowed packages, and the layers that may import them. */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
@@ -41,7 +39,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "cli-progress": ["cli"],
   "fast-xml-parser": ["state"],
   "prom-client": ["master", "flink"],
-  "valibot": LAYERS.flat(),
+  "valibot": LAYERS,
   "yaml": ["config"],
   "@std/cli/parse-args": ["cli"],
 };
@@ -66,10 +64,8 @@ export function importProblem(file: string, specifier: string): string | undefin
 /** Returns the layer of a path relative to the project; undefined if it is in no layer. */
 function layerOf(path: string): string | undefined {
   if (path === "main.ts") return path;
-  const [top, ...parts] = path.split("/");
-  if (top !== "src") return undefined;
-  while (parts.length > 1 && !LEVELS.has(parts.join("/"))) parts.pop();
-  return parts.join("/");
+  const [top, directory] = path.split("/");
+  return top === "src" ? directory : undefined;
 }
 
 function targetPath(path: string, specifier: string): string | undefined {

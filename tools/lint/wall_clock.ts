@@ -2,7 +2,12 @@
 import { relative, resolve } from "node:path";
 
 const ROOT = resolve(import.meta.dirname!, "../..");
-const DIRECTORIES = ["src/zookeeper/client/", "src/election/"];
+const DIRECTORIES = [
+  "src/zookeeper/client/",
+  "src/election/",
+  "src/coordination/",
+  "src/switchover/",
+];
 
 /** Forbids the wall clock for sessions and leadership, because it can jump. */
 export const wallClock: Deno.lint.Rule = {

@@ -53,7 +53,7 @@ interface Housekeeping {
 }
 
 /**
- * Maintains the state during a leadership: collects garbage, reads all content once, and checks a failed
+ * Looks after the state during a leadership: collects garbage, reads all content once, and checks a failed
  * storage again. A failure never ends the leadership.
  */
 export async function keepHouse(
