@@ -81,7 +81,6 @@ export function fakeLeaderState(
     store,
     storage,
     configuration: {
-      history: 3,
       required: [],
       maxBytes: 100,
       collectGraceMs: 1000,
