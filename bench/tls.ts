@@ -9,8 +9,8 @@ import {
   open,
   QUORUM,
   WITH_COMMAND,
-} from "../tests/integration/secure_zookeeper/scenarios.ts";
-import { SecuredServer } from "../tests/integration/secure_zookeeper/secured_server.ts";
+} from "../tests/support/secure_zookeeper/scenarios.ts";
+import { SecuredServer } from "../tests/support/secure_zookeeper/secured_server.ts";
 import { testTimeout } from "../tests/support/test_timeout.ts";
 import { median } from "./statistics.ts";
 import { formatTable } from "./table.ts";

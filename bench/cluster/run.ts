@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
-import type { Host, Outcome } from "../../tests/cluster/host.ts";
-import { rights } from "../../tests/cluster/namespaces.ts";
-import { Network } from "../../tests/cluster/network.ts";
+import type { Host, Outcome } from "../../tests/support/hosts/host.ts";
+import { rights } from "../../tests/support/hosts/namespaces.ts";
+import { Network } from "../../tests/support/hosts/network.ts";
 import { formatTable } from "../table.ts";
 
 const HOSTS = 200;

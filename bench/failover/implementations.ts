@@ -1,4 +1,4 @@
-import { success } from "../../tests/cluster/namespaces.ts";
+import { success } from "../../tests/support/hosts/namespaces.ts";
 import { CuratorCandidate } from "../../tests/interop/curator_candidate.ts";
 import { freePort } from "../../tests/support/ports.ts";
 import { TestProcess } from "../../tests/support/process.ts";

@@ -1,10 +1,10 @@
 /** masterd and its peers on the first three hosts of a network, each with its defaults. */
 import { existsSync } from "node:fs";
-import type { Host } from "../../tests/cluster/host.ts";
+import type { Host } from "../../tests/support/hosts/host.ts";
 import { InitCluster } from "../../tests/cluster/hosts/cluster.ts";
-import { quoted } from "../../tests/cluster/installation.ts";
-import type { Network } from "../../tests/cluster/network.ts";
-import { run } from "../../tests/cluster/service/systems.ts";
+import { quoted } from "../../tests/support/hosts/installation.ts";
+import type { Network } from "../../tests/support/hosts/network.ts";
+import { run } from "../../tests/cluster/systems.ts";
 import { until } from "../../tests/support/until.ts";
 
 export const ADDRESS = "10.77.0.100";

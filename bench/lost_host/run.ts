@@ -1,10 +1,10 @@
 /** What a client of a virtual IP address sees when one of three hosts is lost, with masterd and with its peers. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { rights } from "../../tests/cluster/namespaces.ts";
-import { Network } from "../../tests/cluster/network.ts";
-import { ask, startScript } from "../../tests/cluster/service/scripts.ts";
-import type { Period } from "../../tests/cluster/service/witness.ts";
+import { rights } from "../../tests/support/hosts/namespaces.ts";
+import { Network } from "../../tests/support/hosts/network.ts";
+import { ask, startScript } from "../../tests/cluster/scripts.ts";
+import type { Period } from "../../tests/cluster/witness.ts";
 import type { TestProcess } from "../../tests/support/process.ts";
 import { until } from "../../tests/support/until.ts";
 import { median } from "../statistics.ts";

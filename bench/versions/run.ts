@@ -1,7 +1,7 @@
 /** Compares versions as users install them, in alternating rounds, so that other load affects them equally. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { success } from "../../tests/cluster/namespaces.ts";
+import { success } from "../../tests/support/hosts/namespaces.ts";
 import { TestProcess } from "../../tests/support/process.ts";
 import { measurePhases } from "../failover/phases.ts";
 import { formatSeries, type Series } from "../table.ts";

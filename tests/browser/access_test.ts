@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { logged, secretOf, TokenCluster } from "../integration/daemon/token_cluster.ts";
+import { logged, secretOf, TokenCluster } from "../support/daemons/tokens.ts";
 import { freePorts } from "../support/ports.ts";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";

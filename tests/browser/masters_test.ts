@@ -1,4 +1,4 @@
-import { StateCluster } from "../integration/daemon/state_cluster.ts";
+import { StateCluster } from "../support/daemons/state_api.ts";
 import { untilHeartbeats } from "../support/prometheus_text.ts";
 import { Chromium } from "./chromium.ts";
 

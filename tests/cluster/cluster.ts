@@ -1,13 +1,13 @@
-import { CommandLogFile } from "../faults/command_log_file.ts";
-import { RecorderClock } from "../faults/recorder_clock.ts";
-import type { ObservedLeadership } from "../faults/command_log.ts";
+import { CommandLogFile } from "../support/recorder/command_log_file.ts";
+import { RecorderClock } from "../support/recorder/recorder_clock.ts";
+import type { ObservedLeadership } from "../support/recorder/command_log.ts";
 import { TEST_TIMEOUT_MS } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
-import type { Host, Outcome } from "./host.ts";
-import { install, quoted } from "./installation.ts";
-import { Network } from "./network.ts";
+import type { Host, Outcome } from "../support/hosts/host.ts";
+import { install, quoted } from "../support/hosts/installation.ts";
+import { Network } from "../support/hosts/network.ts";
 
-const RECORDER = new URL("../faults/recorder.pl", import.meta.url).pathname;
+const RECORDER = new URL("../support/recorder/recorder.pl", import.meta.url).pathname;
 /** A recorder without output for this long is considered dead. */
 const FRESH_MS = 500;
 const TICK_MS = 500;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
-import type { Host } from "./host.ts";
-import { writeProgram } from "./installation.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { writeProgram } from "../support/hosts/installation.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 /**
  * The current version of each host, its own configuration files, and other files in the directory.

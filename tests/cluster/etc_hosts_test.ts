@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
 import { writeDebianHosts } from "./host_problems.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 Deno.test({
   name: `check-config shows the fix for an /etc/hosts that prevents a quorum${whyNot}`,

@@ -1,10 +1,10 @@
-import { childrenWithArgument, descendants } from "../faults/process_tree.ts";
+import { childrenWithArgument, descendants } from "../support/process_tree.ts";
 import { createAuthority, createCertificate } from "../support/certificates.ts";
 import { until } from "../support/until.ts";
 import { signalProcess } from "../support/process.ts";
-import { install } from "./installation.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import { install } from "../support/hosts/installation.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const HOME = "/opt/masterd";
 const CONF = {

@@ -1,7 +1,7 @@
-import { makeKey } from "./identities.ts";
+import { makeKey } from "../support/hosts/identities.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Host } from "./host.ts";
-import { writeProgram } from "./installation.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { writeProgram } from "../support/hosts/installation.ts";
 
 /** A problem of a host when the cluster is started. */
 export interface HostProblem {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
-import type { Host } from "./host.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 import { HOST_PROBLEMS } from "./host_problems.ts";
 
 /** One host works; it runs ZooKeeper and a master, and the scripts are called on it. */

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { cp, rm } from "node:fs/promises";
 import { until } from "../support/until.ts";
-import type { Host } from "./host.ts";
+import type { Host } from "../support/hosts/host.ts";
 import { writeDebianHosts } from "./host_problems.ts";
-import { install } from "./installation.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import { install } from "../support/hosts/installation.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const EXAMPLE = new URL("../../conf", import.meta.url).pathname;
 const STAGE = "/home/masterd";

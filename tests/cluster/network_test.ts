@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
-import type { Host } from "./host.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const SSH = "ssh -o BatchMode=yes -o ConnectTimeout=1";
 const STARTER = new URL("start_network.ts", import.meta.url).pathname;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { shortOrFull } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { Cluster } from "./cluster.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const HOSTS = shortOrFull(2, 4);
 

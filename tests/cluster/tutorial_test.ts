@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { cp, rename } from "node:fs/promises";
 import { until } from "../support/until.ts";
-import type { Host } from "./host.ts";
-import { install } from "./installation.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { install } from "../support/hosts/installation.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const PROJECT = new URL("../..", import.meta.url).pathname;
 const STAGE = "/home/masterd-0.1.0";

@@ -5,10 +5,10 @@
 import assert from "node:assert/strict";
 import { until } from "../support/until.ts";
 import { Cluster } from "./cluster.ts";
-import type { Host, Outcome } from "./host.ts";
-import { install } from "./installation.ts";
-import { rights, success, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import type { Host, Outcome } from "../support/hosts/host.ts";
+import { install } from "../support/hosts/installation.ts";
+import { rights, success, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const COUNTER = new URL("job_counter.pl", import.meta.url).pathname;
 const [FROM, TO] = ["UPGRADE_FROM", "UPGRADE_TO"].map((name) => Deno.env.get(name));

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { childrenWithArgument, descendants } from "../faults/process_tree.ts";
+import { childrenWithArgument, descendants } from "../support/process_tree.ts";
 import { signalProcess, type TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
-import type { Host } from "./host.ts";
-import { install } from "./installation.ts";
-import { rights, whyNot } from "./namespaces.ts";
-import { Network } from "./network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { install } from "../support/hosts/installation.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 
 const HOME = "/opt/masterd";
 const IPS = ["10.77.0.99", "fd77::99"];

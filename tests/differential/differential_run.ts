@@ -1,4 +1,4 @@
-import { randomSource } from "../unit/election/random_source.ts";
+import { randomSource } from "../support/random_source.ts";
 import { Comparison, type ServerPair } from "./comparison.ts";
 import { type Difference, differenceText } from "./difference.ts";
 import { Program } from "./program.ts";

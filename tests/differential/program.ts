@@ -1,5 +1,5 @@
 import { AddWatchMode } from "../../src/zookeeper/wire/constants.ts";
-import type { RandomSource } from "../unit/election/random_source.ts";
+import type { RandomSource } from "../support/random_source.ts";
 import type { Answer } from "./client.ts";
 import { CREDENTIALS } from "./identities.ts";
 import { isAnsweredFromOldState, modeFor, PERSISTENT_CLIENT, Requests } from "./requests.ts";

@@ -1,6 +1,6 @@
 import { AddWatchMode, CreateFlag, Permission } from "../../src/zookeeper/wire/constants.ts";
 import type { Acl, RequestedAcl } from "../../src/zookeeper/wire/records.ts";
-import type { RandomSource } from "../unit/election/random_source.ts";
+import type { RandomSource } from "../support/random_source.ts";
 import { USER_DIGEST } from "./identities.ts";
 import type { Request } from "./step.ts";
 import type { Targets } from "./targets.ts";

@@ -1,4 +1,4 @@
-import type { RandomSource } from "../unit/election/random_source.ts";
+import type { RandomSource } from "../support/random_source.ts";
 
 const NAMES = ["a", "b", "c"];
 const ROOT = "/";

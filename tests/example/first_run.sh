@@ -3,8 +3,8 @@
 set -Eeuo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}" >&2' ERR
 
 # Prints the master that answers at the address.

@@ -10,7 +10,7 @@ example="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
 parent="$(mktemp -d)"
 readonly example parent root="${example}/../.." directory="${parent}/a directory"
 passed=0
-# shellcheck source=tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
 source "${example}/probes.sh"
 
 cleanup() {

@@ -4,16 +4,20 @@ import { freePorts } from "../support/ports.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
 import { signalProcess } from "../support/process.ts";
-import { measureBaseline } from "./baseline.ts";
-import type { CommandLog, CommandProcess, ObservedLeadership } from "./command_log.ts";
-import { CommandLogFile } from "./command_log_file.ts";
-import type { RecorderClock } from "./recorder_clock.ts";
+import { measureBaseline } from "../support/baseline.ts";
+import type {
+  CommandLog,
+  CommandProcess,
+  ObservedLeadership,
+} from "../support/recorder/command_log.ts";
+import { CommandLogFile } from "../support/recorder/command_log_file.ts";
+import type { RecorderClock } from "../support/recorder/recorder_clock.ts";
 import { Master } from "./master.ts";
 import { type Quorum, startQuorum } from "./quorum.ts";
 import { type LeaderAnswer, staleAnswers } from "./status_answers.ts";
 import { StatusWatch } from "./status_watch.ts";
 
-const RECORDER = new URL("recorder.pl", import.meta.url).pathname;
+const RECORDER = new URL("../support/recorder/recorder.pl", import.meta.url).pathname;
 /** The cluster token, for access to the state from outside. */
 const TOKEN = "a-token-of-the-whole-cluster";
 /** A recorder without output for this long is considered dead; it writes every few milliseconds. */

@@ -3,8 +3,8 @@ import type { NodeStatus } from "../../src/api/status.ts";
 import { signalProcess, TestProcess } from "../support/process.ts";
 import type { ProxyMode, TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
-import type { RecorderClock } from "./recorder_clock.ts";
-import { childrenWithArgument, descendants, isGone } from "./process_tree.ts";
+import type { RecorderClock } from "../support/recorder/recorder_clock.ts";
+import { childrenWithArgument, descendants, isGone } from "../support/process_tree.ts";
 
 const ANSWER_LIMIT_MS = 1000;
 

@@ -1,4 +1,4 @@
-import type { ObservedLeadership } from "./command_log.ts";
+import type { ObservedLeadership } from "../support/recorder/command_log.ts";
 import type { Cluster } from "./cluster.ts";
 
 /** The result of one fault injection. */

@@ -3,12 +3,12 @@
  * and injected faults of every kind. Started by tools/faults.sh.
  */
 import { parseArgs } from "node:util";
-import { RecorderClock } from "./recorder_clock.ts";
+import { RecorderClock } from "../support/recorder/recorder_clock.ts";
 import { runJobs } from "./jobs.ts";
-import { BUILT_PROGRAM, SOURCE_PROGRAM } from "./program.ts";
+import { BUILT_PROGRAM, SOURCE_PROGRAM } from "../support/daemons/program.ts";
 import { Report } from "./report.ts";
 import { TEST_GROUPS } from "./test_groups.ts";
-import type { ScenarioContext } from "./scenarios/scenario.ts";
+import type { ScenarioContext } from "./scenario.ts";
 
 const USAGE = `Usage: tools/faults.sh [GROUP...] [OPTIONS]
        tools/faults.sh hosts|service --help

@@ -5,7 +5,7 @@ import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import type { Outcome } from "./outcome.ts";
-import { processorMs } from "./process_tree.ts";
+import { processorMs } from "../support/process_tree.ts";
 
 /** Injects a fault into a stable cluster, and returns after the fault has ended. */
 export type Run = (cluster: Cluster, index: number) => Promise<Outcome>;

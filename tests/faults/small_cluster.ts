@@ -1,6 +1,6 @@
-import { RecorderClock } from "./recorder_clock.ts";
+import { RecorderClock } from "../support/recorder/recorder_clock.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
-import { SOURCE_PROGRAM } from "./program.ts";
+import { SOURCE_PROGRAM } from "../support/daemons/program.ts";
 
 /** With it a leader keeps its lease while writes take 0.7 s, as they may on a busy machine. */
 const SESSION_TIMEOUT_MS = 5000;

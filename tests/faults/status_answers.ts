@@ -1,4 +1,4 @@
-import type { ObservedLeadership } from "./command_log.ts";
+import type { ObservedLeadership } from "../support/recorder/command_log.ts";
 
 /** The answer of a master that claims to lead. */
 export interface LeaderAnswer {

@@ -1,6 +1,6 @@
 import { delay } from "../../src/base/async/delay.ts";
 import { call } from "../../src/api/client/call.ts";
-import type { RecorderClock } from "./recorder_clock.ts";
+import type { RecorderClock } from "../support/recorder/recorder_clock.ts";
 import type { LeaderAnswer } from "./status_answers.ts";
 
 /** A request to a frozen master stays open, so its first answer after the freeze is seen regardless. */

@@ -3,8 +3,8 @@ import { briefPartitionScenario, partitionScenario } from "./scenarios/partition
 import { frozenScenario } from "./scenarios/frozen.ts";
 import { randomScenario } from "./scenarios/random.ts";
 import { rollingScenario } from "./scenarios/rolling.ts";
-import type { Scenario } from "./scenarios/scenario.ts";
-import { stateScenario } from "./scenarios/state.ts";
+import type { Scenario } from "./scenario.ts";
+import { stateScenario } from "./state/scenario.ts";
 import { switchoverScenario } from "./scenarios/switchover.ts";
 
 /** The groups of fault tests by name. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { filesCluster } from "../integration/daemon/files_cluster.ts";
+import { filesCluster } from "../support/daemons/files_cluster.ts";
 import { ZooKeeperEnsemble } from "../support/zookeeper_ensemble.ts";
 
 Deno.test("saved files survive the manual's procedures for Apache ZooKeeper", async (t) => {

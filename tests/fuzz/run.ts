@@ -4,9 +4,9 @@ import { connect, type ZooKeeper } from "zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import { RawZooKeeper, request } from "../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { randomSource } from "../unit/election/random_source.ts";
+import { randomSource } from "../support/random_source.ts";
 import { concatenate } from "../../src/base/bytes.ts";
-import { HostileFrames } from "./hostile_frames.ts";
+import { HostileFrames } from "../support/wire/hostile_frames.ts";
 import { seedOf, wholeNumber } from "../support/run_options.ts";
 
 const FRAMES_PER_CONNECTION = 200;

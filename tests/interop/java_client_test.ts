@@ -3,7 +3,7 @@ import { debianJar } from "../support/zookeeper_installation.ts";
 import type { ZooKeeperKind } from "../support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { curatorClassPath, startJava } from "./java_program.ts";
-import { outputLines, serveRequests } from "./requests.ts";
+import { outputLines, serveRequests } from "../support/program_requests.ts";
 
 const CLIENT_LINES = 60;
 const CURATOR_LINES = 35;

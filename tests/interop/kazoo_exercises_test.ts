@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { TestProcess } from "../support/process.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { PYTHON, requireKazoo } from "./kazoo.ts";
-import { outputLines, serveRequests } from "./requests.ts";
+import { outputLines, serveRequests } from "../support/program_requests.ts";
 
 const EXERCISES = 10;
 

@@ -1,4 +1,4 @@
-import { childrenOf } from "../integration/process/processes.ts";
+import { childrenOf } from "../support/processes.ts";
 import { TestProcess, type TestProcessOptions } from "../support/process.ts";
 
 /** The processes that are killed at the same time. */

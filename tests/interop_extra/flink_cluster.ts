@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { APPLICATION_DAEMON, FLINK_DAEMONS, type FlinkKind } from "../../src/flink/distribution.ts";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
-import type { Host } from "../cluster/host.ts";
-import { success } from "../cluster/namespaces.ts";
-import { Network } from "../cluster/network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { success } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 import { until } from "../support/until.ts";
 import { required } from "./crashes.ts";
 

@@ -1,4 +1,4 @@
-import { success } from "../cluster/namespaces.ts";
+import { success } from "../support/hosts/namespaces.ts";
 import { required } from "./crashes.ts";
 import type { FlinkCluster } from "./flink_cluster.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
-import type { Host } from "../cluster/host.ts";
+import type { Host } from "../support/hosts/host.ts";
 import { until } from "../support/until.ts";
 import { ENDLESS_RESTARTS, FlinkCluster, LIMITS, QUICK_JVMS } from "./flink_cluster.ts";
 

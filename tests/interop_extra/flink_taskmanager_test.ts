@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ifExists } from "../../src/os/files.ts";
-import { success } from "../cluster/namespaces.ts";
+import { success } from "../support/hosts/namespaces.ts";
 import { until } from "../support/until.ts";
 import { required } from "./crashes.ts";
 import { ENDLESS_RESTARTS, FlinkCluster, QUICK_JVMS } from "./flink_cluster.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { delay } from "../../src/base/async/delay.ts";
-import { StateCluster } from "../integration/daemon/state_cluster.ts";
+import { StateCluster } from "../support/daemons/state_api.ts";
 import { createAuthority, createCertificate, openssl } from "../support/certificates.ts";
 import { Kdc } from "../support/kdc.ts";
 import { testTimeout } from "../support/test_timeout.ts";

@@ -9,8 +9,8 @@ import { NameNodes } from "../../src/state/storage/hdfs/name_nodes.ts";
 import { WebHdfs } from "../../src/state/storage/hdfs/webhdfs.ts";
 import type { HdfsOptions, StorageLocation } from "../../src/state/storage/options.ts";
 import { until } from "../support/until.ts";
-import { failureOf, pieces, whole } from "../integration/storage/hdfs_directory.ts";
-import { digestOf, pieces as words, textOf } from "../unit/state/storage/contents.ts";
+import { failureOf, pieces, whole } from "../support/hdfs_directory.ts";
+import { digestOf, pieces as words, textOf } from "../support/contents.ts";
 import { checkStorageContract } from "../support/storage_contract.ts";
 import { HdfsCluster } from "./hdfs_cluster.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { TestProcess } from "../support/process.ts";
 import type { ZooKeeperKind } from "../support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { outputLines, serveRequests } from "../interop/requests.ts";
+import { outputLines, serveRequests } from "../support/program_requests.ts";
 
 const LEAST_LINES = 20;
 

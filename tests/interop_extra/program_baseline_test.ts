@@ -1,8 +1,8 @@
 /** MASTERD_BASELINE_BIN is a binary that does not know `masterd program`. */
 import assert from "node:assert/strict";
 import { requireStopSupport } from "../../src/hosts/units/downgrade.ts";
-import { MasterdHome } from "../integration/daemon/masterd_home.ts";
-import { twoMasters } from "../integration/daemon/two_masters.ts";
+import { MasterdHome } from "../support/daemons/masterd_home.ts";
+import { twoMasters } from "../support/daemons/two_masters.ts";
 import { TestProcess } from "../support/process.ts";
 
 const BASELINE = Deno.env.get("MASTERD_BASELINE_BIN");

@@ -4,7 +4,7 @@ import type { S3Options } from "../../src/state/storage/options.ts";
 import { openS3Storage, type S3Storage } from "../../src/state/storage/s3/s3_storage.ts";
 import type { Bytes } from "../../src/state/storage/storage.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
-import { digestOf, listed, manyPieces, pieces, textOf } from "../unit/state/storage/contents.ts";
+import { digestOf, listed, manyPieces, pieces, textOf } from "../support/contents.ts";
 import { checkStorageContract } from "../support/storage_contract.ts";
 import { RealS3 } from "./s3_program.ts";
 

@@ -8,12 +8,8 @@ import {
   logged,
   open,
   WITH_COMMAND,
-} from "../integration/secure_zookeeper/scenarios.ts";
-import {
-  LOGINS,
-  SecuredServer,
-  TRANSPORTS,
-} from "../integration/secure_zookeeper/secured_server.ts";
+} from "../support/secure_zookeeper/scenarios.ts";
+import { LOGINS, SecuredServer, TRANSPORTS } from "../support/secure_zookeeper/secured_server.ts";
 import { TestProcess } from "../support/process.ts";
 import { findZooKeeper } from "../support/zookeeper_installation.ts";
 import { QUICK_JVM, type ZooKeeperServerOptions } from "../support/zookeeper_server.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { connect } from "zookeeper";
-import { childrenOf } from "../integration/process/processes.ts";
+import { childrenOf } from "../support/processes.ts";
 import { latchQueue } from "../../src/election/latch_order.ts";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";

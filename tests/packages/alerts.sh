@@ -2,8 +2,8 @@
 # The part of cluster.sh for notifications, and for several services on the same hosts. `alerts.sh PACKAGES`.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; cat "${calls}"; masterd clusters --check' ERR

@@ -2,8 +2,8 @@
 # One part of cluster.sh, which calls it in new namespaces: `daily_operation.sh PART PACKAGES`.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; on 1 journalctl --lines 40 --unit "masterd*"' ERR

@@ -3,8 +3,8 @@
 # (MASTERD_BIN) on three hosts without Apache ZooKeeper.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; masterd doctor; on 1 journalctl --lines 40 --unit "masterd*"' ERR

@@ -3,8 +3,8 @@
 # On a machine that is too busy for the default lease, set FAILOVER_TIME, for example to 30s.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; on 1 journalctl --lines 40 --unit "masterd*jobmanager*"' ERR

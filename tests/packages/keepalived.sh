@@ -2,8 +2,8 @@
 # The part of cluster.sh for docs/keepalived.md: migrates a running keepalived. `keepalived.sh PACKAGES`.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"' ERR

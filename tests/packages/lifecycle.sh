@@ -3,7 +3,7 @@
 set -Eeuo pipefail
 
 cd /test
-# shellcheck source=tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
 source probes.sh
 trap 'echo "FAILED: line ${LINENO}: ${BASH_COMMAND}"; journalctl --no-pager --lines 30' ERR
 export DEBIAN_FRONTEND=noninteractive

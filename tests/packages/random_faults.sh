@@ -3,8 +3,8 @@
 # README must never run two commands, and must have a leader whenever that is safe. SEED repeats the steps.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 # shellcheck source=tests/packages/observed_service.sh

@@ -4,8 +4,8 @@
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 ((EUID == 0)) || { echo "tests/packages/run.sh needs root" >&2 && exit 1; }
 tools/apt.sh mmdebstrap=mmdebstrap lintian=lintian pgrep=procps
 
@@ -20,7 +20,7 @@ build_packages() {
   SOURCE_DATE_EPOCH=1700000000 tools/build/packages.sh "${work}/files/old" "${HOSTTYPE}"
   tools/build/packages.sh "${work}/files/new" "${HOSTTYPE}"
   git clone --quiet . "${work}/files/clone"
-  cp tests/packages/lifecycle.sh tests/example/probes.sh "${certificates}" "${work}/files"
+  cp tests/packages/lifecycle.sh tests/support/probes.sh "${certificates}" "${work}/files"
 }
 
 boot() {

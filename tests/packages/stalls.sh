@@ -3,8 +3,8 @@
 # leave no second holder, and LOAD_MINUTES beside busy processors and disks must cause no failover.
 set -Eeuo pipefail
 
-# shellcheck source=tests/example/probes.sh
-source tests/example/probes.sh
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
 readonly packages="$1" ADDRESS=10.77.0.100

@@ -3,7 +3,7 @@ import { connect } from "zookeeper";
 import { latchQueue } from "../../src/election/latch_order.ts";
 import { electionLayout } from "../../src/election/layout.ts";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
-import { promtool } from "../integration/observability/promtool.ts";
+import { promtool } from "../support/promtool.ts";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
-import { argumentsOf } from "../faults/process_tree.ts";
+import { argumentsOf } from "../support/process_tree.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";

@@ -4,7 +4,7 @@ import { freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { MasterdHome } from "../integration/daemon/masterd_home.ts";
+import { MasterdHome } from "../support/daemons/masterd_home.ts";
 
 const EXAMPLE = resolve(import.meta.dirname!, "../../examples/queue");
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
-import type { Host } from "../cluster/host.ts";
-import { userName } from "../cluster/identities.ts";
-import { install, quoted } from "../cluster/installation.ts";
-import { rights, whyNot } from "../cluster/namespaces.ts";
-import { Network } from "../cluster/network.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { userName } from "../support/hosts/identities.ts";
+import { install, quoted } from "../support/hosts/installation.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
 import { shortOrFull } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { resolve } from "node:path";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
-import { type TestMaster, twoMasters } from "../integration/daemon/two_masters.ts";
+import { type TestMaster, twoMasters } from "../support/daemons/two_masters.ts";
 import { asNobody } from "../integration/process/test_guard.ts";
 import { firstOrAll } from "../support/full_run.ts";
 

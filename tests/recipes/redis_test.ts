@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { delay } from "../../src/base/async/delay.ts";
 import { freePort } from "../support/ports.ts";
 import { until } from "../support/until.ts";
-import { filesCluster } from "../integration/daemon/files_cluster.ts";
+import { filesCluster } from "../support/daemons/files_cluster.ts";
 import { shortOrFull } from "../support/full_run.ts";
 
 const OPERATIONS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(6, 20));

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { resolve } from "node:path";
-import { childrenWithArgument } from "../faults/process_tree.ts";
+import { childrenWithArgument } from "../support/process_tree.ts";
 import { until } from "../support/until.ts";
-import { twoMasters } from "../integration/daemon/two_masters.ts";
+import { twoMasters } from "../support/daemons/two_masters.ts";
 
 const EXAMPLES = resolve(import.meta.dirname!, "../../examples");
 const DAY_S = 86_400;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { sourceScript } from "../cluster/installation.ts";
-import { Installation } from "../unit/cli/installation.ts";
+import { sourceScript } from "../support/hosts/installation.ts";
+import { Installation } from "../support/command_line.ts";
 import { TestProcess } from "../support/process.ts";
 
 const MASTERD = `#!/bin/sh

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { rights, unshare, whyNot } from "../cluster/namespaces.ts";
+import { rights, unshare, whyNot } from "../support/hosts/namespaces.ts";
 import { until } from "../support/until.ts";
 import { Installation, isAlive, run } from "./installation.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, readFile, rename, rm, writeFile } from "node:fs/promises";
 import type { ClusterDocument } from "../../src/api/cluster_document.ts";
 import type { NodeStatus } from "../../src/api/status.ts";
-import { sourceScript } from "../cluster/installation.ts";
+import { sourceScript } from "../support/hosts/installation.ts";
 import { freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";

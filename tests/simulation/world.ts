@@ -1,6 +1,6 @@
 import { nextTick } from "node:process";
 import { onViolation } from "../../src/base/invariant.ts";
-import { type RandomSource, randomSource } from "../unit/election/random_source.ts";
+import { type RandomSource, randomSource } from "../support/random_source.ts";
 
 interface Task {
   at: number;

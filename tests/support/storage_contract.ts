@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Bytes, Storage } from "../../src/state/storage/storage.ts";
-import { digestOf, listed, manyPieces, pieces, textOf } from "../unit/state/storage/contents.ts";
+import { digestOf, listed, manyPieces, pieces, textOf } from "./contents.ts";
 import { testTimeout } from "./test_timeout.ts";
 
 /** Checks the promises of the interface `Storage`. Each step uses a new directory. */

@@ -7,4 +7,4 @@ set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
 readonly tools
-exec "${tools}/deno.sh" run --quiet --no-check --allow-all "${tools}/../tests/durability/run.ts" "$@"
+exec "${tools}/deno.sh" run --quiet --no-check --allow-all "${tools}/../tests/integration/zookeeper_server/durability/run.ts" "$@"

@@ -114,7 +114,7 @@ quick_start_stage() {
 # The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
   local files directories=(tests/recipes tests/browser tests/integration tests/differential tests/unit)
-  ! tests/cluster/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
+  ! tests/support/hosts/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
   mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults)\.ts' "${directories[@]}")
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
 }
@@ -123,7 +123,7 @@ operation_stages() {
   local directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
-  if tests/cluster/can_make_hosts.sh; then
+  if tests/support/hosts/can_make_hosts.sh; then
     directories=(tests/cluster "${directories[@]}")
   else
     printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'

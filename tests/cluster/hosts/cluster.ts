@@ -1,17 +1,17 @@
 import { cp } from "node:fs/promises";
-import { CommandLogFile } from "../../faults/command_log_file.ts";
-import { BUILT_PROGRAM } from "../../faults/program.ts";
-import { RecorderClock } from "../../faults/recorder_clock.ts";
+import { CommandLogFile } from "../../support/recorder/command_log_file.ts";
+import { BUILT_PROGRAM } from "../../support/daemons/program.ts";
+import { RecorderClock } from "../../support/recorder/recorder_clock.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import type { Host } from "../host.ts";
-import { install, quoted } from "../installation.ts";
-import type { Network } from "../network.ts";
-import { ask, startScript } from "../service/scripts.ts";
-import { HOME, run } from "../service/systems.ts";
-import type { Period } from "../service/witness.ts";
+import type { Host } from "../../support/hosts/host.ts";
+import { install, quoted } from "../../support/hosts/installation.ts";
+import type { Network } from "../../support/hosts/network.ts";
+import { ask, startScript } from "../scripts.ts";
+import { HOME, run } from "../systems.ts";
+import type { Period } from "../witness.ts";
 
-const RECORDER = new URL("../../faults/recorder.pl", import.meta.url).pathname;
+const RECORDER = new URL("../../support/recorder/recorder.pl", import.meta.url).pathname;
 const VIRTUAL_IP = "10.77.0.100";
 const POLL = { intervalMs: 300 };
 

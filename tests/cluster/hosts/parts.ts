@@ -1,10 +1,10 @@
 /** The faults of the host-loss campaign, and their limits. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../support/until.ts";
-import type { Network } from "../network.ts";
-import { ask, startScript } from "../service/scripts.ts";
-import { holder, signal, startKeepalived } from "../service/systems.ts";
-import type { Period } from "../service/witness.ts";
+import type { Network } from "../../support/hosts/network.ts";
+import { ask, startScript } from "../scripts.ts";
+import { holder, signal, startKeepalived } from "../systems.ts";
+import type { Period } from "../witness.ts";
 import type { ClusterOptions, InitCluster, Observation } from "./cluster.ts";
 
 export interface Part extends ClusterOptions {
@@ -102,7 +102,7 @@ function runUnderLoad(cluster: InitCluster, durationMs: number): Promise<Observa
 /** Starts keepalived on hosts 4 to 6. Returns a function that measures the loss of the host with its address. */
 export async function keepalivedLoss(network: Network): Promise<() => Promise<Observation>> {
   const hosts = network.hosts.slice(3);
-  await startScript(hosts[0]!, "shared_state.ts").waitForLine("Listening");
+  await startScript(hosts[0]!, "service/shared_state.ts").waitForLine("Listening");
   const system = await startKeepalived(hosts, `http://${hosts[0]!.addresses[0]}:7100`);
   const witnesses = hosts.map((host) => startScript(host, "witness.ts", ...system.ips));
   const report = async () => (await Promise.all(witnesses.map((one) => ask<Period>(one)))).flat();

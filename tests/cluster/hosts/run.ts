@@ -5,10 +5,10 @@ import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import { inParallel } from "../../../src/base/async/in_parallel.ts";
 import { Semaphore } from "../../../src/base/async/semaphore.ts";
-import { measureBaseline } from "../../faults/baseline.ts";
-import { rights } from "../namespaces.ts";
-import { Network } from "../network.ts";
-import { HOME } from "../service/systems.ts";
+import { measureBaseline } from "../../support/baseline.ts";
+import { rights } from "../../support/hosts/namespaces.ts";
+import { Network } from "../../support/hosts/network.ts";
+import { HOME } from "../systems.ts";
 import { InitCluster, type Observation } from "./cluster.ts";
 import { keepalivedLoss, PARTS } from "./parts.ts";
 

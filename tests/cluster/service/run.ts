@@ -4,10 +4,10 @@ import { parseArgs } from "node:util";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import type { TestProcess } from "../../support/process.ts";
-import { rights } from "../namespaces.ts";
-import { Network } from "../network.ts";
+import { rights } from "../../support/hosts/namespaces.ts";
+import { Network } from "../../support/hosts/network.ts";
 import type { ClientReport } from "./clients.ts";
-import { ask, startScript } from "./scripts.ts";
+import { ask, startScript } from "../scripts.ts";
 import {
   type Fault,
   FAULTS,
@@ -16,8 +16,8 @@ import {
   startKeepalived,
   startMasterd,
   type System,
-} from "./systems.ts";
-import type { Period } from "./witness.ts";
+} from "../systems.ts";
+import type { Period } from "../witness.ts";
 
 const USAGE = `Usage: tools/faults.sh service [OPTIONS]
 
@@ -89,7 +89,7 @@ async function startAll(
   options: { standby: string; startS: number },
 ): Promise<Observed> {
   const operator = network.host(7);
-  await startScript(operator, "shared_state.ts").waitForLine("Listening");
+  await startScript(operator, "service/shared_state.ts").waitForLine("Listening");
   const masterd = await startMasterd(network, {
     ...options,
     hosts: network.hosts.slice(0, 3),
@@ -121,7 +121,7 @@ async function startAll(
       masterd.hosts.map((host) => startScript(host, "witness.ts", "port", ...masterd.ips)),
       keepalived.hosts.map((host) => startScript(host, "witness.ts", ...keepalived.ips)),
     ],
-    clients: startScript(operator, "clients.ts", ...addresses),
+    clients: startScript(operator, "service/clients.ts", ...addresses),
   };
 }
 

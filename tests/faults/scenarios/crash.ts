@@ -3,7 +3,7 @@ import { crash, crashWithGuards, type Fault } from "../faults.ts";
 import type { Master } from "../master.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
 import { runSeries, untilCalm } from "../series.ts";
-import { clusterOptions, type Scenario } from "./scenario.ts";
+import { clusterOptions, type Scenario } from "../scenario.ts";
 
 const RUNS = 7;
 /** Limits in baselines. `masterd release` has to start first. */

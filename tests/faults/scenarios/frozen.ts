@@ -3,7 +3,7 @@ import type { Cluster } from "../cluster.ts";
 import { latchPathOf, writeIsRefused } from "../fence.ts";
 import { freeze, freezeWithGuards } from "../faults.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
-import { clusterOptions, inTurn, type Scenario } from "./scenario.ts";
+import { clusterOptions, inTurn, type Scenario } from "../scenario.ts";
 
 const FROZEN_TIMEOUTS = 3;
 

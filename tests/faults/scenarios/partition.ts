@@ -13,7 +13,7 @@ import {
 } from "../faults.ts";
 import type { Master } from "../master.ts";
 import { judgeFailover, judgeNoFailover, type Outcome } from "../outcome.ts";
-import { clusterOptions, inTurn, type Scenario } from "./scenario.ts";
+import { clusterOptions, inTurn, type Scenario } from "../scenario.ts";
 
 /** Duration of a short partition, as a fraction of the remaining lease. */
 const SHORT = 0.7;

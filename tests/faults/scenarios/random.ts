@@ -1,6 +1,6 @@
 import { delay } from "../../../src/base/async/delay.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import type { Cluster } from "../cluster.ts";
 import {
   blockLinks,
@@ -21,7 +21,7 @@ import { describe, drawInterleaving, type Step } from "../interleaving.ts";
 import type { Master } from "../master.ts";
 import { judge, type Outcome } from "../outcome.ts";
 import { runSeries } from "../series.ts";
-import { clusterOptions, type Scenario } from "./scenario.ts";
+import { clusterOptions, type Scenario } from "../scenario.ts";
 
 const MASTERS = 3;
 /** Per setting. */

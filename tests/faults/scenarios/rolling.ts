@@ -1,6 +1,6 @@
 import type { Cluster } from "../cluster.ts";
 import { judgeNoFailover, type Outcome } from "../outcome.ts";
-import { clusterOptions, inTurn, type Scenario } from "./scenario.ts";
+import { clusterOptions, inTurn, type Scenario } from "../scenario.ts";
 
 /** With a shorter session timeout, servers cannot elect a leader before the lease ends. */
 const MIN_TIMEOUT_MS = 10_000;

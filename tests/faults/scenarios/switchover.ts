@@ -1,7 +1,7 @@
 import type { Cluster } from "../cluster.ts";
 import { judgeFailover, type Outcome } from "../outcome.ts";
 import { runSeries, untilCalm } from "../series.ts";
-import { clusterOptions, type Scenario } from "./scenario.ts";
+import { clusterOptions, type Scenario } from "../scenario.ts";
 
 const ROUNDS = 10;
 /**

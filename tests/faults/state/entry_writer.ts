@@ -1,7 +1,7 @@
 import { delay } from "../../../src/base/async/delay.ts";
 import type { Expectation } from "../../../src/state/entry.ts";
 import { describeError } from "../../../src/base/log/logger.ts";
-import type { RandomSource } from "../../unit/election/random_source.ts";
+import type { RandomSource } from "../../support/random_source.ts";
 import type { EntryChecker, Write } from "./entry_checker.ts";
 import { contentOf } from "./content.ts";
 import type { LeaderEndpoint, LeaderSearch } from "./leader_search.ts";

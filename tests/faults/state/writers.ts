@@ -2,7 +2,7 @@ import { abortable } from "../../../src/base/async/abortable.ts";
 import { delay } from "../../../src/base/async/delay.ts";
 import { call } from "../../../src/api/client/call.ts";
 import { until } from "../../support/until.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import type { Cluster } from "../cluster.ts";
 import type { EntryChecker } from "./entry_checker.ts";
 import { Counter } from "./counter.ts";

@@ -9,9 +9,9 @@ import {
 import { encodeLeaderInformation } from "../../../src/election/leader_format.ts";
 import { freePort } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { EXAMPLE, Installation } from "../../unit/cli/installation.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { open } from "../zookeeper/clients.ts";
+import { EXAMPLE, Installation } from "../../support/command_line.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { open } from "../../support/zookeeper_clients.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 
 const NONE = new Uint8Array();

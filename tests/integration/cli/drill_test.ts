@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { StatusCluster } from "./status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 const ALLOWED = "masterd.zookeeper.tick-time: 500 ms\nmasterd.drill.allowed: true\n";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { untilHeartbeats } from "../../support/prometheus_text.ts";
-import { PUBLISHED } from "../daemon/masterd_home.ts";
-import { StatusCluster } from "./status_cluster.ts";
+import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
   await using cluster = await StatusCluster.create({

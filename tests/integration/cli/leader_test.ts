@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "./status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 Deno.test("leader --watch prints each change of the leader, with --json as JSON documents", async () => {
   await using cluster = await StatusCluster.create();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const SSH = fileURLToPath(new URL("../../shell/fixtures/ssh", import.meta.url));
 const PROGRAM = fileURLToPath(new URL("../../../tools/masterd.sh", import.meta.url));

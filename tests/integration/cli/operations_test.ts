@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { StatusCluster } from "./status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 /** The files of the state by their paths below storageDir. */
 async function stateFiles(cluster: StatusCluster): Promise<string[]> {

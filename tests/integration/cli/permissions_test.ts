@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
-import { factoryModule } from "../daemon/factory_module.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { main, permissions } from "../daemon/source_tree.ts";
+import { factoryModule } from "../../support/daemons/factory_module.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { main, permissions } from "../../support/daemons/source_tree.ts";
 
 /** Runs masterd, and prints the permissions that it has at its end. */
 const OBSERVER = `

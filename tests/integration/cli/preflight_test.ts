@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { connect } from "zookeeper";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { clusterConf, MasterdHome } from "../daemon/masterd_home.ts";
+import { clusterConf, MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const PUBLISHED = (line: string) => line.includes("leader address published");
 

@@ -4,7 +4,7 @@ import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome, PUBLISHED } from "../daemon/masterd_home.ts";
+import { MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
 
 // Two names of this machine stand for two hosts.
 const [A, B] = ["localhost", "127.0.0.1"];

@@ -2,8 +2,8 @@ import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { clusterConf, MasterdHome } from "../daemon/masterd_home.ts";
-import { SOURCE_PROGRAM } from "../../faults/program.ts";
+import { clusterConf, MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { SOURCE_PROGRAM } from "../../support/daemons/program.ts";
 import { quickKind } from "../../support/zookeeper_kind.ts";
 
 /** The result of a command. */

@@ -4,7 +4,7 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../support/plain_http_server.ts";
 import { until } from "../../support/until.ts";
 import { SilentServer } from "../../support/silent_server.ts";
-import { StatusCluster } from "./status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 const MASTERS = "/flink/cluster_one/masterd/masters";
 

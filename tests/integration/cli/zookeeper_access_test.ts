@@ -3,7 +3,7 @@ import { aborted } from "../../../src/base/async/abortable.ts";
 import { openStateAccess } from "../../../src/cli/commands/state/zookeeper_access.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { isStateError } from "../../../src/state/errors.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 
 const signal = new AbortController().signal;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { connect } from "zookeeper";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { bearer, logged, secretOf, TokenCluster, TOKENS } from "./token_cluster.ts";
+import { bearer, logged, secretOf, TokenCluster, TOKENS } from "../../support/daemons/tokens.ts";
 
 const AUDIT = "/flink/cluster_one/masterd/audit";
 

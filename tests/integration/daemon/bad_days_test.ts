@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { PUBLISHED } from "./masterd_home.ts";
-import { StateCluster } from "./state_cluster.ts";
+import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
 
 /** A second command at the same time cannot get the lock. */
 const CONF = `masterd.failsafe: true

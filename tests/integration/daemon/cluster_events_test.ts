@@ -6,8 +6,8 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import { EventReader } from "../../support/event_reader.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../cli/status_cluster.ts";
-import { PUBLISHED } from "./masterd_home.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
+import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 
 const CONF = "masterd.zookeeper.tick-time: 500 ms\n";
 /** Of StatusCluster. */

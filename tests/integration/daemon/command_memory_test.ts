@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../cli/status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 Deno.test("the memory use of the leader's command is shown in the status, the cluster document and the metrics", async () => {
   const conf = 'masterd.jobmanager.command: ["sleep", "1000"]\n';

@@ -4,8 +4,8 @@ import { freePorts } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { childrenOf } from "../process/processes.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { childrenOf } from "../../support/processes.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 Deno.test("the ZooKeeper sessions of a leader's command are closed when it is dead, in every case", async () => {
   // The program's sessions would last for ten minutes.

@@ -3,7 +3,7 @@ import { text as textOf } from "node:stream/consumers";
 import { findUser, requirePrivileges } from "../../../src/supervisor/launch/command_user.ts";
 import { GuardedCommand } from "../../../src/supervisor/guard/guarded_command.ts";
 import { until } from "../../support/until.ts";
-import { logged, TokenCluster } from "./token_cluster.ts";
+import { logged, TokenCluster } from "../../support/daemons/tokens.ts";
 
 const user = await findUser("nobody").catch(() => undefined);
 const ignore = !user || await requirePrivileges(user).then(() => false, () => true);

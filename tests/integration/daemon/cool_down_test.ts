@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { type TestMaster, twoMasters } from "./two_masters.ts";
+import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
 const KEEPING = "keeping leadership because no other master can lead";
 

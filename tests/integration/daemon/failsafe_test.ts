@@ -3,8 +3,8 @@ import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { StateCluster } from "./state_cluster.ts";
-import { twoMasters } from "./two_masters.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 const CONF = `masterd.failsafe: true
 masterd.jobmanager.command: ["sh", "-c", "echo $MASTERD_EPOCH >>starts; exec sleep 600"]

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { filesCluster } from "./files_cluster.ts";
-import { StateCluster } from "./state_cluster.ts";
+import { filesCluster } from "../../support/daemons/files_cluster.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
 
 const COMMAND = `cp data seen
 trap 'echo ended >data; exit' TERM

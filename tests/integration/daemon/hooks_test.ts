@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { twoMasters } from "./two_masters.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** Each master writes what it does to one file. A file NAME-fails in its directory lets that hook fail. */
 async function clusterWithHooks({ settings = "", wait = "", sessionTimeout = "10 s" } = {}) {

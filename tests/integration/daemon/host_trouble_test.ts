@@ -6,7 +6,7 @@ import { TestProcess } from "../../support/process.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { canBeSick, type Disk, DISKS, SickHost } from "./sick_host.ts";
 
 const SESSION_MS = 10_000;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { isAlive } from "../process/processes.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { isAlive } from "../../support/processes.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const PROGRAM = `echo "$MASTERD_ROLE $$" >$MASTERD_WEBUI_PORT
 while IFS= read -r line && [ -n "$line" ]; do export "$line"; done

@@ -6,8 +6,12 @@ import type { TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome } from "./masterd_home.ts";
-import { SESSION_TIMEOUT_MS, StateApiClient, StateCluster } from "./state_cluster.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import {
+  SESSION_TIMEOUT_MS,
+  StateApiClient,
+  StateCluster,
+} from "../../support/daemons/state_api.ts";
 
 const FILES = ["rest", "internal"].map((port) =>
   `masterd.${port}.tls.cert-file: host.pem

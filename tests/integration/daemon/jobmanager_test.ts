@@ -4,8 +4,8 @@ import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { shortOrFull } from "../../support/full_run.ts";
-import { FACTORY_CONF, factoryModule } from "./factory_module.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { FACTORY_CONF, factoryModule } from "../../support/daemons/factory_module.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const LEADING = "leader address published";
 const signal = new AbortController().signal;

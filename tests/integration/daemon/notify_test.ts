@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { NotifyEvent } from "../../../src/master/notify/event.ts";
 import { decodeRecord } from "../../../src/master/notify/shared_record.ts";
 import { until } from "../../support/until.ts";
-import { twoMasters } from "./two_masters.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 const RECORD = "/flink/test/masterd/notify";
 

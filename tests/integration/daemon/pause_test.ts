@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import { doctor } from "../cli/doctor/doctor_cluster.ts";
-import { StatusCluster } from "../cli/status_cluster.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { doctor } from "../../support/daemons/doctor.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const CONF = `masterd.zookeeper.tick-time: 500 ms
 masterd.jobmanager.command: ["sh", "-c", "while :; do echo beat >>beats; sleep 0.02; done"]

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { isAlive } from "../process/processes.ts";
-import { secretOf, TokenCluster } from "./token_cluster.ts";
-import { type TestMaster, twoMasters } from "./two_masters.ts";
+import { isAlive } from "../../support/processes.ts";
+import { secretOf, TokenCluster } from "../../support/daemons/tokens.ts";
+import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** Records its starts and reloads. A reload obeys the files `fatal` and `sickening`. */
 const PROGRAM =

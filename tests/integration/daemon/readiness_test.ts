@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { connect, digestAuthentication, OPEN_ACL } from "zookeeper";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { checkAnswer } from "../../unit/docs/openapi.ts";
-import { TokenCluster } from "./token_cluster.ts";
+import { checkAnswer } from "../../support/http/openapi.ts";
+import { TokenCluster } from "../../support/daemons/tokens.ts";
 
 const LOGIN = "high-availability.zookeeper.client.authorization";
 

@@ -15,9 +15,9 @@ import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { isAlive } from "../process/processes.ts";
-import { MasterdHome } from "./masterd_home.ts";
-import { fromFileUrl } from "./source_tree.ts";
+import { isAlive } from "../../support/processes.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { fromFileUrl } from "../../support/daemons/source_tree.ts";
 
 const NODE = "/leader";
 const holderScript = fromFileUrl(new URL("session_holder.ts", import.meta.url));

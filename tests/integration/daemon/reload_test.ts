@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../cli/status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 const STUBBORN = JSON.stringify(["sh", "-c", "trap '' TERM; echo $$ >>pids; exec sleep 1000"]);
 

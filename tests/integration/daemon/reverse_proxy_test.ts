@@ -6,7 +6,7 @@ import { freePort } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { StateCluster } from "./state_cluster.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
 
 function proxyConfiguration(port: number, masterPorts: readonly number[]): string {
   return `global

@@ -4,9 +4,9 @@ import type { Route } from "../../../src/net/http/server/router.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/routes.ts";
 import { tokenPath } from "../../../src/master/state/open_state.ts";
-import { testConfiguration } from "../../unit/coordination/fakes.ts";
+import { testConfiguration } from "../../support/fakes/services.ts";
 import { firstOrAll } from "../../support/full_run.ts";
-import { secretOf, TokenCluster } from "./token_cluster.ts";
+import { secretOf, TokenCluster } from "../../support/daemons/tokens.ts";
 
 const CLIENTS = ["none", "wrong", "read", "operate", "worker", "cluster", "command"];
 const STATE = "/rpc/v1/leaderships/:leaderSessionId/state";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../cli/status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 Deno.test("a leader survives a hang-up, names its program, and the history includes its slow stop", async () => {
   const script = "trap 'sleep 1; exit' TERM; while :; do sleep 0.1; done # secret";

@@ -5,7 +5,7 @@ import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const WORKER = `trap 'cat "$MASTERD_SERVICE_ADDRESS_FILE" >>seen' HUP
 echo "started with $MASTERD_SERVICE_ADDRESS" >>seen

@@ -1,7 +1,7 @@
 /// <reference lib="deno.unstable" />
 import assert from "node:assert/strict";
 import { TestProcess } from "../../support/process.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 /** Each is a directory of the host with its own file system. Standard error is a file in the first. */
 export const DISKS = ["stderr", "log", "run", "tmp"] as const;

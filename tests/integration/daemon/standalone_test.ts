@@ -3,7 +3,7 @@ import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const signal = new AbortController().signal;
 

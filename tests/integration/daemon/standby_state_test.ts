@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { StateCluster } from "./state_cluster.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
 
 Deno.test("a standby that cannot read the storage of the leader says so, also before the first entry", async () => {
   await using cluster = await StateCluster.create("", { "conf/workers": "" });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { memoryOf } from "../process/processes.ts";
-import { leading, StateCluster, TOKEN } from "./state_cluster.ts";
+import { memoryOf } from "../../support/processes.ts";
+import { leading, StateCluster, TOKEN } from "../../support/daemons/state_api.ts";
 
 const MEBIBYTE = 1024 * 1024;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { StateStatus } from "../../../src/state/status.ts";
-import { StateCluster } from "./state_cluster.ts";
-import { PUBLISHED } from "./masterd_home.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
+import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 
 const REQUIRED = "masterd.state.required: checkpoint, later\n";
 

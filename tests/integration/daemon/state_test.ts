@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { leading, StateApiClient, StateCluster } from "./state_cluster.ts";
+import { leading, StateApiClient, StateCluster } from "../../support/daemons/state_api.ts";
 
 Deno.test("the state API writes, reads, lists and deletes", async () => {
   await using own = await leading();

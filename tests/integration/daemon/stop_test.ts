@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { isAlive } from "../process/processes.ts";
-import { twoMasters } from "./two_masters.ts";
+import { isAlive } from "../../support/processes.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** After SIGINT, the command runs until the file `done` exists in its directory. */
 async function slowCluster(settings = "", prefix: (shared: string) => string[] = () => []) {

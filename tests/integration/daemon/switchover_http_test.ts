@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
-import { checkAnswer } from "../../unit/docs/openapi.ts";
-import { StateCluster, TOKEN } from "./state_cluster.ts";
+import { checkAnswer } from "../../support/http/openapi.ts";
+import { StateCluster, TOKEN } from "../../support/daemons/state_api.ts";
 
 const PATH = "/api/v1/switchover";
 

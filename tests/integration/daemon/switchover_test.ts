@@ -7,8 +7,8 @@ import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { quickKind } from "../../support/zookeeper_kind.ts";
-import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
-import { LocalCluster } from "./local_cluster.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const NAMESPACE = "/flink/cluster_one";
 const REQUEST = `${NAMESPACE}/masterd/switchover/request`;

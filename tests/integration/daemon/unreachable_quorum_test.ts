@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { call } from "../../../src/api/client/call.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome } from "./masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const signal = new AbortController().signal;
 

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import { alive } from "../process/processes.ts";
-import { MasterdHome } from "./masterd_home.ts";
-import { fromFileUrl } from "./source_tree.ts";
-import { twoMasters } from "./two_masters.ts";
+import { alive } from "../../support/processes.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { fromFileUrl } from "../../support/daemons/source_tree.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** Notes whether a process of the previous command is alive. Its own child leaves the process group. */
 const COMMAND = `cd "$1"

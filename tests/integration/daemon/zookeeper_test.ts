@@ -5,8 +5,8 @@ import { freePort, freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { shortOrFull } from "../../support/full_run.ts";
-import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
-import { LocalCluster } from "./local_cluster.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const SESSION_TIMEOUT_MS = 2000;
 const TICK_MS = 500;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { checkAnswer, OPENAPI } from "../../unit/docs/openapi.ts";
+import { checkAnswer, OPENAPI } from "../../support/http/openapi.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../cli/status_cluster.ts";
+import { StatusCluster } from "../../support/daemons/status.ts";
 
 const ROUTES = [
   "/",

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { joinPath } from "zookeeper";
 import type { Leadership } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { type Candidate, layout, TestElection } from "./test_election.ts";
 

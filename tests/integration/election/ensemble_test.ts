@@ -5,7 +5,7 @@ import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { Candidate, errorOf, layout, openSession } from "./test_election.ts";
 import { campaignRepeatedly, LeadershipLog } from "./leadership_log.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isZkError, joinPath } from "zookeeper";
 import { until } from "../../support/until.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import { deleteAll, layout, LIMIT_MS, loss, renewal, TestElection } from "./test_election.ts";
 
 const signal = AbortSignal.timeout(LIMIT_MS * 5);

@@ -3,7 +3,7 @@ import { joinPath, type ZooKeeper } from "zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { until } from "../../support/until.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { layout, openSession, TestElection } from "./test_election.ts";
 import { Master, type MasterFaults, requestSwitchover } from "./switchover_master.ts";

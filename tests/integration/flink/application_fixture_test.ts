@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readApplication } from "../../../src/flink/application.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { open } from "../zookeeper/clients.ts";
+import { open } from "../../support/zookeeper_clients.ts";
 
 const [ID, JOB_ID] = ["1".repeat(32), "2".repeat(32)];
 

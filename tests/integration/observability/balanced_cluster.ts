@@ -4,7 +4,7 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import { freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import { StateCluster } from "../daemon/state_cluster.ts";
+import { StateCluster } from "../../support/daemons/state_api.ts";
 import { LoadBalancer, type LoadBalancerOptions } from "./load_balancer.ts";
 
 const PROGRAM = fileURLToPath(new URL("leader_program.ts", import.meta.url));

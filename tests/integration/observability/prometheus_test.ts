@@ -4,11 +4,11 @@ import { until } from "../../support/until.ts";
 import { freePort } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { SESSION_TIMEOUT_MS, StateCluster } from "../daemon/state_cluster.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { SESSION_TIMEOUT_MS, StateCluster } from "../../support/daemons/state_api.ts";
 import { PersistentConnection } from "./persistent_connection.ts";
 import { PrometheusServer } from "./prometheus_server.ts";
-import { promtool } from "./promtool.ts";
+import { promtool } from "../../support/promtool.ts";
 
 const SHIPPED = new URL("../../../conf/prometheus/", import.meta.url);
 const RULES = fileURLToPath(new URL("masterd.rules.yml", SHIPPED));

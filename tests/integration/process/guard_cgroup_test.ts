@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { alive } from "./processes.ts";
+import { alive } from "../../support/processes.ts";
 import { TestGuard, withoutCgroup } from "./test_guard.ts";
 
 Deno.test("T16 a process that left its process group and removed its mark is killed through the cgroup", async () => {

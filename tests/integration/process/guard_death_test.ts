@@ -3,8 +3,8 @@ import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { killWorkload } from "../../../src/supervisor/workload/workload.ts";
 import { encodeLine } from "../../../src/supervisor/guard/guard_protocol.ts";
-import { fromFileUrl } from "../daemon/source_tree.ts";
-import { alive, childrenOf } from "./processes.ts";
+import { fromFileUrl } from "../../support/daemons/source_tree.ts";
+import { alive, childrenOf } from "../../support/processes.ts";
 import { asNobody, GUARD, TestGuard, type TestGuardOptions, withoutCgroup } from "./test_guard.ts";
 
 const FAMILY = ["top", "group", "session", "forked", "frozen"];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { childrenOf } from "./processes.ts";
+import { childrenOf } from "../../support/processes.ts";
 import { TestGuard, withoutCgroup } from "./test_guard.ts";
 
 const SURROUNDINGS = [["a cgroup", []], ["the mark alone", withoutCgroup]] as const;

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { isMark } from "../../../src/supervisor/workload/workload.ts";
 import { readLockLimit } from "../../../src/os/processes.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { alive } from "./processes.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { alive } from "../../support/processes.ts";
 import { asNobody, TestGuard, withoutCgroup } from "./test_guard.ts";
 
 /** An orphan in its own session, with a process title instead of its environment. */

@@ -3,8 +3,8 @@ import { CoolDown } from "../../../src/supervisor/cool_down.ts";
 import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
 import { type RestartLoopOptions, runWithRestarts } from "../../../src/supervisor/restart_loop.ts";
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
-import { FakeRunContext } from "../../unit/supervisor/fake_guard.ts";
-import { alive } from "./processes.ts";
+import { FakeRunContext } from "../../support/fakes/guard.ts";
+import { alive } from "../../support/processes.ts";
 import { SupervisedHost } from "./supervised_host.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
 

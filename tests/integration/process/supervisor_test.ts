@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { CommandStartError } from "../../../src/supervisor/command_state.ts";
-import { FakeRunContext } from "../../unit/supervisor/fake_guard.ts";
-import { alive } from "./processes.ts";
+import { FakeRunContext } from "../../support/fakes/guard.ts";
+import { alive } from "../../support/processes.ts";
 import { SupervisedHost } from "./supervised_host.ts";
 
 const LIMIT = { signal: new AbortController().signal };

@@ -7,11 +7,11 @@ import {
   type RunOrder,
 } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { readLines } from "../../../src/base/text/lines.ts";
-import { fromFileUrl } from "../daemon/source_tree.ts";
+import { fromFileUrl } from "../../support/daemons/source_tree.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { SOURCE_PROGRAM } from "../../faults/program.ts";
-import { withEnvironment } from "./processes.ts";
+import { SOURCE_PROGRAM } from "../../support/daemons/program.ts";
+import { withEnvironment } from "../../support/processes.ts";
 
 /** `masterd guard`, with the permissions it has in production. */
 export const GUARD: readonly string[] = [...SOURCE_PROGRAM, "guard"];

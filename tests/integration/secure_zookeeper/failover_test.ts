@@ -6,9 +6,15 @@ import { RawZooKeeper } from "../../support/raw_zookeeper.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { childrenOf } from "../process/processes.ts";
-import { checkFailover, leads, logged, open, WITH_COMMAND } from "./scenarios.ts";
-import { SecuredServer } from "./secured_server.ts";
+import { childrenOf } from "../../support/processes.ts";
+import {
+  checkFailover,
+  leads,
+  logged,
+  open,
+  WITH_COMMAND,
+} from "../../support/secure_zookeeper/scenarios.ts";
+import { SecuredServer } from "../../support/secure_zookeeper/secured_server.ts";
 
 Deno.test("failover works with TLS and DIGEST-MD5 on the embedded server", () =>
   checkFailover({ transport: "TLS", login: "DIGEST-MD5" }));

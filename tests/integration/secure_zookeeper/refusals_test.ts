@@ -5,9 +5,15 @@ import { freePort } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { assertRefused, checkMessages, logged, open, QUORUM } from "./scenarios.ts";
-import { PASSWORD, SecuredServer } from "./secured_server.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import {
+  assertRefused,
+  checkMessages,
+  logged,
+  open,
+  QUORUM,
+} from "../../support/secure_zookeeper/scenarios.ts";
+import { PASSWORD, SecuredServer } from "../../support/secure_zookeeper/secured_server.ts";
 
 const OPEN = { "high-availability.zookeeper.client.acl": "open" };
 const OPTIONAL = { ...OPEN, "masterd.zookeeper.sasl.required": "false" };

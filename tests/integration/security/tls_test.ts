@@ -13,7 +13,7 @@ import {
   openssl,
 } from "../../support/certificates.ts";
 import { until } from "../../support/until.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 // The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
 libc();

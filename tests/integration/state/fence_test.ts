@@ -6,7 +6,7 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { pieces, textOf } from "../../support/contents.ts";
 import { StateMaster } from "./state_master.ts";
 
 /** Delays this master's write of the pointer from now on. */

@@ -8,7 +8,7 @@ import { adoptionOf, isAdopted, pathIds } from "../../../src/state/files/path_re
 import { connect } from "../../../src/zookeeper/mod.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const RECORD =
   '{"base":"1a","writer":"2b","stateId":"3c","origin":"4d","mountPoint":"/srv","atStop":"5e","backlog":"unsaved"}';

@@ -5,7 +5,7 @@ import { isStateError } from "../../../src/state/errors.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { pieces, textOf } from "../../support/contents.ts";
 import { StateMaster } from "./state_master.ts";
 
 const STATE = "/flink/cluster/masterd/state";

@@ -3,7 +3,7 @@ import { DISK_LIMIT_MS } from "../../../src/os/file_updates.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 import { createHosts, start } from "./file_hosts.ts";
 
 const CHILD = `${import.meta.dirname}/frozen_files_child.ts`;

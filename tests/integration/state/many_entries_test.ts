@@ -4,7 +4,7 @@ import { checkState } from "../../../src/state/check.ts";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { pieces } from "../../unit/state/storage/contents.ts";
+import { pieces } from "../../support/contents.ts";
 import { StateMaster } from "./state_master.ts";
 
 const ENTRIES = Number(Deno.env.get("ENTRIES") ?? shortOrFull(1500, 10_000));

@@ -7,8 +7,8 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { type ProxyMode, TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
-import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { randomSource } from "../../support/random_source.ts";
+import { pieces, textOf } from "../../support/contents.ts";
 import { StateMaster } from "./state_master.ts";
 
 const CUTS = 25;

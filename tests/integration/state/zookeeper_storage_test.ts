@@ -9,7 +9,7 @@ import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { pieces, textOf } from "../../support/contents.ts";
 import { checkStorageContract } from "../../support/storage_contract.ts";
 import { StateMaster } from "./state_master.ts";
 

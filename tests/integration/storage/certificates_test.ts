@@ -9,10 +9,10 @@ import {
   createCertificate,
 } from "../../support/certificates.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
-import { recordedLog } from "../../unit/coordination/fakes.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { textOf } from "../../unit/state/storage/contents.ts";
-import { signal } from "./hdfs_directory.ts";
+import { recordedLog } from "../../support/fakes/services.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { textOf } from "../../support/contents.ts";
+import { signal } from "../../support/hdfs_directory.ts";
 
 function serve({ certFile, keyFile }: Certificate, answer: (request: Request) => Response) {
   const [cert, key] = [Deno.readTextFileSync(certFile), Deno.readTextFileSync(keyFile)];

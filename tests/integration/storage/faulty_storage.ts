@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { TestProcess } from "../../support/process.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { release } from "./injected_fault.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { release } from "../../support/injected_fault.ts";
 import type { StorageOrder, StorageResult } from "./storage_child.ts";
 
 const CHILD = new URL("storage_child.ts", import.meta.url).pathname;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { assertUnharmed, directoryWithOldBlob, FaultyStorage } from "./faulty_storage.ts";
-import { canTrace, traced } from "./injected_fault.ts";
+import { canTrace, traced } from "../../support/injected_fault.ts";
 
 const NEW = { act: "write", name: "state/new", length: 100_000 } as const;
 const READ_OLD = { act: "read", name: "state/old" } as const;

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { until } from "../../support/until.ts";
-import { recordedLog } from "../../unit/coordination/fakes.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { pieces, textOf } from "../../unit/state/storage/contents.ts";
+import { recordedLog } from "../../support/fakes/services.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { pieces, textOf } from "../../support/contents.ts";
 import { FaultyStorage } from "./faulty_storage.ts";
 
 const options = { signal: new AbortController().signal };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 import { assertUnharmed, directoryWithOldBlob, FaultyStorage } from "./faulty_storage.ts";
-import { canMount, smallFileSystem } from "./private_mount.ts";
+import { canMount, smallFileSystem } from "../../support/private_mount.ts";
 
 const NEW = { act: "write", name: "state/new", length: 1000 } as const;
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { assertUnharmed, directoryWithOldBlob, FaultyStorage } from "./faulty_storage.ts";
-import { canTrace, held } from "./injected_fault.ts";
+import { canTrace, held } from "../../support/injected_fault.ts";
 
 const NEW = { act: "write", name: "state/new", length: 100_000 } as const;
 const READ_OLD = { act: "read", name: "state/old" } as const;

@@ -3,7 +3,14 @@ import { JavaException } from "../../support/webhdfs_files.ts";
 import { remoteException, type WebHdfsCall, WebHdfsCluster } from "../../support/webhdfs_server.ts";
 import type { PlainReply } from "../../support/plain_http_server.ts";
 import { SilentServer } from "../../support/silent_server.ts";
-import { DIRECTORY, failureOf, openDirectory, pieces, signal, whole } from "./hdfs_directory.ts";
+import {
+  DIRECTORY,
+  failureOf,
+  openDirectory,
+  pieces,
+  signal,
+  whole,
+} from "../../support/hdfs_directory.ts";
 
 const NAME = "state-1/blob";
 const PATH = `${DIRECTORY}/${NAME}`;

@@ -5,7 +5,14 @@ import { freePort } from "../../support/ports.ts";
 import type { PlainAnswer, PlainReply } from "../../support/plain_http_server.ts";
 import { remoteException, WebHdfsCluster } from "../../support/webhdfs_server.ts";
 import { until } from "../../support/until.ts";
-import { DIRECTORY, failureOf, openDirectory, pieces, signal, whole } from "./hdfs_directory.ts";
+import {
+  DIRECTORY,
+  failureOf,
+  openDirectory,
+  pieces,
+  signal,
+  whole,
+} from "../../support/hdfs_directory.ts";
 
 const NAME = "state-1/blob";
 const PATH = `${DIRECTORY}/${NAME}`;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { WebHdfsCluster } from "../../support/webhdfs_server.ts";
-import { failureOf, openDirectory, pieces, signal, whole } from "./hdfs_directory.ts";
+import { failureOf, openDirectory, pieces, signal, whole } from "../../support/hdfs_directory.ts";
 
 const NAME = "state-1/blob";
 

@@ -6,7 +6,7 @@ import type { PlainReply } from "../../support/plain_http_server.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { type WebHdfsCall, WebHdfsCluster } from "../../support/webhdfs_server.ts";
-import { failureOf, openDirectory, pieces, signal, whole } from "./hdfs_directory.ts";
+import { failureOf, openDirectory, pieces, signal, whole } from "../../support/hdfs_directory.ts";
 
 const NAME = "state-1/blob";
 const DAY_MS = 86_400_000;

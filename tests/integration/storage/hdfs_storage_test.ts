@@ -1,7 +1,14 @@
 import assert from "node:assert/strict";
 import { WebHdfsCluster } from "../../support/webhdfs_server.ts";
 import { checkInvalidNames, checkStorageContract } from "../../support/storage_contract.ts";
-import { DIRECTORY, failureOf, openDirectory, pieces, signal, whole } from "./hdfs_directory.ts";
+import {
+  DIRECTORY,
+  failureOf,
+  openDirectory,
+  pieces,
+  signal,
+  whole,
+} from "../../support/hdfs_directory.ts";
 
 const NAME = "state-1/checkpoint.5~_-";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { exchange } from "../../../src/net/http/client/client.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { RawServer } from "../../support/raw_server.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 const CHILD = new URL("https_child.ts", import.meta.url).pathname;
 

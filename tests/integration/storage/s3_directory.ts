@@ -9,8 +9,8 @@ import {
   type S3ServerOptions,
   SECRET_KEY,
 } from "../../support/s3_server.ts";
-import { type RecordedLog, recordedLog } from "../../unit/coordination/fakes.ts";
-import { listed, textOf } from "../../unit/state/storage/contents.ts";
+import { type RecordedLog, recordedLog } from "../../support/fakes/services.ts";
+import { listed, textOf } from "../../support/contents.ts";
 
 export interface S3DirectoryOptions extends S3ServerOptions {
   timeoutMs?: number;

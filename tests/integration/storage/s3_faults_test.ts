@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { isStorageError, type StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import type { PlainReply } from "../../support/plain_http_server.ts";
 import { ACCESS_KEY, SECRET_KEY } from "../../support/s3_server.ts";
-import { manyPieces, pieces } from "../../unit/state/storage/contents.ts";
+import { manyPieces, pieces } from "../../support/contents.ts";
 import { error, first, S3Directory } from "./s3_directory.ts";
 
 const NAME = "state-1/job";

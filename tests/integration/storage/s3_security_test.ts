@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { S3Encryption } from "../../../src/state/storage/options.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { manyPieces, pieces } from "../../unit/state/storage/contents.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { manyPieces, pieces } from "../../support/contents.ts";
 import { error, first, S3Directory } from "./s3_directory.ts";
 
 const SSE = "x-amz-server-side-encryption";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { NotifyReceiver } from "../../support/notify_receiver.ts";
 import { freePorts } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const WATCHDOG_USEC = String(300_000);
 

@@ -4,7 +4,7 @@ import { readTimeouts } from "../../../src/hosts/daemons/settings.ts";
 import { unitNeeds } from "../../../src/hosts/units/needs.ts";
 import { releaseUnitText, type UnitSetup, unitText } from "../../../src/hosts/units/unit_file.ts";
 import { run } from "../../shell/installation.ts";
-import { sourceIn, withConfDir } from "../../unit/config/conf_dir.ts";
+import { sourceIn, withConfDir } from "../../support/conf_dir.ts";
 
 const FILES = {
   "flink-conf.yaml": `high-availability: zookeeper

@@ -3,9 +3,9 @@ import { retryOnConnectionLoss, type ZooKeeper } from "../../../src/zookeeper/mo
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
+import { reached, traceStates } from "../../support/session_trace.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { bytes, open } from "./clients.ts";
+import { bytes, open } from "../../support/zookeeper_clients.ts";
 
 apacheTest("a session survives the death of its server, and requests continue", async () => {
   await using ensemble = await ZooKeeperEnsemble.start();

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { isZkError, type TransactionStep } from "../../../src/zookeeper/mod.ts";
-import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
+import { reached, traceStates } from "../../support/session_trace.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { newRoot, open, shared, sharedServer } from "./clients.ts";
+import { newRoot, open, shared, sharedServer } from "../../support/zookeeper_clients.ts";
 
 const LIMIT_BYTES = 1_048_575;
 

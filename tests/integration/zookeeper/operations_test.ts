@@ -11,10 +11,10 @@ import {
 } from "../../../src/zookeeper/mod.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { reached } from "../../unit/zookeeper/client/session_trace.ts";
-import { failsWith } from "../../unit/zookeeper/client/frames.ts";
+import { reached } from "../../support/session_trace.ts";
+import { failsWith } from "../../support/wire/frames.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { bytes, newRoot, open, shared } from "./clients.ts";
+import { bytes, newRoot, open, shared } from "../../support/zookeeper_clients.ts";
 
 let server: ZooKeeperServer;
 let extended: ZooKeeperServer;

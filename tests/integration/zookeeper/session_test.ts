@@ -3,9 +3,9 @@ import { isZkError, type WatchEvent } from "../../../src/zookeeper/mod.ts";
 import { SilentServer } from "../../support/silent_server.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { reached, traceStates } from "../../unit/zookeeper/client/session_trace.ts";
+import { reached, traceStates } from "../../support/session_trace.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { bytes, newRoot, open, shared, sharedServer } from "./clients.ts";
+import { bytes, newRoot, open, shared, sharedServer } from "../../support/zookeeper_clients.ts";
 
 const server = await sharedServer();
 

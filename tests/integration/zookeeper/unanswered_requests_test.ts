@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { failedAttempts, reached } from "../../unit/zookeeper/client/session_trace.ts";
+import { failedAttempts, reached } from "../../support/session_trace.ts";
 import type { SessionEvent, ZooKeeper } from "../../../src/zookeeper/mod.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { bytes, newRoot, open, shared, sharedServer } from "./clients.ts";
+import { bytes, newRoot, open, shared, sharedServer } from "../../support/zookeeper_clients.ts";
 
 const SESSION_TIMEOUT_MS = 2000;
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { isZkError, type WatchEvent } from "../../../src/zookeeper/mod.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
-import { reached } from "../../unit/zookeeper/client/session_trace.ts";
-import { bytes, newRoot, open, shared, sharedServer } from "./clients.ts";
+import { reached } from "../../support/session_trace.ts";
+import { bytes, newRoot, open, shared, sharedServer } from "../../support/zookeeper_clients.ts";
 
 const server = await sharedServer();
 

@@ -3,12 +3,12 @@ import { StorageFailedError } from "../../../src/zookeeper/server/storage/errors
 import { OpCode } from "../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../src/zookeeper/wire/operations.ts";
 import type { Stat } from "../../../src/zookeeper/wire/records.ts";
-import { Connection } from "../../durability/connection.ts";
+import { Connection } from "./durability/connection.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { RawZooKeeper, request } from "../../support/raw_zookeeper.ts";
 import { freePort } from "../../support/ports.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { canTrace, traced } from "../storage/injected_fault.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { canTrace, traced } from "../../support/injected_fault.ts";
 
 const OPEN = [{ permissions: 31, id: { scheme: "world", id: "anyone" } }];
 

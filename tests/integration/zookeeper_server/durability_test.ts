@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { DurabilityRun } from "../../durability/durability_run.ts";
+import { DurabilityRun } from "./durability/durability_run.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 
 const KILLS = shortOrFull(3, 10);

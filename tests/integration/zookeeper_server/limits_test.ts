@@ -13,7 +13,7 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { RawZooKeeper, request } from "../../support/raw_zookeeper.ts";
 import { until } from "../../support/until.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 // The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
 libc();

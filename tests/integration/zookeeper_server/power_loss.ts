@@ -1,5 +1,5 @@
 import { basename, join } from "node:path";
-import type { RandomSource } from "../../unit/election/random_source.ts";
+import type { RandomSource } from "../../support/random_source.ts";
 import { UnflushedFile } from "./unflushed_file.ts";
 
 type NameChange =

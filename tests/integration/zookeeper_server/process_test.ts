@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { fourLetterWord } from "../../support/four_letter_word.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { MasterdHome } from "../daemon/masterd_home.ts";
-import { bytes, open } from "../zookeeper/clients.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { bytes, open } from "../../support/zookeeper_clients.ts";
 
 /** An installation whose zoo.cfg contains one server on a free port. */
 async function installation(lines: readonly string[] = []) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { TextLineStream } from "../../support/text_line_stream.ts";
-import { OpenedStore } from "../../unit/zookeeper/server/storage/opened_store.ts";
+import { OpenedStore } from "../../support/opened_store.ts";
 import { contentOf } from "./store_child.ts";
 
 const CHILD = new URL("./store_child.ts", import.meta.url).pathname;

@@ -1,4 +1,4 @@
-import { OpenedStore } from "../../unit/zookeeper/server/storage/opened_store.ts";
+import { OpenedStore } from "../../support/opened_store.ts";
 
 // Takes a snapshot of the given size between two records, and prints the result of each.
 const [directory, bytes] = Deno.args;

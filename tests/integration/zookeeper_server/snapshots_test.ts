@@ -1,7 +1,7 @@
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { until } from "../../support/until.ts";
-import { bytes, open } from "../zookeeper/clients.ts";
+import { bytes, open } from "../../support/zookeeper_clients.ts";
 
 Deno.test("a server takes a snapshot even if each run is too short for one", async () => {
   await using directory = await TestDirectory.create();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { CorruptDataError } from "../../../src/zookeeper/server/storage/mod.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { fill, OpenedStore } from "../../unit/zookeeper/server/storage/opened_store.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { fill, OpenedStore } from "../../support/opened_store.ts";
 
 const LOG = "0000000000000001.log";
 const RECORDS: [bigint, string][] = [[1n, "one"], [2n, ""], [3n, "three"]];

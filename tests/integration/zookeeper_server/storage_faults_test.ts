@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { canTrace, traced } from "../storage/injected_fault.ts";
-import { canMount, smallFileSystem } from "../storage/private_mount.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { fill, OpenedStore } from "../../unit/zookeeper/server/storage/opened_store.ts";
+import { canTrace, traced } from "../../support/injected_fault.ts";
+import { canMount, smallFileSystem } from "../../support/private_mount.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { fill, OpenedStore } from "../../support/opened_store.ts";
 import { assertComplete, RunningStore } from "./running_store.ts";
 
 const LOG = "0000000000000001.log";

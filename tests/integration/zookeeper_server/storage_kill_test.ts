@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { assertComplete, RunningStore } from "./running_store.ts";
 

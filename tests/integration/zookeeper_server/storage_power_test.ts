@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
-import { TestDirectory } from "../../unit/os/test_directory.ts";
-import { type RandomSource, randomSource } from "../../unit/election/random_source.ts";
-import { OpenedStore } from "../../unit/zookeeper/server/storage/opened_store.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { type RandomSource, randomSource } from "../../support/random_source.ts";
+import { OpenedStore } from "../../support/opened_store.ts";
 import { type DirectoryState, layOut, PowerLossSimulation } from "./power_loss.ts";
 
 /** Set LIVES=200 for a long run. */

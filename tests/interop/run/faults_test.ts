@@ -8,7 +8,7 @@ import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import { delay } from "../../../src/base/async/delay.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { randomSource } from "../../unit/election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { ContestedLock } from "./contested_lock.ts";
 import { curatorLock, kazooLock, type Victim } from "./lock_program.ts";

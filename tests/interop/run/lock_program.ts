@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
-import { SOURCE_PROGRAM } from "../../faults/program.ts";
-import { childrenOf } from "../../integration/process/processes.ts";
+import { SOURCE_PROGRAM } from "../../support/daemons/program.ts";
+import { childrenOf } from "../../support/processes.ts";
 import { TestProcess } from "../../support/process.ts";
 import { compileJava, curatorClassPath } from "../java_program.ts";
 import { PYTHON, requireKazoo } from "../kazoo.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { MasterdHome } from "../../integration/daemon/masterd_home.ts";
+import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import { QUICK_JVM } from "../../support/zookeeper_server.ts";

@@ -5,7 +5,7 @@ import { clusterRoutes } from "../../../src/api/cluster_routes.ts";
 import { EventHub, type EventHubOptions } from "../../../src/api/events_hub.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import { until } from "../../support/until.ts";
-import { exchange, localServer, send } from "../net/http/server/local_server.ts";
+import { exchange, localServer, send } from "../../support/http/local_server.ts";
 import { runInBackground } from "../../support/background.ts";
 
 const STREAM = "GET /api/v1/events HTTP/1.1\r\nhost: a\r\n\r\n";

@@ -3,7 +3,7 @@ import { Journal } from "../../../src/master/journal/journal.ts";
 import { EventHub, type EventHubOptions } from "../../../src/api/events_hub.ts";
 import { RequestError } from "../../../src/net/http/server/responses.ts";
 import { until } from "../../support/until.ts";
-import { request } from "./requests.ts";
+import { request } from "../../support/http/requests.ts";
 
 /** A hub, and a clock that only the test advances. */
 function start(options: Partial<EventHubOptions> = {}) {

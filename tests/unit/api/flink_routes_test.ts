@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { flinkRoutes } from "../../../src/api/flink_routes.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
-import { localServer } from "../net/http/server/local_server.ts";
+import { localServer } from "../../support/http/local_server.ts";
 
 Deno.test("flinkRoutes() refuses requests of Flink's client in the only format that it recognizes", async () => {
   await using server = localServer({ answer: answerBy(flinkRoutes()) });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { metricsRoutes } from "../../../src/api/metrics.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
-import { request } from "./requests.ts";
+import { request } from "../../support/http/requests.ts";
 
 const routes = metricsRoutes(() => Promise.resolve({ contentType: "text/x", text: "a 1\n" }));
 

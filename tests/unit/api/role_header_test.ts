@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ROLE_HEADER, withRole } from "../../../src/api/role_header.ts";
 import type { Role } from "../../../src/api/status.ts";
-import { request } from "./requests.ts";
+import { request } from "../../support/http/requests.ts";
 
 /** Returns the role in a response if the role changes while it is sent. */
 async function roleBetween(before: Role, after: Role): Promise<string | null> {

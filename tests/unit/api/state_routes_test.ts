@@ -6,7 +6,7 @@ import { stateRoutes } from "../../../src/api/state_routes.ts";
 import type { Entry } from "../../../src/state/entry.ts";
 import { StateError } from "../../../src/state/errors.ts";
 import { StorageError } from "../../../src/state/storage/errors.ts";
-import { pieces } from "../state/storage/contents.ts";
+import { pieces } from "../../support/contents.ts";
 
 const BASE = "/rpc/v1/leaderships/current/state";
 const MEBIBYTE = 1024 * 1024;

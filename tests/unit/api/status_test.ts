@@ -6,8 +6,8 @@ import {
   type Role,
   statusRoutes,
 } from "../../../src/api/status.ts";
-import { request } from "./requests.ts";
-import { STATUS } from "./node_status.ts";
+import { request } from "../../support/http/requests.ts";
+import { STATUS } from "../../support/examples/node_status.ts";
 
 function ask(path: string, changes: Partial<NodeStatus> = {}): Promise<Response> {
   return answerBy(statusRoutes(() => ({ ...STATUS, ...changes })))(request("GET", path));

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { streamedBody } from "../../../src/net/http/server/request_body.ts";
-import { request } from "./requests.ts";
+import { request } from "../../support/http/requests.ts";
 
 const limits = { maxBytes: 10, idleMs: 1000 };
 

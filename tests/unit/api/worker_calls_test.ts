@@ -5,7 +5,7 @@ import {
   type RegistrationAnswer,
   workerRoutes,
 } from "../../../src/api/worker_calls.ts";
-import { request } from "./requests.ts";
+import { request } from "../../support/http/requests.ts";
 
 const REGISTRATION = { workerId: "w-1", host: "::1", pid: 7, leaderSessionId: "s-1" };
 

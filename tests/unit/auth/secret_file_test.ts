@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readSecretFile, secretFileWarning } from "../../../src/auth/secret_file.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 Deno.test("readSecretFile() follows links, and drops only what an editor adds", async () => {
   await using directory = await TestDirectory.create();

@@ -5,7 +5,7 @@ import { COMMANDS } from "../../../src/cli/commands.ts";
 import { usageOf } from "../../../src/cli/help.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
 import { VERSION } from "../../../src/base/version.ts";
-import { EXAMPLE, noStreams, runWith } from "./installation.ts";
+import { EXAMPLE, noStreams, runWith } from "../../support/command_line.ts";
 
 const run = (...words: string[]) => runWith(EXAMPLE, words);
 

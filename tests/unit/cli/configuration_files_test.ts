@@ -3,7 +3,7 @@ import type { CommandContext } from "../../../src/cli/command_context.ts";
 import { findDirectories } from "../../../src/cli/configuration_files.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
 import { COMMON } from "../../../src/cli/common_options.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 function findIn(context: object, words: readonly string[] = []) {
   const options = parseOptions(words, COMMON);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { formatProblem } from "../../../src/base/config_error.ts";
-import { load, problemsOf } from "./conf_dir.ts";
+import { load, problemsOf } from "../../support/conf_dir.ts";
 
 async function commandsOf(text: string, dynamicProperties: string[] = []) {
   const { configuration: { jobmanager, taskmanager } } = await load(text, { dynamicProperties });

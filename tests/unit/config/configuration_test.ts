@@ -6,7 +6,7 @@ import {
   type LoadedConfiguration,
   readConfiguration,
 } from "../../../src/config/read_configuration.ts";
-import { load, problemsOf, sourceIn, warningsOf, withConfDir } from "./conf_dir.ts";
+import { load, problemsOf, sourceIn, warningsOf, withConfDir } from "../../support/conf_dir.ts";
 
 const EXAMPLE = `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { decodeConfText } from "../../../src/config/syntax/conf_text.ts";
 import { parseConfigYaml, parseFlinkConf } from "../../../src/config/syntax/flink_conf.ts";
 import { parseYamlFragment } from "../../../src/config/syntax/yaml_fragment.ts";
-import { seeded } from "../election/random_source.ts";
+import { seeded } from "../../support/random_source.ts";
 
 function pickFrom(random: () => number): <T>(values: readonly T[]) => T {
   return (values) => values[Math.floor(random() * values.length)]!;

@@ -3,7 +3,7 @@ import { dirname } from "node:path";
 import { ConfigError } from "../../../src/base/config_error.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import type { Environment } from "../../../src/config/environment.ts";
-import { load, problemsOf, warningsOf, withConfDir } from "./conf_dir.ts";
+import { load, problemsOf, warningsOf, withConfDir } from "../../support/conf_dir.ts";
 
 Deno.test("jobmanager.web.address is an old name of rest.bind-address", async () => {
   const loaded = await load("jobmanager.web.address: 127.0.0.1\n");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname, resolve } from "node:path";
 import { requiredFiles } from "../../../src/config/required_files/required_files.ts";
 import { findMissingFiles } from "../../../src/supervisor/launch/program_check.ts";
-import { load } from "./conf_dir.ts";
+import { load } from "../../support/conf_dir.ts";
 
 async function required(settings: Record<string, string>, directory = "/opt/masterd") {
   const lines = Object.entries(settings)

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { KEYS } from "../../../src/config/keys.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { checkLease } from "../../../src/diagnosis/preflight/lease_check.ts";
-import { withConfDir } from "./conf_dir.ts";
+import { withConfDir } from "../../support/conf_dir.ts";
 
 const SHOWN =
   /^s3\.|^masterd\.(?:(?:job|task)manager|command|cluster|drill|state|storage|zookeeper\.(?:tick|server))/;

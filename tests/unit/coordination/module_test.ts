@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ConfigError } from "../../../src/base/config_error.ts";
 import { loadModuleFactory } from "../../../src/coordination/module.ts";
 import type { HighAvailabilityServices } from "../../../src/coordination/services.ts";
-import { recordedLog, testConfiguration } from "./fakes.ts";
+import { recordedLog, testConfiguration } from "../../support/fakes/services.ts";
 
 const signal = new AbortController().signal;
 

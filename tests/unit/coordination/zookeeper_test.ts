@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { openZooKeeperServices } from "../../../src/coordination/zookeeper.ts";
 import { ErrorCode } from "../../../src/zookeeper/wire/constants.ts";
-import { connectResponseFrame, replyFrame } from "../zookeeper/client/frames.ts";
-import { recordedLog, testConfiguration } from "./fakes.ts";
+import { connectResponseFrame, replyFrame } from "../../support/wire/frames.ts";
+import { recordedLog, testConfiguration } from "../../support/fakes/services.ts";
 
 /**
  * A ZooKeeper server that opens one session, reports it as expired at the reconnect, and then

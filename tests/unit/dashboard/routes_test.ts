@@ -3,8 +3,8 @@ import { ASSETS } from "../../../src/dashboard/assets.ts";
 import { dashboardRoutes } from "../../../src/dashboard/routes.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
-import { request } from "../api/requests.ts";
-import { STATUS as EXAMPLE } from "../api/node_status.ts";
+import { request } from "../../support/http/requests.ts";
+import { STATUS as EXAMPLE } from "../../support/examples/node_status.ts";
 
 const STATUS: NodeStatus = {
   ...EXAMPLE,

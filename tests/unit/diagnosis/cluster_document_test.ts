@@ -8,8 +8,15 @@ import type { Candidates } from "../../../src/diagnosis/collect/election_reader.
 import { ownStatus } from "../../../src/diagnosis/collect/master_status.ts";
 import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import type { ClusterSnapshot } from "../../../src/diagnosis/snapshot.ts";
-import { candidate, cluster, master, reports, silent, vacant } from "./snapshots.ts";
-import { led } from "../election/past_leaderships.ts";
+import {
+  candidate,
+  cluster,
+  master,
+  reports,
+  silent,
+  vacant,
+} from "../../support/examples/snapshots.ts";
+import { led } from "../../support/examples/past_leaderships.ts";
 import {
   answered,
   CANDIDATES,
@@ -20,7 +27,7 @@ import {
   standby,
   viewOfLeader,
   viewOfStandby,
-} from "./master_view.ts";
+} from "../../support/examples/master_view.ts";
 
 /** Removes the fields that may differ between masters. */
 function shared({ answeredBy: _, masters, lease: _lease, ...rest }: ClusterDocument) {

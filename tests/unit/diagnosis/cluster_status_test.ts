@@ -6,7 +6,7 @@ import {
 } from "../../../src/diagnosis/cluster_status.ts";
 import type { CollectOptions } from "../../../src/diagnosis/collect/cluster_collector.ts";
 import type { ClusterSnapshot } from "../../../src/diagnosis/snapshot.ts";
-import { cluster, master, SILENT } from "./snapshots.ts";
+import { cluster, master, SILENT } from "../../support/examples/snapshots.ts";
 
 const signal = new AbortController().signal;
 const WELL = cluster();

@@ -16,7 +16,7 @@ import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
 import { programRoutes } from "../../../src/master/program/routes.ts";
 import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
 import project from "../../../deno.json" with { type: "json" };
-import { STATUS as EXAMPLE } from "../api/node_status.ts";
+import { STATUS as EXAMPLE } from "../../support/examples/node_status.ts";
 import {
   checkAnswer,
   differences,
@@ -25,7 +25,7 @@ import {
   type Part,
   references,
   resolved,
-} from "./openapi.ts";
+} from "../../support/http/openapi.ts";
 
 const STATUS: NodeStatus = {
   ...EXAMPLE,

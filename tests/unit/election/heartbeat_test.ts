@@ -11,7 +11,7 @@ import { Heartbeat, type HeartbeatObserver } from "../../../src/election/heartbe
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { FakeSession } from "./fake_session.ts";
+import { FakeSession } from "../../support/fakes/session.ts";
 
 const LAYOUT = electionLayout("/cluster");
 const LATCH_PATH = `${LAYOUT.latch}/own`;

@@ -6,9 +6,9 @@ import {
   HistoryFormatError,
   writeHistory,
 } from "../../../src/election/history_node.ts";
-import { recordedLog } from "../coordination/fakes.ts";
-import { FakeHistoryNode } from "./fake_history.ts";
-import { led } from "./past_leaderships.ts";
+import { recordedLog } from "../../support/fakes/services.ts";
+import { FakeHistoryNode } from "../../support/fakes/history.ts";
+import { led } from "../../support/examples/past_leaderships.ts";
 
 const PATH = "/flink/one/masterd/history";
 const { signal } = new AbortController();

@@ -6,7 +6,7 @@ import {
   withBegun,
   withEnded,
 } from "../../../src/election/history.ts";
-import { led } from "./past_leaderships.ts";
+import { led } from "../../support/examples/past_leaderships.ts";
 
 const ENDED_AT = "2026-01-02T00:00:00.000Z";
 const bytes = (text: string) => new TextEncoder().encode(text);

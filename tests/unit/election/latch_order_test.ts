@@ -7,7 +7,7 @@ import {
   RECOVERING,
   UNFIT,
 } from "../../../src/election/latch_order.ts";
-import { randomSource } from "./random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 
 /** Returns a candidate's node name like Curator. */
 function candidate(number: string): string {

@@ -14,7 +14,7 @@ import {
   leaveLatch,
   waitForTurn,
 } from "../../../src/election/latch.ts";
-import { FakeSession } from "./fake_session.ts";
+import { FakeSession } from "../../support/fakes/session.ts";
 
 const LATCH = "/leader/latch";
 const OWN_ID = 7n;

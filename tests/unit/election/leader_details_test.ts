@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { decodeDetails, encodeDetails } from "../../../src/election/leader_format.ts";
-import { randomSource } from "./random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 
 const PUBLISHED = {
   leaderSessionId: "00112233-4455-6677-8899-aabbccddeeff",

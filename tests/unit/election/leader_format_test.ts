@@ -4,7 +4,7 @@ import {
   decodeLeaderInformation,
   encodeLeaderInformation,
 } from "../../../src/election/leader_format.ts";
-import { randomSource } from "./random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 
 const SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
 

@@ -3,7 +3,7 @@ import type { HeldLatch } from "../../../src/election/heartbeat.ts";
 import { LatchLeadership } from "../../../src/election/latch_leadership.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
-import { FakeSession } from "./fake_session.ts";
+import { FakeSession } from "../../support/fakes/session.ts";
 
 export const NODE = { name: "latch-1", path: "/latch/latch-1", czxid: 3n };
 export const SESSION_ID = 7n;

@@ -1,5 +1,5 @@
 import { type AcknowledgedWrite, type Lease, leaseBudget } from "../../../src/election/lease.ts";
-import type { RandomSource } from "./random_source.ts";
+import type { RandomSource } from "../../support/random_source.ts";
 import { Member, type ModelState, Stream, Term, Timeline } from "./quorum_model.ts";
 
 /** The client's rule for its lease: the real one, or one that is too weak. */

@@ -7,7 +7,7 @@ import {
   reconnected,
 } from "../../../src/election/lease.ts";
 import { type Outcome, type Rule, runModel } from "./lease_model.ts";
-import { randomSource } from "./random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 
 const RUNS = 20_000;
 

@@ -3,8 +3,8 @@ import { CREATOR_ACL, type NodeData, type Stat, ZkError } from "zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { decodePause, encodePause, readPausedLeader } from "../../../src/election/pause.ts";
 import { pauseFailovers, resumeFailovers } from "../../../src/election/pause_failovers.ts";
-import { FakeEnsemble } from "../state/fake_ensemble.ts";
-import { FakeZooKeeper } from "../state/fake_zookeeper.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
 
 const layout = electionLayout("/cluster");
 const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };

@@ -1,5 +1,5 @@
 import { leaseBudget } from "../../../src/election/lease.ts";
-import type { RandomSource } from "./random_source.ts";
+import type { RandomSource } from "../../support/random_source.ts";
 
 /** State shared by all parts of the model. */
 export interface ModelState {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { loadWorkers } from "../../../src/config/syntax/conf_file.ts";
 import { readMainFile } from "../../../src/config/sources.ts";
 import { createConfFromExample } from "../../../src/hosts/example_conf.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 const TARBALL = { "conf.example/systemd/unit": "example" };
 

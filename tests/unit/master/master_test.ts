@@ -3,7 +3,7 @@ import { runMaster } from "../../../src/master/master.ts";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { listenAgain } from "../../support/ports.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../coordination/fakes.ts";
+import { FakeServices, recordedLog, testConfiguration } from "../../support/fakes/services.ts";
 import { libc } from "../../../src/os/libc.ts";
 import { sanitized } from "../../support/sanitized.ts";
 

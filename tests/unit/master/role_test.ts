@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { nextRole, type RoleEvent, roleName, type RoleState } from "../../../src/master/role.ts";
-import { FakeLeadership, FakeServices } from "../coordination/fakes.ts";
+import { FakeLeadership, FakeServices } from "../../support/fakes/services.ts";
 
 const leadership = new FakeLeadership(new FakeServices(), 1n);
 

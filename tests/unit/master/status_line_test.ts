@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { statusLine, workerStatusLine } from "../../../src/master/status_line.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
-import { STATUS } from "../api/node_status.ts";
+import { STATUS } from "../../support/examples/node_status.ts";
 
 const LEADER = {
   address: "http://two:8082",

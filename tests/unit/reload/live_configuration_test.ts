@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { LiveConfiguration } from "../../../src/reload/live_configuration.ts";
-import { clusterConf } from "../../integration/daemon/masterd_home.ts";
+import { clusterConf } from "../../support/daemons/masterd_home.ts";
 
 const { signal } = new AbortController();
 const COMMAND = "masterd.jobmanager.command: app 7000\nmasterd.jobmanager.ready: 7000\n";

@@ -2,9 +2,15 @@ import assert from "node:assert/strict";
 import { checkState } from "../../../src/state/check.ts";
 import { StateReader } from "../../../src/state/state_reader.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
-import { FakeZooKeeper } from "./fake_zookeeper.ts";
-import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, forever, NAMESPACE, StateFixture } from "./state_fixture.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import {
+  bytesOf,
+  ENTRIES,
+  forever,
+  NAMESPACE,
+  StateFixture,
+} from "../../support/fakes/state_fixture.ts";
 
 const OPTIONS = { readContents: true, signal: forever };
 

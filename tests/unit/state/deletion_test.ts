@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
-import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import {
+  bytesOf,
+  ENTRIES,
+  OPTIONS,
+  rejects,
+  StateFixture,
+} from "../../support/fakes/state_fixture.ts";
 
 Deno.test("delete() reports a missing or already deleted entry", async () => {
   const fixture = new StateFixture();

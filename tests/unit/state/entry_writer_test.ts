@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { CREATOR_ACL } from "zookeeper";
 import { isStateError } from "../../../src/state/errors.ts";
-import { nextTurn } from "./event_loop.ts";
+import { nextTurn } from "../../support/event_loop.ts";
 import {
   bytesOf,
   ENTRIES,
@@ -10,7 +10,7 @@ import {
   rejects,
   ROOT,
   StateFixture,
-} from "./state_fixture.ts";
+} from "../../support/fakes/state_fixture.ts";
 
 Deno.test("put() increments the version and keeps the configured history", async () => {
   const fixture = new StateFixture();

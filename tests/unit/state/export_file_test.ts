@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { encodeExport, verifyExport } from "../../../src/state/export_file.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 const FIXTURE = new URL("export_format_1.txt", import.meta.url);
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { type TransactionStep, ZkError } from "zookeeper";
 import { type Fence, type Outcome, writeFenced } from "../../../src/state/fence.ts";
-import { FakeEnsemble } from "./fake_ensemble.ts";
-import { type FakeFault, FakeZooKeeper } from "./fake_zookeeper.ts";
-import { rejects } from "./state_fixture.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
+import { type FakeFault, FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { rejects } from "../../support/fakes/state_fixture.ts";
 
 const PATH = "/node";
 const STEP: TransactionStep = { kind: "create", path: PATH };

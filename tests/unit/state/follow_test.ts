@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Entry } from "../../../src/state/entry.ts";
-import { nextTurn } from "./event_loop.ts";
-import { ENTRIES, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import { ENTRIES, OPTIONS, rejects, StateFixture } from "../../support/fakes/state_fixture.ts";
 
 function follow(fixture: StateFixture, name = "a") {
   const stop = new AbortController();

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { newBlobName } from "../../../src/state/blobs.ts";
-import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, forever, rejects, StateFixture } from "./state_fixture.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import {
+  bytesOf,
+  ENTRIES,
+  forever,
+  rejects,
+  StateFixture,
+} from "../../support/fakes/state_fixture.ts";
 
 const NOW = { graceMs: 0, isDryRun: false, signal: forever };
 const NOTHING = { removed: [], waiting: [], finishedDeletions: [] };

@@ -10,9 +10,16 @@ import {
 } from "../../../src/state/identity.ts";
 import { stateLayout } from "../../../src/state/layout.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
-import { FakeEnsemble } from "./fake_ensemble.ts";
-import { FakeZooKeeper } from "./fake_zookeeper.ts";
-import { bytesOf, ENTRIES, NAMESPACE, OPTIONS, rejects, ROOT } from "./state_fixture.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import {
+  bytesOf,
+  ENTRIES,
+  NAMESPACE,
+  OPTIONS,
+  rejects,
+  ROOT,
+} from "../../support/fakes/state_fixture.ts";
 
 const URL = "file:///mnt/a";
 

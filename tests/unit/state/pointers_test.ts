@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { stateLayout } from "../../../src/state/layout.ts";
 import { readPointer, readPointers } from "../../../src/state/pointers.ts";
-import { ENTRIES, NAMESPACE, OPTIONS, StateFixture } from "./state_fixture.ts";
+import { ENTRIES, NAMESPACE, OPTIONS, StateFixture } from "../../support/fakes/state_fixture.ts";
 
 const LAYOUT = stateLayout(NAMESPACE);
 

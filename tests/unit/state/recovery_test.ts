@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { StorageErrorKind } from "../../../src/state/storage/errors.ts";
-import { ENTRIES, forever, StateFixture } from "./state_fixture.ts";
+import { ENTRIES, forever, StateFixture } from "../../support/fakes/state_fixture.ts";
 
 const OPTIONS = { required: [], signal: forever };
 

@@ -1,7 +1,13 @@
 import assert from "node:assert/strict";
 import { TransactionError } from "zookeeper";
-import { nextTurn } from "./event_loop.ts";
-import { bytesOf, ENTRIES, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import {
+  bytesOf,
+  ENTRIES,
+  OPTIONS,
+  rejects,
+  StateFixture,
+} from "../../support/fakes/state_fixture.ts";
 
 for (const kind of ["lost-before", "lost-after"] as const) {
   Deno.test(`put() writes once when the connection is lost (${kind})`, async () => {

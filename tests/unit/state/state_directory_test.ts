@@ -3,7 +3,13 @@ import { CREATOR_ACL } from "zookeeper";
 import { StateDirectory } from "../../../src/state/state_directory.ts";
 import { blobDirectory, encodeIdentity, newIdentity } from "../../../src/state/identity.ts";
 import { until } from "../../support/until.ts";
-import { ENTRIES, OPTIONS, rejects, ROOT, StateFixture } from "./state_fixture.ts";
+import {
+  ENTRIES,
+  OPTIONS,
+  rejects,
+  ROOT,
+  StateFixture,
+} from "../../support/fakes/state_fixture.ts";
 
 function setUp(from?: StateFixture) {
   const fixture = from ?? new StateFixture();

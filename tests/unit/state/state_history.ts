@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import type { Expectation } from "../../../src/state/entry.ts";
 import { decodePointer, type Pointer } from "../../../src/state/pointer.ts";
-import type { FakeCommit, FakeTree } from "./fake_ensemble.ts";
+import type { FakeCommit, FakeTree } from "../../support/fakes/ensemble.ts";
 
 export const ENTRIES = "/flink/c/masterd/state/entries";
 

@@ -2,10 +2,10 @@ import { createLogger } from "../../../src/base/log/logger.ts";
 import { StateStore } from "../../../src/state/state_store.ts";
 import type { StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import { MemoryStorage, type StorageFault } from "../../support/memory_storage.ts";
-import type { RandomSource } from "../election/random_source.ts";
-import { nextTurn } from "./event_loop.ts";
-import { FakeEnsemble } from "./fake_ensemble.ts";
-import { FakeZooKeeper } from "./fake_zookeeper.ts";
+import type { RandomSource } from "../../support/random_source.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
 import { StateHistory } from "./state_history.ts";
 
 const LATCH = "/flink/c/leader/latch";

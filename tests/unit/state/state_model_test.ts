@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { randomSource } from "../election/random_source.ts";
+import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { pointersIn } from "./state_history.ts";
 import { type ModelOptions, StateModel } from "./state_model.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { StateReader } from "../../../src/state/state_reader.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
-import { FakeZooKeeper } from "./fake_zookeeper.ts";
-import { nextTurn } from "./event_loop.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { nextTurn } from "../../support/event_loop.ts";
 import {
   bytesOf,
   ENTRIES,
@@ -11,8 +11,8 @@ import {
   rejects,
   ROOT,
   StateFixture,
-} from "./state_fixture.ts";
-import { textOf } from "./storage/contents.ts";
+} from "../../support/fakes/state_fixture.ts";
+import { textOf } from "../../support/contents.ts";
 
 /** A reader with its own session and storage. */
 function readerOf({ ensemble, storage }: StateFixture, own = new MemoryStorage(storage)) {

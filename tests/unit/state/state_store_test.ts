@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { nextTurn } from "./event_loop.ts";
+import { nextTurn } from "../../support/event_loop.ts";
 import {
   bytesOf,
   ENTRIES,
@@ -8,7 +8,7 @@ import {
   OPTIONS,
   rejects,
   StateFixture,
-} from "./state_fixture.ts";
+} from "../../support/fakes/state_fixture.ts";
 
 for (const name of ["", "..", "a/b", "../a", ".a", "x".repeat(1000), "😀", "a b", "__proto__"]) {
   const shown = name.length > 20 ? `${name.length} characters` : JSON.stringify(name);

@@ -1,7 +1,7 @@
 import type { Expectation } from "../../../src/state/entry.ts";
 import { isStateError, StateError, type StateErrorKind } from "../../../src/state/errors.ts";
 import { drain } from "../../../src/state/verified_content.ts";
-import type { RandomSource } from "../election/random_source.ts";
+import type { RandomSource } from "../../support/random_source.ts";
 import { type PutRecord, sha256Of } from "./state_history.ts";
 import type { ModelledLeader, StateModel } from "./state_model.ts";
 

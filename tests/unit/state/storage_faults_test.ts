@@ -1,9 +1,15 @@
 import assert from "node:assert/strict";
 import { isStorageError, type StorageErrorKind } from "../../../src/state/storage/errors.ts";
 import { until } from "../../support/until.ts";
-import { nextTurn } from "./event_loop.ts";
-import { bytesOf, haltingContent, OPTIONS, rejects, StateFixture } from "./state_fixture.ts";
-import { pieces } from "./storage/contents.ts";
+import { nextTurn } from "../../support/event_loop.ts";
+import {
+  bytesOf,
+  haltingContent,
+  OPTIONS,
+  rejects,
+  StateFixture,
+} from "../../support/fakes/state_fixture.ts";
+import { pieces } from "../../support/contents.ts";
 
 const KINDS: StorageErrorKind[] = [
   "exists",

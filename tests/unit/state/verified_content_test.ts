@@ -10,8 +10,8 @@ import {
 } from "../../../src/state/verified_content.ts";
 import { StorageError } from "../../../src/state/storage/errors.ts";
 import type { Bytes } from "../../../src/state/storage/storage.ts";
-import { bytesOf, forever } from "./state_fixture.ts";
-import { endless, manyPieces, pieces, textOf, watched } from "./storage/contents.ts";
+import { bytesOf, forever } from "../../support/fakes/state_fixture.ts";
+import { endless, manyPieces, pieces, textOf, watched } from "../../support/contents.ts";
 
 const measureOf = (text: string): Measure => ({
   length: text.length,

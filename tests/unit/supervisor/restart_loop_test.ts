@@ -9,7 +9,7 @@ import {
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { until } from "../../support/until.ts";
 import { RawServer } from "../../support/raw_server.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 import {
   crashAtStart,
   endCommand,
@@ -17,7 +17,7 @@ import {
   LIMIT,
   obey,
   refuseToStart,
-} from "./fake_guard.ts";
+} from "../../support/fakes/guard.ts";
 import { supervised } from "./supervised.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";

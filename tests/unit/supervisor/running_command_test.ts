@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
-import { endCommand, FakeRunContext, LIMIT, obey } from "./fake_guard.ts";
+import { endCommand, FakeRunContext, LIMIT, obey } from "../../support/fakes/guard.ts";
 import { supervised } from "./supervised.ts";
 
 const KILLED_BY_DAEMON = ["guard 0 killed", "workload killed /cgroup"];

@@ -1,6 +1,6 @@
 import { Supervisor, type SupervisorOptions } from "../../../src/supervisor/supervisor.ts";
-import { recordedLog } from "../coordination/fakes.ts";
-import { FakeSystem } from "./fake_guard.ts";
+import { recordedLog } from "../../support/fakes/services.ts";
+import { FakeSystem } from "../../support/fakes/guard.ts";
 
 /** A supervisor with fake guards, and its log. */
 export function supervised(options: Partial<SupervisorOptions> = {}) {

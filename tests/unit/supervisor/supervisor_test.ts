@@ -8,7 +8,7 @@ import {
   LIMIT,
   obey,
   refuseToStart,
-} from "./fake_guard.ts";
+} from "../../support/fakes/guard.ts";
 import { supervised } from "./supervised.ts";
 
 const SLOW_TO_STOP = { argv: ["serve"], stopGraceMs: 60_000, logMaxBytes: 1000 } as const;

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isGone } from "../../faults/process_tree.ts";
+import { isGone } from "../../support/process_tree.ts";
 import { until } from "../../support/until.ts";
 
 const STAGES = new URL("../../../tools/test/stages.sh", import.meta.url).pathname;

@@ -4,8 +4,8 @@ import type { TaskmanagerCommand } from "../../../src/config/sections/worker_com
 import type { RegistrationState } from "../../../src/worker/registration.ts";
 import { runWorkerCommand } from "../../../src/worker/worker_command.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
-import { endCommand, FakeSystem } from "../supervisor/fake_guard.ts";
-import { recordedLog } from "../coordination/fakes.ts";
+import { endCommand, FakeSystem } from "../../support/fakes/guard.ts";
+import { recordedLog } from "../../support/fakes/services.ts";
 
 /** A worker's command with fake guards, whose leader the test selects. */
 function followingCommand(onLeaderChange: TaskmanagerCommand["onLeaderChange"]) {

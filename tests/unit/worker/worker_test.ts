@@ -5,9 +5,9 @@ import { runWorker } from "../../../src/worker/worker.ts";
 import { WorkerRegistry } from "../../../src/master/worker_registry.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../coordination/fakes.ts";
+import { FakeServices, recordedLog, testConfiguration } from "../../support/fakes/services.ts";
 import { sanitized } from "../../support/sanitized.ts";
-import { localServer } from "../net/http/server/local_server.ts";
+import { localServer } from "../../support/http/local_server.ts";
 
 /** The worker API of a leader: a registry and its routes. */
 function startLeader(leaderSessionId: string) {

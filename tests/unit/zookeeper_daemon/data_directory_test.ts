@@ -6,7 +6,7 @@ import {
   findDataDirectory,
   replaceFile,
 } from "../../../src/zookeeper_daemon/data_directory.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 /** The placeholder of Debian's package. */
 const PLACEHOLDER = "replace this text with the cluster-unique zookeeper's instance id (1-255)\n";

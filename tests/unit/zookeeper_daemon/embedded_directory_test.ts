@@ -4,7 +4,7 @@ import {
   embeddedDirectory,
   refuseEmbeddedData,
 } from "../../../src/zookeeper_daemon/embedded_directory.ts";
-import { TestDirectory } from "../os/test_directory.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 Deno.test("embeddedDirectory() returns its own subdirectory, even if nothing exists yet", async () => {
   await using data = await TestDirectory.create();

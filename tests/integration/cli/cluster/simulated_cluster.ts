@@ -2,8 +2,8 @@ import { parentPath, type ZooKeeper } from "zookeeper";
 import { encodeLeaderInformation } from "../../../../src/election/leader_format.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
-import { Installation } from "../../../unit/cli/installation.ts";
-import { open } from "../../zookeeper/clients.ts";
+import { Installation } from "../../../support/command_line.ts";
+import { open } from "../../../support/zookeeper_clients.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 const CLUSTER = "/flink/cluster_one";

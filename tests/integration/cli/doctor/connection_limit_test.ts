@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { freePorts } from "../../../support/ports.ts";
 import { RawZooKeeper } from "../../../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
-import { clusterConf, MasterdHome, PUBLISHED } from "../../daemon/masterd_home.ts";
-import { doctor, namesOf } from "./doctor_cluster.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
+import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
 
 const LIMIT = 5;
 

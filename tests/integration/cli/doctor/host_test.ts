@@ -5,9 +5,9 @@ import { stateLayout } from "../../../../src/state/layout.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { freePort, freePorts } from "../../../support/ports.ts";
-import { MasterdHome } from "../../daemon/masterd_home.ts";
-import { StatusCluster } from "../status_cluster.ts";
-import { doctor, namesOf } from "./doctor_cluster.ts";
+import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
+import { StatusCluster } from "../../../support/daemons/status.ts";
+import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 

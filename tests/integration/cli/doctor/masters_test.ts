@@ -6,9 +6,9 @@ import { electionLayout } from "../../../../src/election/layout.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { until } from "../../../support/until.ts";
-import { MasterdHome, PUBLISHED } from "../../daemon/masterd_home.ts";
-import { StatusCluster } from "../status_cluster.ts";
-import { doctor, doctorFinds, namesOf } from "./doctor_cluster.ts";
+import { MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
+import { StatusCluster } from "../../../support/daemons/status.ts";
+import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 const LAYOUT = electionLayout("/flink/cluster_one");

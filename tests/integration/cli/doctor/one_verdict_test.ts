@@ -11,8 +11,8 @@ import { TcpProxy } from "../../../support/tcp_proxy.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
-import { clusterConf, MasterdHome } from "../../daemon/masterd_home.ts";
-import { doctor } from "./doctor_cluster.ts";
+import { clusterConf, MasterdHome } from "../../../support/daemons/masterd_home.ts";
+import { doctor } from "../../../support/daemons/doctor.ts";
 
 /** Three ZooKeeper servers, a leader and a standby. What its methods change is undone after each state. */
 class Cluster {

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../../support/until.ts";
-import { PUBLISHED } from "../../daemon/masterd_home.ts";
-import { StatusCluster } from "../status_cluster.ts";
-import { doctor, doctorFinds, namesOf } from "./doctor_cluster.ts";
+import { PUBLISHED } from "../../../support/daemons/masterd_home.ts";
+import { StatusCluster } from "../../../support/daemons/status.ts";
+import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 
 const CHECK = "exec: sh -c 'test -e recovered || { echo still recovering >&2; exit 1; }'";
 

@@ -5,9 +5,9 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
-import { clusterConf, MasterdHome, PUBLISHED } from "../../daemon/masterd_home.ts";
-import { StatusCluster } from "../status_cluster.ts";
-import { doctor, doctorFinds, namesOf } from "./doctor_cluster.ts";
+import { clusterConf, MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
+import { StatusCluster } from "../../../support/daemons/status.ts";
+import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 

@@ -8,8 +8,8 @@ import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
 import { apacheTest } from "../../../support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
-import { MasterdHome } from "../../daemon/masterd_home.ts";
-import { childrenOf, isAlive } from "../../process/processes.ts";
+import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
+import { childrenOf, isAlive } from "../../../support/processes.ts";
 
 // Far longer than a test waits: only a closed session lets the nodes disappear.
 const SESSIONS = { maxSessionTimeoutMs: 600_000 };

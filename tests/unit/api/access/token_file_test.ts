@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readStatusToken, readTokens } from "../../../../src/api/access/token_file.ts";
 import type { TokenRole, Tokens } from "../../../../src/auth/tokens.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const TOKEN = "0123456789abcdef";
 

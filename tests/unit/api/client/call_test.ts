@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { call } from "../../../../src/api/client/call.ts";
 import { HttpServer } from "../../../../src/net/http/server/server.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { answering, FOREVER, HEAD_END } from "../../net/http/client/exchanges.ts";
-import { localServer } from "../../net/http/server/local_server.ts";
+import { answering, FOREVER, HEAD_END } from "../../../support/http/exchanges.ts";
+import { localServer } from "../../../support/http/local_server.ts";
 import { RawServer } from "../../../support/raw_server.ts";
 
 const signal = new AbortController().signal;

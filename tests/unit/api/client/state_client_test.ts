@@ -4,9 +4,9 @@ import { TokenError } from "../../../../src/api/access/token_header.ts";
 import { StateError, type StateErrorKind } from "../../../../src/state/errors.ts";
 import { isStorageError } from "../../../../src/state/storage/errors.ts";
 import { accept, entryOf, FakeLeader, refuse } from "../../../support/fake_leader.ts";
-import { pieces } from "../../state/storage/contents.ts";
+import { pieces } from "../../../support/contents.ts";
 import { RawServer } from "../../../support/raw_server.ts";
-import { rejects } from "../../state/state_fixture.ts";
+import { rejects } from "../../../support/fakes/state_fixture.ts";
 
 const signal = new AbortController().signal;
 const TOKEN = "a-token-of-16-signs";

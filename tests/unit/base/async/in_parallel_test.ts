@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { inParallel } from "../../../../src/base/async/in_parallel.ts";
-import { nextTurn } from "../../state/event_loop.ts";
+import { nextTurn } from "../../../support/event_loop.ts";
 
 Deno.test("inParallel() runs all tasks, with a limit on how many run at the same time", async () => {
   const done: number[] = [];

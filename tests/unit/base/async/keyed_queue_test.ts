@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { KeyedQueue } from "../../../../src/base/async/keyed_queue.ts";
-import { nextTurn } from "../../state/event_loop.ts";
+import { nextTurn } from "../../../support/event_loop.ts";
 
 Deno.test("run() starts a task when the earlier ones with the same key have ended", async () => {
   const queue = new KeyedQueue<string>();

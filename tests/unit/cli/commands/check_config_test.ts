@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { EXAMPLE, exampleWith, runWith } from "../installation.ts";
+import { EXAMPLE, exampleWith, runWith } from "../../../support/command_line.ts";
 
 /** Runs check-config with these lines, which start at line 6 of the file. */
 function checkConfig(lines: readonly string[], words: readonly string[] = []) {

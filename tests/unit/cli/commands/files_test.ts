@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { VERSION } from "../../../../src/base/version.ts";
-import { EXAMPLE, exampleWith, Installation, runWith } from "../installation.ts";
+import { EXAMPLE, exampleWith, Installation, runWith } from "../../../support/command_line.ts";
 
 function run(words: string[], files: Record<string, string> = {}) {
   return runWith({ ...EXAMPLE, ...files }, words);

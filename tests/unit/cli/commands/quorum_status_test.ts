@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { freePort } from "../../../support/ports.ts";
 import { RawServer } from "../../../support/raw_server.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
-import { Installation, runWith } from "../installation.ts";
+import { Installation, runWith } from "../../../support/command_line.ts";
 
 const NOT_SERVING = "This ZooKeeper instance is not currently serving requests\n";
 const serving = (mode: string) => `Zookeeper version: 3.8.0--1, built\nZxid: 0x1\nMode: ${mode}\n`;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
-import { Installation, runWith } from "../installation.ts";
+import { Installation, runWith } from "../../../support/command_line.ts";
 
 function release(...words: string[]) {
   return runWith({ "flink-conf.yaml": "a: [broken" }, ["release", ...words]);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { Installation } from "../installation.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { Installation } from "../../../support/command_line.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 async function installed(text: string, peerId: number) {
   const installation = await Installation.create({ "zoo.cfg": text });

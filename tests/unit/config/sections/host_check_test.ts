@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { load, warningsOf } from "../conf_dir.ts";
+import { load, warningsOf } from "../../../support/conf_dir.ts";
 
 const keys = (...lines: string[]) => lines.map((line) => `masterd.jobmanager.${line}\n`).join("");
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readConfiguration } from "../../../../src/config/read_configuration.ts";
 import { checkZooKeeperAccess } from "../../../../src/diagnosis/preflight/zookeeper_access.ts";
-import { sourceIn, withConfDir } from "../conf_dir.ts";
+import { sourceIn, withConfDir } from "../../../support/conf_dir.ts";
 
 const KERBEROS = [
   "security.kerberos.login.contexts=Client",

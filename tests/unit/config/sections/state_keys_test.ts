@@ -4,8 +4,8 @@ import { parseEntryNames } from "../../../../src/config/values/entry_list.ts";
 import type { Environment } from "../../../../src/config/environment.ts";
 import { lookUpKey } from "../../../../src/config/key_lookup.ts";
 import { isEntryName } from "../../../../src/state/entry.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
-import { load, problemsOf, warningsOf } from "../conf_dir.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
+import { load, problemsOf, warningsOf } from "../../../support/conf_dir.ts";
 
 const CLUSTER = `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181

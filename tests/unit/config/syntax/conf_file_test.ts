@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadMasters, loadWorkers, loadZooCfg } from "../../../../src/config/syntax/conf_file.ts";
 import { ConfigError } from "../../../../src/base/config_error.ts";
-import { withConfDir } from "../conf_dir.ts";
+import { withConfDir } from "../../../support/conf_dir.ts";
 
 Deno.test("loadMasters() reads the file of the directory", async () => {
   await withConfDir({ masters: "h:1\n" }, async (confDir) => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseSavedPaths } from "../../../../src/config/values/saved_files.ts";
-import { load } from "../conf_dir.ts";
+import { load } from "../../../support/conf_dir.ts";
 
 Deno.test("parseSavedPaths() identifies a path without the installation directory", () => {
   assert.deepEqual([...parseSavedPaths("./data/, /a//b, /a/bc", { homeDir: "/opt" })], [

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fullRanges, takenPorts } from "../../../../src/diagnosis/checks/host.ts";
 import { parsePortRange } from "../../../../src/config/values/port_range.ts";
 import { freePorts } from "../../../support/ports.ts";
-import { master, silent } from "../snapshots.ts";
+import { master, silent } from "../../../support/examples/snapshots.ts";
 
 const LOOPBACK = "127.0.0.1";
 

@@ -10,7 +10,7 @@ import { freePort } from "../../../support/ports.ts";
 import { RawServer, type Visit } from "../../../support/raw_server.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { STATUS } from "../../api/node_status.ts";
+import { STATUS } from "../../../support/examples/node_status.ts";
 
 const OPTIONS: AskOptions = {
   clusterId: "/cluster_one",

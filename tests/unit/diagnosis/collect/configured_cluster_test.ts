@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { loadConfiguredCluster } from "../../../../src/diagnosis/collect/configured_cluster.ts";
 import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
-import { sourceIn, withConfDir } from "../../config/conf_dir.ts";
+import { sourceIn, withConfDir } from "../../../support/conf_dir.ts";
 
 function expected(conf: string, files: Record<string, string> = {}) {
   const lists = { masters: "a:8081\nb\nc:0\n[::1]:8082\n", workers: "w\nw\n", ...files };

@@ -3,8 +3,8 @@ import { type Stat, type Watcher, ZkError } from "zookeeper";
 import { ElectionReader } from "../../../../src/diagnosis/collect/election_reader.ts";
 import { encodeHistory } from "../../../../src/election/history.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
-import { led } from "../../election/past_leaderships.ts";
-import { FakeSession } from "../../election/fake_session.ts";
+import { led } from "../../../support/examples/past_leaderships.ts";
+import { FakeSession } from "../../../support/fakes/session.ts";
 
 const { signal } = new AbortController();
 const layout = electionLayout("/flink/one");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ElectionSource } from "../../../../src/diagnosis/collect/election_source.ts";
 import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
 import { freePort } from "../../../support/ports.ts";
-import { Installation } from "../../cli/installation.ts";
+import { Installation } from "../../../support/command_line.ts";
 
 const signal = new AbortController().signal;
 

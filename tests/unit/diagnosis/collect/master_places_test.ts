@@ -7,7 +7,7 @@ import {
   parsePlaces,
 } from "../../../../src/diagnosis/collect/master_places.ts";
 import { answering, nameOf } from "../../../../src/diagnosis/snapshot.ts";
-import { master, reports, silent } from "../snapshots.ts";
+import { master, reports, silent } from "../../../support/examples/snapshots.ts";
 
 /** A line of conf/masters. */
 function line(host: string, port = 8081, isFixed = true): ConfiguredMaster {

@@ -13,7 +13,7 @@ import {
   standby,
   viewOfLeader,
   viewOfStandby,
-} from "../master_view.ts";
+} from "../../../support/examples/master_view.ts";
 
 type View = Parameters<typeof masterSnapshot>[0];
 

@@ -4,7 +4,7 @@ import {
   requestStatus,
 } from "../../../../src/diagnosis/collect/master_status.ts";
 import type { NodeStatus } from "../../../../src/api/status.ts";
-import { STATUS } from "../../api/node_status.ts";
+import { STATUS } from "../../../support/examples/node_status.ts";
 
 const DOCUMENT: NodeStatus = {
   ...STATUS,

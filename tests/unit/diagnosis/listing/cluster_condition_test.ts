@@ -3,7 +3,7 @@ import { BoundedReads } from "../../../../src/diagnosis/listing/bounded_reads.ts
 import { readCondition } from "../../../../src/diagnosis/listing/cluster_condition.ts";
 import type { ClusterKind } from "../../../../src/diagnosis/listing/cluster_parts.ts";
 import { encodeLeaderInformation } from "../../../../src/election/leader_format.ts";
-import { FakeTree } from "../../election/fake_tree.ts";
+import { FakeTree } from "../../../support/fakes/tree.ts";
 
 const PATH = "/flink/one";
 const LATCH = `${PATH}/leader/latch`;

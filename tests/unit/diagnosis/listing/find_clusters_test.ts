@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isZkError } from "zookeeper";
 import { findClusters } from "../../../../src/diagnosis/listing/find_clusters.ts";
-import { FakeTree } from "../../election/fake_tree.ts";
+import { FakeTree } from "../../../support/fakes/tree.ts";
 
 const { signal } = new AbortController();
 

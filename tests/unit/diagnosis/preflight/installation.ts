@@ -2,7 +2,7 @@ import { loadMasters, loadWorkers } from "../../../../src/config/syntax/conf_fil
 import { readConfiguration } from "../../../../src/config/read_configuration.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 import type { Installation } from "../../../../src/diagnosis/preflight/installation.ts";
-import { withConfDir } from "../../config/conf_dir.ts";
+import { withConfDir } from "../../../support/conf_dir.ts";
 
 /** Configuration files; the defaults describe a cluster on one host. */
 export interface ConfFiles {

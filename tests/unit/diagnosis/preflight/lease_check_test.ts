@@ -10,7 +10,7 @@ import {
   summarizeLease,
 } from "../../../../src/diagnosis/preflight/lease_check.ts";
 import { leaseBudget } from "../../../../src/election/lease.ts";
-import { load as loadText } from "../../config/conf_dir.ts";
+import { load as loadText } from "../../../support/conf_dir.ts";
 
 const SESSION_TIMEOUT = "high-availability.zookeeper.client.session-timeout";
 const FILE = "conf/flink-conf.yaml";

@@ -10,8 +10,8 @@ import {
   checkServerSecrets,
   keytabWarning,
 } from "../../../../src/diagnosis/preflight/zookeeper_secrets.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
-import { sourceIn } from "../../config/conf_dir.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
+import { sourceIn } from "../../../support/conf_dir.ts";
 
 const LOGIN = KEYS.authorization.name;
 const CONF = "conf/flink-conf.yaml";

@@ -11,7 +11,7 @@ import {
   reports,
   silent,
   UNREACHABLE,
-} from "../snapshots.ts";
+} from "../../../support/examples/snapshots.ts";
 
 const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: null };
 const HOST = host({});

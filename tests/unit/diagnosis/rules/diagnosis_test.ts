@@ -13,7 +13,7 @@ import {
   reports,
   silent,
   withStandby,
-} from "../snapshots.ts";
+} from "../../../support/examples/snapshots.ts";
 import { BLIND, PAUSE, SITUATIONS } from "./situations.ts";
 
 /** Returns the names of all findings, and the message and advice of the first one. */

@@ -11,7 +11,7 @@ import {
   reports,
   silent,
   vacant,
-} from "../snapshots.ts";
+} from "../../../support/examples/snapshots.ts";
 
 const OTHER = { leader: { leaderSessionId: OTHER_SESSION_ID, epoch: "9" } };
 

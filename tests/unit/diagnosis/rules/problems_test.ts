@@ -12,7 +12,7 @@ import {
   silent,
   UNREACHABLE,
   vacant,
-} from "../snapshots.ts";
+} from "../../../support/examples/snapshots.ts";
 
 function messages(...[more]: Parameters<typeof cluster>): string[] {
   return applyRules(cluster(more)).problems.flatMap(({ sentence }) => sentence.split("; "));

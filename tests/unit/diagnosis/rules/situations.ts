@@ -14,7 +14,7 @@ import {
   silent,
   UNREACHABLE,
   withStandby,
-} from "../snapshots.ts";
+} from "../../../support/examples/snapshots.ts";
 
 export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;

@@ -5,7 +5,7 @@ import {
   encodeReady,
   encodeRequest,
 } from "../../../../src/election/switchover/documents.ts";
-import { randomSource } from "../random_source.ts";
+import { randomSource } from "../../../support/random_source.ts";
 
 const REQUEST = {
   id: "5b0d7c3e-0000-4000-8000-000000000001",

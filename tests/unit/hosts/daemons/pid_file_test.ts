@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readPidFile, updatePidFile } from "../../../../src/hosts/daemons/pid_file.ts";
 import { ownPidFile } from "../../../../src/hosts/daemons/settings.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 import { SETTINGS } from "./settings.ts";
 
 Deno.test("ownPidFile() is the file that the scripts of earlier versions use", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { unpackTarball } from "../../../../src/hosts/deploy/tarball.ts";
 import type { Operation } from "../../../../src/hosts/installation.ts";
 import { TEST_TIMEOUT_MS } from "../../../support/test_timeout.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const OPERATION: Operation = {
   installation: { homeDir: "", confDir: "", version: "", properties: [], environment: {} },

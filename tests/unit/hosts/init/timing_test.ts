@@ -8,8 +8,8 @@ import {
   type ConfFiles,
   planCluster,
 } from "../../../../src/hosts/init/plan.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
-import { sourceIn } from "../../config/conf_dir.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
+import { sourceIn } from "../../../support/conf_dir.ts";
 
 const COMMAND = [KEYS.jobmanagerCommand.name, "sleep 1"] as const;
 const VIRTUAL_IP = [KEYS.virtualIp.name, "192.0.2.9/24 on eth0"] as const;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AuditLog } from "../../../../src/master/access/audit_log.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
-import { recordedLog } from "../../coordination/fakes.ts";
+import { recordedLog } from "../../../support/fakes/services.ts";
 
 function setUp() {
   const [journal, { logger, lines }] = [new Journal(), recordedLog()];

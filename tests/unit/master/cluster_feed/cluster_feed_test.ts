@@ -11,10 +11,10 @@ import type { ClusterDocument } from "../../../../src/api/cluster_document.ts";
 import { EventHub } from "../../../../src/api/events_hub.ts";
 import type { NodeStatus } from "../../../../src/api/status.ts";
 import { until } from "../../../support/until.ts";
-import { request } from "../../api/requests.ts";
-import { recordedLog } from "../../coordination/fakes.ts";
-import { cluster } from "../../diagnosis/snapshots.ts";
-import { CANDIDATES, LEADER, leading, standby } from "../../diagnosis/master_view.ts";
+import { request } from "../../../support/http/requests.ts";
+import { recordedLog } from "../../../support/fakes/services.ts";
+import { cluster } from "../../../support/examples/snapshots.ts";
+import { CANDIDATES, LEADER, leading, standby } from "../../../support/examples/master_view.ts";
 import { runInBackground } from "../../../support/background.ts";
 
 /** A ClusterFeed with its input, and a reader of its stream. */

@@ -7,7 +7,7 @@ import {
 } from "../../../../src/master/cluster_feed/leader_poll.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import { PlainHttpServer, type PlainReply } from "../../../support/plain_http_server.ts";
-import { LEADER, leading } from "../../diagnosis/master_view.ts";
+import { LEADER, leading } from "../../../support/examples/master_view.ts";
 import { runInBackground } from "../../../support/background.ts";
 
 const { signal } = new AbortController();

@@ -3,7 +3,7 @@ import type { MasterStatus } from "../../../../src/diagnosis/collect/master_stat
 import { causeOf } from "../../../../src/master/history/failover_cause.ts";
 import { FailoverTimer } from "../../../../src/master/history/failover_timer.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
-import { led } from "../../election/past_leaderships.ts";
+import { led } from "../../../support/examples/past_leaderships.ts";
 
 const { signal } = new AbortController();
 const PROCESS = { pid: 10, startedAt: "2025-12-31T00:00:00.000Z" };

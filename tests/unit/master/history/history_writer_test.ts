@@ -18,9 +18,9 @@ import {
 } from "../../../../src/election/history.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
-import { FakeHistoryNode } from "../../election/fake_history.ts";
-import { led } from "../../election/past_leaderships.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../coordination/fakes.ts";
+import { FakeHistoryNode } from "../../../support/fakes/history.ts";
+import { led } from "../../../support/examples/past_leaderships.ts";
+import { FakeLeadership, FakeServices, recordedLog } from "../../../support/fakes/services.ts";
 
 const CONNECTED: ConnectionState = {
   kind: "connected",

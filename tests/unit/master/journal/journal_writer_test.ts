@@ -8,7 +8,7 @@ import type { Pause } from "../../../../src/election/pause.ts";
 import type { Role } from "../../../../src/api/status.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
-import { FakeLeadership, FakeServices } from "../../coordination/fakes.ts";
+import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
 import { runInBackground } from "../../../support/background.ts";
 
 function start() {

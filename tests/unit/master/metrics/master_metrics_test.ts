@@ -7,7 +7,7 @@ import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import type { NodeStatus } from "../../../../src/api/status.ts";
 import { samples } from "../../../support/prometheus_text.ts";
 import { until } from "../../../support/until.ts";
-import { STATUS as EXAMPLE } from "../../api/node_status.ts";
+import { STATUS as EXAMPLE } from "../../../support/examples/node_status.ts";
 
 const LEADING: NodeStatus = {
   ...EXAMPLE,

@@ -15,7 +15,7 @@ import {
   master,
   silent,
   withStandby,
-} from "../../diagnosis/snapshots.ts";
+} from "../../../support/examples/snapshots.ts";
 
 const leader = (name: string) => ({ sessionId: name, name, epoch: "7" });
 const verdict = (name: string, severity: Severity): Partial<Observation> => ({

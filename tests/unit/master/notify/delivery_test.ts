@@ -7,7 +7,7 @@ import { MAX_WAITING, Outbox } from "../../../../src/master/notify/outbox.ts";
 import { decodeRecord, encodeRecord } from "../../../../src/master/notify/shared_record.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
-import { EXAMPLE, runWith } from "../../cli/installation.ts";
+import { EXAMPLE, runWith } from "../../../support/command_line.ts";
 
 const SOURCE = { clusterId: "/c", reportedBy: "a:8081" };
 const AWKWARD = '$(echo x) `echo y` "<!channel>" %s é\nBcc: x';

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { LeadershipToken } from "../../../../src/master/state/leadership_token.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const OTHERS = 0o077;
 

@@ -4,7 +4,7 @@ import { StateApi, type StateApiOptions } from "../../../../src/master/state/sta
 import { RequestError } from "../../../../src/net/http/server/responses.ts";
 import type { NotLeadingError } from "../../../../src/api/state_calls.ts";
 import { StateError } from "../../../../src/state/errors.ts";
-import { pieces } from "../../state/storage/contents.ts";
+import { pieces } from "../../../support/contents.ts";
 import { diskFull, entry, fakeLeaderState } from "../../state/service/fake_store.ts";
 
 const signal = new AbortController().signal;

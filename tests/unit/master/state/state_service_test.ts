@@ -12,8 +12,8 @@ import {
   FakeServices,
   recordedLog,
   testConfiguration,
-} from "../../coordination/fakes.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+} from "../../../support/fakes/services.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 import { FakeStore, NEVER } from "../../state/service/fake_store.ts";
 import type { JobmanagerCommand } from "../../../../src/config/sections/leader_command.ts";
 import type { Recovery } from "../../../../src/state/recovery.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { DaemonLog } from "../../../../src/os/log/daemon_log.ts";
 import { until } from "../../../support/until.ts";
-import { TestDirectory } from "../test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 import { TestProcess } from "../../../support/process.ts";
 
 Deno.test("DaemonLog writes the next line to its path, whatever was done to the file", async () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fittingPart, RotatingLog } from "../../../../src/os/log/rotating_log.ts";
-import { TestDirectory } from "../test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const encoder = new TextEncoder();
 

@@ -4,7 +4,7 @@ import {
   type ServiceManager,
 } from "../../../../src/os/systemd/service_manager.ts";
 import { aborted } from "../../../../src/base/async/abortable.ts";
-import { FakeServices } from "../../coordination/fakes.ts";
+import { FakeServices } from "../../../support/fakes/services.ts";
 
 Deno.test("reportToServiceManager() reports a daemon as ready only when it is connected", async () => {
   const services = new FakeServices();

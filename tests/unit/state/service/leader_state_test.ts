@@ -4,7 +4,7 @@ import { delay } from "../../../../src/base/async/delay.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { StorageError } from "../../../../src/state/storage/errors.ts";
 import { until } from "../../../support/until.ts";
-import { pieces } from "../storage/contents.ts";
+import { pieces } from "../../../support/contents.ts";
 import { diskFull, entry, fakeLeaderState, NEVER } from "./fake_store.ts";
 
 const signal = new AbortController().signal;

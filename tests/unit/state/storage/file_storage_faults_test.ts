@@ -4,7 +4,7 @@ import type { FileStorage } from "../../../../src/state/storage/file_storage.ts"
 import { delay } from "../../../../src/base/async/delay.ts";
 import type { FileCall } from "../../../support/failing_file_system.ts";
 import { until } from "../../../support/until.ts";
-import { endless, manyPieces, pieces, textOf, watched } from "./contents.ts";
+import { endless, manyPieces, pieces, textOf, watched } from "../../../support/contents.ts";
 import { StorageFixture } from "./file_storage_fixture.ts";
 
 async function withOldBlob(): Promise<StorageFixture> {

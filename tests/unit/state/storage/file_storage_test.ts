@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../../support/until.ts";
 import { checkInvalidNames, checkStorageContract } from "../../../support/storage_contract.ts";
-import { digestOf, listed, manyPieces, pieces, textOf } from "./contents.ts";
+import { digestOf, listed, manyPieces, pieces, textOf } from "../../../support/contents.ts";
 import { StorageFixture } from "./file_storage_fixture.ts";
 
 const modeOf = async (path: string) => (await Deno.stat(path)).mode! & 0o777;

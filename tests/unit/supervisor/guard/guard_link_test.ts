@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type CommandReport, GuardLink } from "../../../../src/supervisor/guard/guard_link.ts";
-import { CLOCK_AHEAD_MS, FakeSystem, LIMIT } from "../fake_guard.ts";
+import { CLOCK_AHEAD_MS, FakeSystem, LIMIT } from "../../../support/fakes/guard.ts";
 import { aborted } from "../../../../src/base/async/abortable.ts";
 
 const { signal } = LIMIT;

@@ -9,10 +9,10 @@ import { SessionFile } from "../../../../src/supervisor/release/session_file.ts"
 import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { ownNamespaces } from "../../../../src/os/processes.ts";
 import { freePort } from "../../../support/ports.ts";
-import { FakeServer } from "../../zookeeper/client/fake_server.ts";
-import { connectResponseFrame } from "../../zookeeper/client/frames.ts";
-import { recordedLog } from "../../coordination/fakes.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
+import { connectResponseFrame } from "../../../support/wire/frames.ts";
+import { recordedLog } from "../../../support/fakes/services.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const ID = 0x100_0000_0000_0007n;
 const PASSWORD = new Uint8Array(16).fill(0xab);

@@ -3,7 +3,7 @@ import { decodeRecord, encodeRecord } from "../../../../src/supervisor/release/s
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { StartError } from "../../../../src/base/start_error.ts";
 import { TestProcess } from "../../../support/process.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 function record(quorum: string) {
   const sessions = [{ id: 0x100_0000_0001n, password: new Uint8Array(16).fill(7) }];

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { SessionRecorder } from "../../../../src/supervisor/release/session_recorder.ts";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { decodeRecord } from "../../../../src/supervisor/release/session_record.ts";
-import { recordedLog } from "../../coordination/fakes.ts";
-import { TestDirectory } from "../../os/test_directory.ts";
+import { recordedLog } from "../../../support/fakes/services.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const CREDENTIALS = { id: 0x1234n, password: new Uint8Array(16).fill(7) };
 const OTHER = { id: 0x5678n, password: new Uint8Array(16).fill(8) };

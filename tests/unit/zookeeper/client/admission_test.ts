@@ -4,7 +4,7 @@ import { Admission } from "../../../../src/zookeeper/client/admission.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
-import { FakeServer } from "./fake_server.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { serverAndSession } from "./opened_session.ts";
 
 const REFUSED = new RefusedError("login", "wrong password");

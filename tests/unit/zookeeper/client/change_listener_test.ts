@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { WakeUp } from "../../../../src/zookeeper/client/deprecated.ts";
 import { ChangeListener } from "../../../../src/zookeeper/client/change_listener.ts";
-import { FakeSession } from "../../election/fake_session.ts";
+import { FakeSession } from "../../../support/fakes/session.ts";
 
 const signal = new AbortController().signal;
 

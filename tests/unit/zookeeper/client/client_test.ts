@@ -7,7 +7,7 @@ import {
   TransactionError,
   ZooKeeper,
 } from "../../../../src/zookeeper/mod.ts";
-import { type FakeRequest, STAT } from "./frames.ts";
+import { type FakeRequest, STAT } from "../../../support/wire/frames.ts";
 import { serverAndSession } from "./opened_session.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 

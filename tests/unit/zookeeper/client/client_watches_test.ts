@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { WatchEvent } from "../../../../src/zookeeper/mod.ts";
-import { eventFrame, replyFrame } from "./frames.ts";
+import { eventFrame, replyFrame } from "../../../support/wire/frames.ts";
 import { serverAndSession } from "./opened_session.ts";
-import { reached } from "./session_trace.ts";
+import { reached } from "../../../support/session_trace.ts";
 
 Deno.test("an event that follows the reply to its read is delivered", async () => {
   await using opened = await serverAndSession();

@@ -5,7 +5,7 @@ import type { Call } from "../../../../src/zookeeper/client/pending_calls.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { eventFrame, failsWith, replyFrame, REQUEST, STAT } from "./frames.ts";
+import { eventFrame, failsWith, replyFrame, REQUEST, STAT } from "../../../support/wire/frames.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { LIMITS, newConnection, openConnection } from "./opened_connection.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { FrameWriter } from "../../../../src/zookeeper/client/transport.ts";
-import { hex } from "../wire/bytes.ts";
+import { hex } from "../../../support/wire/bytes.ts";
 
 /** A socket that accepts at most `room` bytes at a time, and only when the test continues it. */
 function slowSocket(room = Infinity) {

@@ -1,7 +1,7 @@
 import { Connection, type Notification } from "../../../../src/zookeeper/client/connection.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
-import { FakeServer } from "./fake_server.ts";
-import { REQUEST } from "./frames.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
+import { REQUEST } from "../../../support/wire/frames.ts";
 
 export const LIMITS = { maxRequestBytes: 1000, maxResponseBytes: 1000 };
 

@@ -1,6 +1,6 @@
 import { type ClientOptions, type SessionEvent, ZooKeeper } from "../../../../src/zookeeper/mod.ts";
 import type { ConnectResponse } from "../../../../src/zookeeper/wire/records.ts";
-import { type FakeConnection, FakeServer } from "./fake_server.ts";
+import { type FakeConnection, FakeServer } from "../../../support/wire/fake_server.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 export interface OpenedSession extends AsyncDisposable {

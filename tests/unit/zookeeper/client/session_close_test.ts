@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { isZkError, type WatchEvent } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { FakeServer } from "./fake_server.ts";
-import { connectResponseFrame } from "./frames.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
+import { connectResponseFrame } from "../../../support/wire/frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
-import { reached, traceStates } from "./session_trace.ts";
+import { reached, traceStates } from "../../../support/session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { abortable } from "../../../../src/base/async/abortable.ts";
 

@@ -5,9 +5,9 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { sanitized } from "../../../support/sanitized.ts";
 import { freePort } from "../../../support/ports.ts";
-import { FakeServer } from "./fake_server.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
-import { failedAttempts, reached } from "./session_trace.ts";
+import { failedAttempts, reached } from "../../../support/session_trace.ts";
 
 const PASSWORD = new Uint8Array(16).fill(3);
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { openTcpSocket } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { type FakeConnection, FakeServer } from "./fake_server.ts";
+import { type FakeConnection, FakeServer } from "../../../support/wire/fake_server.ts";
 import { type OpenedSession, serverAndSession, startSession } from "./opened_session.ts";
-import { failedAttempts, reached } from "./session_trace.ts";
+import { failedAttempts, reached } from "../../../support/session_trace.ts";
 
 /** Long enough for a response of this process on a busy machine. */
 const LIMIT = { connectTimeoutMs: 250 };

@@ -6,10 +6,10 @@ import {
   type WatchEvent,
 } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { FakeServer } from "./fake_server.ts";
-import { eventFrame, failsWith, replyFrame } from "./frames.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
+import { eventFrame, failsWith, replyFrame } from "../../../support/wire/frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
-import { reached, traceStates } from "./session_trace.ts";
+import { reached, traceStates } from "../../../support/session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 sanitized.test("a lost connection is replaced within the same session", async () => {

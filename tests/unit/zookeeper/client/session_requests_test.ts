@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { isZkError } from "../../../../src/zookeeper/mod.ts";
 import { sanitized } from "../../../support/sanitized.ts";
-import { FakeServer } from "./fake_server.ts";
-import { failsWith, replyFrame, STAT } from "./frames.ts";
+import { FakeServer } from "../../../support/wire/fake_server.ts";
+import { failsWith, replyFrame, STAT } from "../../../support/wire/frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
-import { reached } from "./session_trace.ts";
+import { reached } from "../../../support/session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 sanitized.test("requests that wait for a connection are sent in order", async () => {

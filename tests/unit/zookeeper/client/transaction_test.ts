@@ -9,7 +9,7 @@ import {
   type TransactionStep,
 } from "../../../../src/zookeeper/client/transaction.ts";
 import type { MultiReply } from "../../../../src/zookeeper/wire/multi.ts";
-import { STAT } from "./frames.ts";
+import { STAT } from "../../../support/wire/frames.ts";
 
 const CHROOT = new Chroot("/app");
 const DATA = new Uint8Array([1]);

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { ConnectionWatch } from "../../../../src/zookeeper/relay/connection_watch.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
 import * as records from "../../../../src/zookeeper/wire/records.ts";
-import { frameOf } from "../wire/bytes.ts";
-import { REQUEST } from "../client/frames.ts";
+import { frameOf } from "../../../support/wire/bytes.ts";
+import { REQUEST } from "../../../support/wire/frames.ts";
 
 const PASSWORD = new Uint8Array(16).fill(7);
 

@@ -1,7 +1,7 @@
 import { JuteReader, ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
 import { SERVED_OPERATIONS } from "../../../../src/zookeeper/server/request_handler.ts";
-import { HostileFrames } from "../../../fuzz/hostile_frames.ts";
-import { randomSource } from "../../election/random_source.ts";
+import { HostileFrames } from "../../../support/wire/hostile_frames.ts";
+import { randomSource } from "../../../support/random_source.ts";
 
 const INPUTS = 20_000;
 

@@ -5,7 +5,7 @@ import { BatchWriter } from "../../../../src/zookeeper/server/storage/log_batch.
 import { encodeChunk } from "../../../../src/zookeeper/server/storage/snapshot_file.ts";
 import { Database } from "../../../../src/zookeeper/server/tree/database.ts";
 import { transactionCodec } from "../../../../src/zookeeper/server/tree/transaction.ts";
-import { encode, hex } from "../wire/bytes.ts";
+import { encode, hex } from "../../../support/wire/bytes.ts";
 
 const ACL = [{ permissions: 31, id: { scheme: "world", id: "anyone" } }];
 const ACL_BYTES = "00000001" + "0000001f" + "00000005776f726c64" + "00000006616e796f6e65";

@@ -9,7 +9,7 @@ import {
   vector,
 } from "../../../../src/zookeeper/wire/codec.ts";
 import { ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
-import { bytesOf, encode, hex, read } from "./bytes.ts";
+import { bytesOf, encode, hex, read } from "../../../support/wire/bytes.ts";
 
 Deno.test("vector() writes a count and the items", () => {
   assert.equal(hex(encode(vector(int), [5, 6])), "000000020000000500000006");

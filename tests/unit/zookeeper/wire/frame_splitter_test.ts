@@ -4,8 +4,8 @@ import {
   FrameTooLargeError,
 } from "../../../../src/zookeeper/wire/frame_splitter.ts";
 import { ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
-import { seeded } from "../../election/random_source.ts";
-import { bytesOf, hex } from "./bytes.ts";
+import { seeded } from "../../../support/random_source.ts";
+import { bytesOf, hex } from "../../../support/wire/bytes.ts";
 
 const LIMIT = 1_000_000;
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { JuteReader, ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
-import { bytesOf } from "./bytes.ts";
+import { bytesOf } from "../../../support/wire/bytes.ts";
 
 Deno.test("JuteReader reads values in order", () => {
   const reader = new JuteReader(

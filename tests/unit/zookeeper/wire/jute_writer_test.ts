@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { JuteWriter } from "../../../../src/zookeeper/wire/jute_writer.ts";
-import { hex } from "./bytes.ts";
+import { hex } from "../../../support/wire/bytes.ts";
 
 function written(write: (writer: JuteWriter) => void): string {
   const writer = new JuteWriter(1);

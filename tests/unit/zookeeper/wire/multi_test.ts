@@ -9,8 +9,8 @@ import {
   multiResponse,
 } from "../../../../src/zookeeper/wire/multi.ts";
 import type { Stat } from "../../../../src/zookeeper/wire/records.ts";
-import { STAT as EMPTY_NODE } from "../client/frames.ts";
-import { bytesOf, encode, hex, read } from "./bytes.ts";
+import { STAT as EMPTY_NODE } from "../../../support/wire/frames.ts";
+import { bytesOf, encode, hex, read } from "../../../support/wire/bytes.ts";
 
 const STAT: Stat = {
   ...EMPTY_NODE,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { OpCode } from "../../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
-import { encode, hex } from "./bytes.ts";
+import { encode, hex } from "../../../support/wire/bytes.ts";
 
 /** The client operations in ZooKeeper's ZooDefs.OpCode. */
 const SENDABLE = {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Codec, ValueOf } from "../../../../src/zookeeper/wire/codec.ts";
 import { ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
 import * as records from "../../../../src/zookeeper/wire/records.ts";
-import { bytesOf, encode, hex, read } from "./bytes.ts";
+import { bytesOf, encode, hex, read } from "../../../support/wire/bytes.ts";
 
 type Records = typeof records;
 type RecordName = {

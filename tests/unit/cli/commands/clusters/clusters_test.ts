@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { freePort } from "../../../../support/ports.ts";
 import { SilentServer } from "../../../../support/silent_server.ts";
-import { FakeServer } from "../../../zookeeper/client/fake_server.ts";
-import { EXAMPLE, runWith } from "../../installation.ts";
+import { FakeServer } from "../../../../support/wire/fake_server.ts";
+import { EXAMPLE, runWith } from "../../../../support/command_line.ts";
 
 const clusters = (...words: string[]) => runWith(EXAMPLE, ["clusters", ...words]);
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { flatCommands } from "../../../../../src/cli/command.ts";
 import { LISTED_COMMANDS } from "../../../../../src/cli/commands.ts";
 import { findCandidates } from "../../../../../src/cli/commands/completion/candidates.ts";
-import { Installation } from "../../installation.ts";
+import { Installation } from "../../../../support/command_line.ts";
 
 async function candidates(line: string): Promise<{ kind: string; words: string[] }> {
   const { kind, words } = await findCandidates(line.split(" "), () => Promise.resolve(["::1\t1"]));

@@ -6,7 +6,7 @@ import {
 } from "../../../../../src/cli/commands/doctor/report.ts";
 import { COLORED, PLAIN } from "../../../../../src/base/text/style.ts";
 import type { Finding, Severity } from "../../../../../src/diagnosis/rules/finding.ts";
-import { cluster } from "../../../diagnosis/snapshots.ts";
+import { cluster } from "../../../../support/examples/snapshots.ts";
 
 function finding(severity: Severity, advice: string | null = "do it"): Finding {
   return { name: `a-${severity}`, severity, sentence: `it is ${severity}`, advice };

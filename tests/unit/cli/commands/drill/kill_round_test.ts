@@ -6,7 +6,7 @@ import {
 import type { DrilledLeader } from "../../../../../src/cli/commands/drill/rounds.ts";
 import type { HighAvailabilityServices } from "../../../../../src/coordination/services.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
-import { OTHER_SESSION_ID, published, SESSION_ID } from "../../../diagnosis/snapshots.ts";
+import { OTHER_SESSION_ID, published, SESSION_ID } from "../../../../support/examples/snapshots.ts";
 
 const LEADER: DrilledLeader = {
   name: "a:8081",

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { restartByScript } from "../../../../../src/cli/commands/drill/restart.ts";
-import { TestDirectory } from "../../../os/test_directory.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
 
 const LEADER = { name: "a:8081", host: "a", port: 8081, pid: 4711, leaderSessionId: "" };
 

@@ -7,7 +7,7 @@ import {
 } from "../../../../../src/cli/commands/drill/rounds.ts";
 import { DrillReport } from "../../../../../src/cli/commands/drill/report.ts";
 import type { ClusterSnapshot } from "../../../../../src/diagnosis/snapshot.ts";
-import { cluster, leading, SESSION_ID, SILENT } from "../../../diagnosis/snapshots.ts";
+import { cluster, leading, SESSION_ID, SILENT } from "../../../../support/examples/snapshots.ts";
 
 const WELL = cluster();
 const DONE: RoundResult = {

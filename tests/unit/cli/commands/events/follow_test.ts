@@ -9,7 +9,7 @@ import { clusterRoutes } from "../../../../../src/api/cluster_routes.ts";
 import { EventHub } from "../../../../../src/api/events_hub.ts";
 import { answerBy } from "../../../../../src/net/http/server/router.ts";
 import { until } from "../../../../support/until.ts";
-import { localServer } from "../../../net/http/server/local_server.ts";
+import { localServer } from "../../../../support/http/local_server.ts";
 
 /** A master with a journal, on the given port or any. */
 function master(boot: string, port = 0) {

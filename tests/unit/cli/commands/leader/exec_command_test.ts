@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { ExecCommand } from "../../../../../src/cli/commands/leader/exec_command.ts";
 import { LocalFileError } from "../../../../../src/cli/errors.ts";
 import { until } from "../../../../support/until.ts";
-import { published } from "../../../diagnosis/snapshots.ts";
-import { TestDirectory } from "../../../os/test_directory.ts";
+import { published } from "../../../../support/examples/snapshots.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
 
 /** An ExecCommand that runs a shell script, and the directory where the script writes. */
 class Running implements AsyncDisposable {

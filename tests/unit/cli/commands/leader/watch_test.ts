@@ -9,7 +9,7 @@ import type {
 import { StartError } from "../../../../../src/base/start_error.ts";
 import type { LeaderInformation } from "../../../../../src/election/leadership.ts";
 import { aborted } from "../../../../../src/base/async/abortable.ts";
-import { published } from "../../../diagnosis/snapshots.ts";
+import { published } from "../../../../support/examples/snapshots.ts";
 
 const A = published("a:8081");
 const B = published("b:8081");

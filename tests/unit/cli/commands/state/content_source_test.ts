@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { openSource } from "../../../../../src/cli/commands/state/content_source.ts";
 import { LocalFileError } from "../../../../../src/cli/errors.ts";
-import { textOf } from "../../../state/storage/contents.ts";
+import { textOf } from "../../../../support/contents.ts";
 import { FakeRun } from "./fake_run.ts";
 
 const signal = new AbortController().signal;

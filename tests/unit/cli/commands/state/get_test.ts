@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { getEntry, type GetRequest } from "../../../../../src/cli/commands/state/get.ts";
 import { StateError } from "../../../../../src/state/errors.ts";
 import type { StateReader } from "../../../../../src/state/state_reader.ts";
-import { pieces } from "../../../state/storage/contents.ts";
+import { pieces } from "../../../../support/contents.ts";
 import { failure, FakeRun, type FakeRunOptions, versionOf } from "./fake_run.ts";
 
 const REQUEST: GetRequest = { name: "a", path: undefined, version: undefined };

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { LeaderCalls } from "../../../../../src/cli/commands/state/leader_calls.ts";
 import { TokenError } from "../../../../../src/api/access/token_header.ts";
 import { FakeLeader, refuse } from "../../../../support/fake_leader.ts";
-import { rejects } from "../../../state/state_fixture.ts";
+import { rejects } from "../../../../support/fakes/state_fixture.ts";
 import { FakeRun } from "./fake_run.ts";
 
 function deleteEntry(calls: LeaderCalls): Promise<void> {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { EXAMPLE, runWith } from "../../installation.ts";
+import { EXAMPLE, runWith } from "../../../../support/command_line.ts";
 
 // Port 1 is closed.
 const NOBODY = "-Dhigh-availability.zookeeper.quorum=127.0.0.1:1";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { findToken } from "../../../../../src/cli/commands/state/token.ts";
 import type { Configuration } from "../../../../../src/config/configuration.ts";
-import { TestDirectory } from "../../../os/test_directory.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
 
 const LEADER = { host: "one.example", webuiPort: 8081, rpcPort: 6123 };
 const OWN_FILE = `masterd-${Deno.hostname()}-8081.token`;

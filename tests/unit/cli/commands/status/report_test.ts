@@ -17,7 +17,7 @@ import {
   SESSION_ID,
   silent,
   vacant,
-} from "../../../diagnosis/snapshots.ts";
+} from "../../../../support/examples/snapshots.ts";
 
 function status(more: Partial<ClusterSnapshot> = {}): ClusterStatus {
   return statusOf(cluster(more));

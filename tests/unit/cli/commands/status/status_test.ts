@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { PlainHttpServer } from "../../../../support/plain_http_server.ts";
 import { freePort } from "../../../../support/ports.ts";
-import { runWith } from "../../installation.ts";
+import { runWith } from "../../../../support/command_line.ts";
 
 const NO_MASTER =
   /^masterd: critical: No master is running: localhost:\d+ does not answer \(Connection refused\)$/;

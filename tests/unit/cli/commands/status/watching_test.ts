@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ClusterSnapshot } from "../../../../../src/diagnosis/snapshot.ts";
 import { watchCluster } from "../../../../../src/cli/commands/status/watching.ts";
-import { cluster, leading, master, SILENT } from "../../../diagnosis/snapshots.ts";
+import { cluster, leading, master, SILENT } from "../../../../support/examples/snapshots.ts";
 
 const WELL = cluster();
 

@@ -3,8 +3,15 @@ import { delay } from "../../../../../src/base/async/delay.ts";
 import { RawServer, type Visit } from "../../../../support/raw_server.ts";
 import { SilentServer } from "../../../../support/silent_server.ts";
 import { until } from "../../../../support/until.ts";
-import { pieces, watched } from "../../../state/storage/contents.ts";
-import { answering, ask, FOREVER, HEAD_END, letters, signal } from "./exchanges.ts";
+import { pieces, watched } from "../../../../support/contents.ts";
+import {
+  answering,
+  ask,
+  FOREVER,
+  HEAD_END,
+  letters,
+  signal,
+} from "../../../../support/http/exchanges.ts";
 
 Deno.test("exchange() fails if the server closes the connection at any stage", async () => {
   const stages: Record<string, (visit: Visit) => Promise<void>> = {

@@ -4,7 +4,14 @@ import { ExchangeError } from "../../../../../src/net/http/client/client.ts";
 import { freePort } from "../../../../support/ports.ts";
 import { RawServer } from "../../../../support/raw_server.ts";
 import { until } from "../../../../support/until.ts";
-import { answering, ask, FOREVER, HEAD_END, letters, signal } from "./exchanges.ts";
+import {
+  answering,
+  ask,
+  FOREVER,
+  HEAD_END,
+  letters,
+  signal,
+} from "../../../../support/http/exchanges.ts";
 
 Deno.test("exchange() sends the request headers, and returns status, headers and text", async () => {
   let seen = "";

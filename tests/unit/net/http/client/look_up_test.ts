@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ask } from "./exchanges.ts";
+import { ask } from "../../../../support/http/exchanges.ts";
 
 // This test has its own file: a DNS lookup of the system cannot be aborted, and later tests would
 // be reported for it.

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readJson } from "../../../../../src/net/http/server/request_body.ts";
-import { request } from "../../../api/requests.ts";
+import { request } from "../../../../support/http/requests.ts";
 
 const limits = { maxBytes: 10, timeoutMs: 1000 };
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { jsonResponse, RequestError } from "../../../../../src/net/http/server/responses.ts";
 import { answerBy } from "../../../../../src/net/http/server/router.ts";
-import { request } from "../../../api/requests.ts";
+import { request } from "../../../../support/http/requests.ts";
 
 const answer = answerBy([
   { method: "GET", path: "/", access: "public", answer: () => jsonResponse(200, "root") },

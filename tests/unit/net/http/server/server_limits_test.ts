@@ -9,8 +9,8 @@ import {
 import { resetConnection } from "../../../../../src/net/tcp_reset.ts";
 import { libc } from "../../../../../src/os/libc.ts";
 import { until } from "../../../../support/until.ts";
-import { randomSource } from "../../../election/random_source.ts";
-import { exchange, localServer, send } from "./local_server.ts";
+import { randomSource } from "../../../../support/random_source.ts";
+import { exchange, localServer, send } from "../../../../support/http/local_server.ts";
 
 // The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
 libc();

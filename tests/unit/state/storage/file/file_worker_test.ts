@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { FileRequest } from "../../../../../src/state/storage/file/file_program.ts";
 import { SystemFiles } from "../../../../../src/state/storage/file/system_files.ts";
-import { TestDirectory } from "../../../os/test_directory.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
 
 /** Fake workers that never answer. */
 class SilentWorker extends EventTarget {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { isStorageError } from "../../../../../src/state/storage/errors.ts";
 import { Identity } from "../../../../../src/state/storage/hdfs/identity.ts";
-import { TestDirectory } from "../../../os/test_directory.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
 
 Deno.test("parameters() contains the user, if there is one", async () => {
   assert.deepEqual(await new Identity({ user: "flink" }).parameters(), { "user.name": "flink" });

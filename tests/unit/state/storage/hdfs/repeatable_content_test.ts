@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { RepeatableContent } from "../../../../../src/state/storage/hdfs/file_write.ts";
-import { pieces, watched } from "../contents.ts";
+import { pieces, watched } from "../../../../support/contents.ts";
 import { until } from "../../../../support/until.ts";
 
 async function* numbered(count: number): AsyncGenerator<Uint8Array> {

@@ -3,8 +3,8 @@ import {
   credentialsOf,
   credentialSource,
 } from "../../../../../src/state/storage/s3/credentials.ts";
-import { recordedLog } from "../../../coordination/fakes.ts";
-import { TestDirectory } from "../../../os/test_directory.ts";
+import { recordedLog } from "../../../../support/fakes/services.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
 
 Deno.test("credentialsOf() reports the missing key and its environment variable", () => {
   const refused = (pattern: RegExp) => ({ kind: "misconfigured", message: pattern });

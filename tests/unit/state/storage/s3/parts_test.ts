@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { PART_BYTES, Parts, payloadOfText } from "../../../../../src/state/storage/s3/parts.ts";
-import { digestOf, endless, manyPieces, pieces } from "../contents.ts";
+import { digestOf, endless, manyPieces, pieces } from "../../../../support/contents.ts";
 
 const { signal } = new AbortController();
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { TestDirectory } from "../../../os/test_directory.ts";
-import { fill, OpenedStore } from "./opened_store.ts";
+import { TestDirectory } from "../../../../support/test_directory.ts";
+import { fill, OpenedStore } from "../../../../support/opened_store.ts";
 
 const FIRST = "0000000000000001.log";
 

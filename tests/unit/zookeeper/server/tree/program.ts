@@ -1,7 +1,7 @@
 import { Database } from "../../../../../src/zookeeper/server/tree/database.ts";
 import type { Transaction } from "../../../../../src/zookeeper/server/tree/transaction.ts";
 import { OpCode } from "../../../../../src/zookeeper/wire/constants.ts";
-import type { RandomSource } from "../../../election/random_source.ts";
+import type { RandomSource } from "../../../../support/random_source.ts";
 import { OPEN } from "./test_tree.ts";
 
 const NAMES = ["a", "b", "c"];

@@ -5,9 +5,9 @@ import {
   transactionCodec,
 } from "../../../../../src/zookeeper/server/tree/transaction.ts";
 import { ProtocolError } from "../../../../../src/zookeeper/wire/jute_reader.ts";
-import { type RandomSource, randomSource } from "../../../election/random_source.ts";
+import { type RandomSource, randomSource } from "../../../../support/random_source.ts";
 import { shortOrFull } from "../../../../support/full_run.ts";
-import { encode, read } from "../../wire/bytes.ts";
+import { encode, read } from "../../../../support/wire/bytes.ts";
 import { contentsOf, inChunks } from "./contents.ts";
 import { RandomProgram } from "./program.ts";
 import { OPEN, TestTree } from "./test_tree.ts";

@@ -5,7 +5,7 @@ import {
 } from "../../../../../src/zookeeper/server/tree/transaction.ts";
 import { JuteReader, ProtocolError } from "../../../../../src/zookeeper/wire/jute_reader.ts";
 import { JuteWriter } from "../../../../../src/zookeeper/wire/jute_writer.ts";
-import { hex } from "../../wire/bytes.ts";
+import { hex } from "../../../../support/wire/bytes.ts";
 import { bytes, OPEN } from "./test_tree.ts";
 
 const CREATE: Change = {
