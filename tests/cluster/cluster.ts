@@ -1,5 +1,5 @@
 import { CommandLogFile } from "../support/recorder/command_log_file.ts";
-import { RecorderClock } from "../support/recorder/recorder_clock.ts";
+import { RECORDER, RecorderClock } from "../support/recorder/recorder_clock.ts";
 import type { ObservedLeadership } from "../support/recorder/command_log.ts";
 import { TEST_TIMEOUT_MS } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
@@ -7,7 +7,6 @@ import type { Host, Outcome } from "../support/hosts/host.ts";
 import { install, quoted } from "../support/hosts/installation.ts";
 import { Network } from "../support/hosts/network.ts";
 
-const RECORDER = new URL("../support/recorder/recorder.pl", import.meta.url).pathname;
 /** A recorder without output for this long is considered dead. */
 const FRESH_MS = 500;
 const TICK_MS = 500;

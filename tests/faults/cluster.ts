@@ -11,13 +11,12 @@ import type {
   ObservedLeadership,
 } from "../support/recorder/command_log.ts";
 import { CommandLogFile } from "../support/recorder/command_log_file.ts";
-import type { RecorderClock } from "../support/recorder/recorder_clock.ts";
+import { RECORDER, type RecorderClock } from "../support/recorder/recorder_clock.ts";
 import { Master } from "./master.ts";
 import { type Quorum, startQuorum } from "./quorum.ts";
 import { type LeaderAnswer, staleAnswers } from "./status_answers.ts";
 import { StatusWatch } from "./status_watch.ts";
 
-const RECORDER = new URL("../support/recorder/recorder.pl", import.meta.url).pathname;
 /** The cluster token, for access to the state from outside. */
 const TOKEN = "a-token-of-the-whole-cluster";
 /** A recorder without output for this long is considered dead; it writes every few milliseconds. */

@@ -1,4 +1,4 @@
-import { childrenOf } from "../support/processes.ts";
+import { childrenWithArgument } from "../support/process_tree.ts";
 import { TestProcess, type TestProcessOptions } from "../support/process.ts";
 
 /** The processes that are killed at the same time. */
@@ -38,14 +38,14 @@ export class CrashingProgram implements AsyncDisposable {
   }
 
   /** Kills the processes. */
-  async crash(crash: Crash): Promise<void> {
+  crash(crash: Crash): void {
     const { pid } = this.process;
     const { word, hasMasterd } = this.#options;
     const pids = hasMasterd
       ? {
-        "program": (await childrenOf(pid, word))[0]!,
+        "program": childrenWithArgument(pid, word)[0]!,
         "masterd run": pid,
-        "killer": (await childrenOf(pid, "masterd-killer"))[0]!,
+        "killer": childrenWithArgument(pid, "masterd-killer")[0]!,
       }
       : { "program": pid, "masterd run": pid, "killer": pid };
     for (const victim of crash) Deno.kill(pids[victim], "SIGKILL");
@@ -62,7 +62,7 @@ export interface Pair {
   ready(): Promise<number>;
   /** What the other server does after a crash, in this order; each resolves when that server has done it. */
   readonly takeover: Readonly<Record<string, (index: number) => Promise<unknown>>>;
-  crash(index: number, crash: Crash): Promise<void>;
+  crash(index: number, crash: Crash): Promise<void> | void;
   /** Starts a server that is not running. */
   restart(index: number): void;
 }

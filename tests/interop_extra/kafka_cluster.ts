@@ -78,8 +78,8 @@ export class KafkaCluster implements AsyncDisposable, Pair {
     return await this.#controller();
   }
 
-  async crash(id: number, crash: Crash): Promise<void> {
-    await this.#brokers[id]!.crash(crash);
+  crash(id: number, crash: Crash): void {
+    this.#brokers[id]!.crash(crash);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

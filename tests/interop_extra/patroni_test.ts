@@ -71,7 +71,7 @@ for (const hasMasterd of [true, false]) {
         return states.indexOf("primary");
       },
       async crash(index, crash) {
-        await nodes[index]!.crash(crash);
+        nodes[index]!.crash(crash);
         // Without masterd, PostgreSQL would survive its Patroni.
         if (!hasMasterd) {
           Deno.kill(

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { connect } from "zookeeper";
-import { childrenOf } from "../support/processes.ts";
+import { childrenWithArgument } from "../support/process_tree.ts";
 import { latchQueue } from "../../src/election/latch_order.ts";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
@@ -65,7 +65,7 @@ for (const hasMasterd of [true, false]) {
       // A leader exits when its session expires, so it is the standby that gets a second session, and then leads.
       const standby = latchQueue(await candidates()).candidates[1]!;
       const index = 1 - await pair.ready();
-      const [pid] = await childrenOf(masters[index]!.process.pid, MASTER);
+      const [pid] = childrenWithArgument(masters[index]!.process.pid, MASTER);
       Deno.kill(pid!, "SIGSTOP");
       await until(candidates, (names) => !names.includes(standby), LIMITS);
       Deno.kill(pid!, "SIGCONT");

@@ -3,7 +3,7 @@ import { resolve } from "node:path";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { type TestMaster, twoMasters } from "../support/daemons/two_masters.ts";
-import { asNobody } from "../integration/process/test_guard.ts";
+import { asNobody } from "../support/privileges.ts";
 import { firstOrAll } from "../support/full_run.ts";
 
 const EXAMPLES = resolve(import.meta.dirname!, "../../examples");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { run } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
 
 const script = join(import.meta.dirname!, "..", "..", "tools/build/build_facts.sh");
 

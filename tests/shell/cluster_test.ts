@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { mkdir, rename, symlink } from "node:fs/promises";
-import { crash, Installation, isAlive, lines, run } from "./installation.ts";
+import { crash, Installation, lines } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
+import { isAlive } from "../support/process_tree.ts";
 import { clusterConf } from "./ssh_cluster.ts";
 
 const started = [

@@ -1,6 +1,7 @@
 import { cp, lstat, mkdir, readlink, rename, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Installation, lines, loginEnvironment, type Outcome } from "./installation.ts";
+import { Installation, lines } from "./installation.ts";
+import { loginEnvironment, type Outcome } from "../support/login_shell.ts";
 
 const fixtures = join(import.meta.dirname!, "fixtures");
 

@@ -3,7 +3,9 @@ import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { rights, unshare, whyNot } from "../support/hosts/namespaces.ts";
 import { until } from "../support/until.ts";
-import { Installation, isAlive, run } from "./installation.ts";
+import { Installation } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
+import { isAlive } from "../support/process_tree.ts";
 
 const NOTHING = [`No taskexecutor daemon to stop on host ${hostname()}.`];
 const FIRST = { environment: { MASTERD_DAEMON_INSTANCE: "0" } };

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { cp, mkdir, mkdtemp, readFile, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { lines, type Outcome, run, textLines } from "./installation.ts";
+import { lines, textLines } from "./installation.ts";
+import { type Outcome, run } from "../support/login_shell.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
 const ARCHIVE = "masterd-1.2.3-linux-x86_64.tar.gz";

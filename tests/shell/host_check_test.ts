@@ -5,7 +5,8 @@ import { sourceScript } from "../support/hosts/installation.ts";
 import { freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
-import { Installation, run } from "./installation.ts";
+import { Installation } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
 
 /** Runs the file that the test has written for the port of its master. */
 const CHECK = `#!/bin/sh

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { appendFile, rm, writeFile } from "node:fs/promises";
 import { until } from "../support/until.ts";
-import { Installation, isAlive, lines } from "./installation.ts";
+import { Installation, lines } from "./installation.ts";
+import { isAlive } from "../support/process_tree.ts";
 import { clusterConf, SshCluster } from "./ssh_cluster.ts";
 
 Deno.test("start-cluster.sh starts the daemons of other hosts by ssh, with one call per host", async () => {

@@ -6,7 +6,8 @@ import { sourceScript } from "../support/hosts/installation.ts";
 import { freePort } from "../support/ports.ts";
 import { SilentServer } from "../support/silent_server.ts";
 import { testTimeout } from "../support/test_timeout.ts";
-import { fakeSsh, Installation, type Outcome, run } from "./installation.ts";
+import { fakeSsh, Installation } from "./installation.ts";
+import { type Outcome, run } from "../support/login_shell.ts";
 
 async function unpacked(): Promise<Installation> {
   const installation = await Installation.create("a home");

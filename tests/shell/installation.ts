@@ -1,25 +1,13 @@
 import { cp, mkdir, mkdtemp, readdir, readFile, realpath, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
-import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { signalProcess } from "../support/process.ts";
+import { isAlive } from "../support/process_tree.ts";
+import { type Outcome, run, type RunOptions } from "../support/login_shell.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
 const fixtures = join(import.meta.dirname!, "fixtures");
-
-/** The exit code and output of a script. */
-export interface Outcome {
-  code: number;
-  lines: string[];
-  errors: string;
-}
-
-/** The working directory and variables of a script. */
-export interface RunOptions {
-  environment?: Record<string, string>;
-  directory?: string;
-}
 
 /** One line of a PID file. */
 export interface Instance {
@@ -156,29 +144,6 @@ async function fakeBinary(): Promise<string> {
   return script.replace("real_program=()", () => `real_program=(${words.join(" ")})`);
 }
 
-/** Runs a command with only the environment of a login shell. */
-export async function run(
-  file: string,
-  args: string[] = [],
-  { environment, directory }: RunOptions = {},
-): Promise<Outcome> {
-  const { code, stdout, stderr } = await new Deno.Command(file, {
-    args,
-    clearEnv: true,
-    env: loginEnvironment(environment),
-    cwd: directory ?? tmpdir(),
-    stdin: "null",
-    signal: testTimeout(),
-  }).output();
-  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-  return { code, lines: text(stdout).split("\n").slice(0, -1), errors: text(stderr) };
-}
-
-/** The environment of a login shell, with additions. */
-export function loginEnvironment(more: Record<string, string> = {}): Record<string, string> {
-  return { PATH: Deno.env.get("PATH")!, HOME: Deno.env.get("HOME") ?? "/", ...more };
-}
-
 /** Adds the fake ssh to PATH. */
 export async function fakeSsh(
   installation: Installation,
@@ -206,12 +171,6 @@ export async function fakeJava(
     environment: { JAVA_HOME: installation.path("jre"), FAKE_JAVA_ARGUMENTS: args },
     arguments: () => textLines(args),
   };
-}
-
-/** Whether a process exists and is not a zombie. */
-export async function isAlive(pid: number): Promise<boolean> {
-  const stat = await readFile(`/proc/${pid}/stat`, "utf8").catch(() => "");
-  return stat !== "" && !/^[ZX]/.test(stat.slice(stat.lastIndexOf(")") + 2));
 }
 
 /** Kills a process and waits until it is gone, which takes longer on a busy machine. */

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
 import { until } from "../support/until.ts";
-import { crash, Installation, isAlive, loginEnvironment } from "./installation.ts";
+import { crash, Installation } from "./installation.ts";
+import { loginEnvironment } from "../support/login_shell.ts";
+import { isAlive } from "../support/process_tree.ts";
 
 for (const end of ["taskmanager.sh stop", "the next start after a crash"]) {
   Deno.test(`${end} deletes the ready file of an interrupted start`, async () => {

@@ -15,7 +15,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../support/ports.ts";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
-import { type Outcome, run } from "./installation.ts";
+import { type Outcome, run } from "../support/login_shell.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
 /** `deno run` listens for SIGUSR1 after 500 ms. */

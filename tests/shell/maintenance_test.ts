@@ -6,7 +6,8 @@ import { sourceScript } from "../support/hosts/installation.ts";
 import { freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
-import { Installation, run } from "./installation.ts";
+import { Installation } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
 
 const PROGRAM = `#!/bin/sh
 cd "$MASTERD_CONF_DIR/.."

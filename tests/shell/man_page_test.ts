@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { run } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
 
 const page = join(import.meta.dirname!, "..", "..", "docs", "masterd.1");
 

@@ -5,7 +5,9 @@ import { connect } from "zookeeper";
 import { testTimeout } from "../support/test_timeout.ts";
 import { freePort, freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
-import { crash, Installation, isAlive, lines, type Outcome, run } from "./installation.ts";
+import { crash, Installation, lines } from "./installation.ts";
+import { type Outcome, run } from "../support/login_shell.ts";
+import { isAlive } from "../support/process_tree.ts";
 
 const repository = join(import.meta.dirname!, "..", "..");
 

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { chmod, cp, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { Installation, lines, run } from "./installation.ts";
+import { Installation, lines } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
 
 const tools = join(import.meta.dirname!, "..", "..", "tools");
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { run, textLines } from "./installation.ts";
+import { textLines } from "./installation.ts";
+import { run } from "../support/login_shell.ts";
 
 const bin = join(import.meta.dirname!, "..", "..", "bin");
 

@@ -3,15 +3,9 @@ import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { until } from "../support/until.ts";
-import {
-  crash,
-  Installation,
-  isAlive,
-  loginEnvironment,
-  run,
-  sessionOf,
-  textLines,
-} from "./installation.ts";
+import { crash, Installation, sessionOf, textLines } from "./installation.ts";
+import { loginEnvironment, run } from "../support/login_shell.ts";
+import { isAlive } from "../support/process_tree.ts";
 
 const MASTER = ["localhost", "8081"];
 

@@ -1,13 +1,6 @@
 import { appendFile, symlink, writeFile } from "node:fs/promises";
-import {
-  fakeSsh,
-  flinkConf,
-  Installation,
-  lines,
-  loginEnvironment,
-  type Outcome,
-  textLines,
-} from "./installation.ts";
+import { fakeSsh, flinkConf, Installation, lines, textLines } from "./installation.ts";
+import { loginEnvironment, type Outcome } from "../support/login_shell.ts";
 
 /** The start or end of a call of the fake ssh. */
 export interface SshEvent {

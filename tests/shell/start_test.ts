@@ -1,15 +1,9 @@
 import assert from "node:assert/strict";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import {
-  flinkConf,
-  Installation,
-  isAlive,
-  loginEnvironment,
-  run,
-  startTimeOf,
-  textLines,
-} from "./installation.ts";
+import { flinkConf, Installation, startTimeOf, textLines } from "./installation.ts";
+import { loginEnvironment, run } from "../support/login_shell.ts";
+import { isAlive } from "../support/process_tree.ts";
 
 const host = hostname();
 

@@ -10,11 +10,11 @@ import {
   crash,
   flinkConf,
   Installation,
-  isAlive,
   lines,
   startTimeOf,
   unrelatedProcess,
 } from "./installation.ts";
+import { isAlive } from "../support/process_tree.ts";
 
 const host = hostname();
 

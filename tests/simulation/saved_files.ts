@@ -21,7 +21,7 @@ import {
   StateService,
 } from "../../src/master/state/state_service.ts";
 import { MemoryStorage } from "../support/memory_storage.ts";
-import { testConfiguration } from "../support/fakes/services.ts";
+import { testConfiguration } from "../support/examples/configuration.ts";
 import { type Cluster, layout } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import { type Master, NAMESPACE } from "./master.ts";

@@ -1,5 +1,3 @@
-import type { FaultyStorageOptions } from "../integration/storage/faulty_storage.ts";
-
 const NAMESPACES = [["--mount"], ["--user", "--map-root-user", "--mount"]];
 
 /** How this user can mount a private file system; undefined if this is not possible. */
@@ -9,7 +7,7 @@ const unshare = firstThatWorks();
 export const canMount = unshare !== undefined;
 
 /** Command prefix that gives a process a small in-memory file system at a directory. */
-export function smallFileSystem(directory: string, size: string): FaultyStorageOptions {
+export function smallFileSystem(directory: string, size: string): { prefix: string[] } {
   const mount = `mount -t tmpfs -o size=${size},mode=0700 tmpfs "$0" && exec "$@"`;
   return { prefix: [...unshare!, "sh", "-c", mount, directory] };
 }

@@ -21,6 +21,36 @@ export function processorMs(pid: number): number {
     .reduce((sum, ticks) => sum + 10 * Number(ticks), 0);
 }
 
+/** Whether the process can still run; a zombie cannot. */
+export async function isAlive(pid: number): Promise<boolean> {
+  const stat = await Deno.readTextFile(`/proc/${pid}/stat`).catch(() => undefined);
+  const state = stat?.slice(stat.lastIndexOf(")") + 2)[0];
+  return state !== undefined && state !== "Z" && state !== "X";
+}
+
+/** Returns the processes that can still run. */
+export async function alive(pids: readonly number[]): Promise<number[]> {
+  const states = await Promise.all(pids.map(isAlive));
+  return pids.filter((_, index) => states[index]);
+}
+
+/** Returns all processes with exactly this environment variable. */
+export async function withEnvironment(entry: string): Promise<number[]> {
+  const found: number[] = [];
+  for await (const { name } of Deno.readDir("/proc")) {
+    if (!/^\d+$/.test(name)) continue;
+    const environment = await Deno.readTextFile(`/proc/${name}/environ`).catch(() => "");
+    if (environment.split("\0").includes(entry)) found.push(Number(name));
+  }
+  return found;
+}
+
+/** The resident memory of a process in bytes: the current size, or with `VmHWM` the peak. */
+export async function memoryOf(pid: number, field: "VmRSS" | "VmHWM" = "VmRSS"): Promise<number> {
+  const status = await Deno.readTextFile(`/proc/${pid}/status`);
+  return parseInt(status.split(`${field}:`)[1]!) * 1024;
+}
+
 // Linux lists children per thread.
 function childrenOf(pid: number): number[] {
   const threads = namesIn(`/proc/${pid}/task`);

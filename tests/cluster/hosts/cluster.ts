@@ -1,7 +1,7 @@
 import { cp } from "node:fs/promises";
 import { CommandLogFile } from "../../support/recorder/command_log_file.ts";
 import { BUILT_PROGRAM } from "../../support/daemons/program.ts";
-import { RecorderClock } from "../../support/recorder/recorder_clock.ts";
+import { RECORDER, RecorderClock } from "../../support/recorder/recorder_clock.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import type { Host } from "../../support/hosts/host.ts";
@@ -11,7 +11,6 @@ import { ask, startScript } from "../scripts.ts";
 import { HOME, run } from "../systems.ts";
 import type { Period } from "../witness.ts";
 
-const RECORDER = new URL("../../support/recorder/recorder.pl", import.meta.url).pathname;
 const VIRTUAL_IP = "10.77.0.100";
 const POLL = { intervalMs: 300 };
 

@@ -3,7 +3,7 @@ import { freePort } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
 import { factoryModule } from "../../support/daemons/factory_module.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { main, permissions } from "../../support/daemons/source_tree.ts";
+import { main, permissions } from "../../support/daemons/program.ts";
 
 /** Runs masterd, and prints the permissions that it has at its end. */
 const OBSERVER = `

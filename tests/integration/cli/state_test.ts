@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { memoryOf } from "../../support/processes.ts";
+import { memoryOf } from "../../support/process_tree.ts";
 import { StateCluster } from "./state_cluster.ts";
 
 Deno.test("the command line can store, list, read and delete an entry", async () => {

@@ -4,7 +4,7 @@ import { freePorts } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { childrenOf } from "../../support/processes.ts";
+import { childrenWithArgument } from "../../support/process_tree.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 Deno.test("the ZooKeeper sessions of a leader's command are closed when it is dead, in every case", async () => {
@@ -43,7 +43,7 @@ masterd.jobmanager.restart-attempts: 10
   Deno.kill(first, "SIGKILL");
   // The program fails if the nodes of its predecessor still exist.
   const second = await holder(first);
-  const [guard] = await childrenOf(master.pid, "guard");
+  const [guard] = childrenWithArgument(master.pid, "guard");
   Deno.kill(guard!, "SIGKILL");
   const third = await holder(second);
   master.signal("SIGKILL");
@@ -54,7 +54,9 @@ masterd.jobmanager.restart-attempts: 10
   // Without the guard, only recorded sessions can be closed: that of the master and two of the command.
   const file = `${home.homeDir}/run/masterd-${Deno.hostname()}-${port}.session`;
   await until(() => Deno.readTextFile(file), (text) => text.match(/"sessionId"/g)?.length === 3);
-  for (const pid of [...await childrenOf(next.pid, "guard"), next.pid]) Deno.kill(pid, "SIGKILL");
+  for (const pid of [...childrenWithArgument(next.pid, "guard"), next.pid]) {
+    Deno.kill(pid, "SIGKILL");
+  }
   await until(holders, (pids) => pids.length === 0);
   const latch = () => zk.getChildren("/flink/default/leader/latch");
   await until(latch, ({ children }) => children.length === 0);

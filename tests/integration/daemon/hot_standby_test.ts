@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { isAlive } from "../../support/processes.ts";
+import { isAlive } from "../../support/process_tree.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 const PROGRAM = `echo "$MASTERD_ROLE $$" >$MASTERD_WEBUI_PORT

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { isAlive } from "../../support/processes.ts";
+import { isAlive } from "../../support/process_tree.ts";
 import { secretOf, TokenCluster } from "../../support/daemons/tokens.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 

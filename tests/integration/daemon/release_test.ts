@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { connect, type ZooKeeper } from "zookeeper";
 import {
   type ReleaseOptions,
@@ -15,12 +16,11 @@ import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { isAlive } from "../../support/processes.ts";
+import { isAlive } from "../../support/process_tree.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { fromFileUrl } from "../../support/daemons/source_tree.ts";
 
 const NODE = "/leader";
-const holderScript = fromFileUrl(new URL("session_holder.ts", import.meta.url));
+const holderScript = fileURLToPath(new URL("session_holder.ts", import.meta.url));
 
 /** A daemon that owns a session, and another client that watches its node. */
 class TestDaemon implements AsyncDisposable {

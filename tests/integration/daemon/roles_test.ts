@@ -4,7 +4,7 @@ import type { Route } from "../../../src/net/http/server/router.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src/master/routes.ts";
 import { tokenPath } from "../../../src/master/state/open_state.ts";
-import { testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
 import { firstOrAll } from "../../support/full_run.ts";
 import { secretOf, TokenCluster } from "../../support/daemons/tokens.ts";
 

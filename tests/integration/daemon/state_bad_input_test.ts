@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { memoryOf } from "../../support/processes.ts";
+import { memoryOf } from "../../support/process_tree.ts";
 import { leading, StateCluster, TOKEN } from "../../support/daemons/state_api.ts";
 
 const MEBIBYTE = 1024 * 1024;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { isAlive } from "../../support/processes.ts";
+import { isAlive } from "../../support/process_tree.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** After SIGINT, the command runs until the file `done` exists in its directory. */

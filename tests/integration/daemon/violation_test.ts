@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import { alive } from "../../support/processes.ts";
+import { alive } from "../../support/process_tree.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { fromFileUrl } from "../../support/daemons/source_tree.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** Notes whether a process of the previous command is alive. Its own child leaves the process group. */
@@ -18,7 +18,7 @@ wait`;
 
 /** Its guards and releases run the same program. */
 function startViolating({ homeDir }: MasterdHome, ...args: string[]): TestProcess {
-  const pathOf = (name: string) => fromFileUrl(new URL(name, import.meta.url));
+  const pathOf = (name: string) => fileURLToPath(new URL(name, import.meta.url));
   return TestProcess.start(pathOf("../../../tools/masterd.sh"), {
     args,
     cwd: homeDir,

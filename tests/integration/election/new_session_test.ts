@@ -6,7 +6,7 @@ import type { LeaderInformation, Leadership } from "../../../src/election/leader
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { ADDRESS, errorOf, layout, LIMIT_MS, loss, TestElection } from "./test_election.ts";
 

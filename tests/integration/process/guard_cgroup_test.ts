@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { alive } from "../../support/processes.ts";
-import { TestGuard, withoutCgroup } from "./test_guard.ts";
+import { alive } from "../../support/process_tree.ts";
+import { TestGuard } from "./test_guard.ts";
+import { withoutCgroup } from "../../support/privileges.ts";
 
 Deno.test("T16 a process that left its process group and removed its mark is killed through the cgroup", async () => {
   await using guard = await TestGuard.start();

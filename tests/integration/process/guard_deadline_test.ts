@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { alive, isAlive } from "../../support/processes.ts";
+import { alive, isAlive } from "../../support/process_tree.ts";
 import { TestGuard } from "./test_guard.ts";
 
 const DEAF = "trap 'echo asked' TERM; echo ready=$$; while :; do sleep 0.05; done";

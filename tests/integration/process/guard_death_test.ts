@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { killWorkload } from "../../../src/supervisor/workload/workload.ts";
 import { encodeLine } from "../../../src/supervisor/guard/guard_protocol.ts";
-import { fromFileUrl } from "../../support/daemons/source_tree.ts";
-import { alive, childrenOf } from "../../support/processes.ts";
-import { asNobody, GUARD, TestGuard, type TestGuardOptions, withoutCgroup } from "./test_guard.ts";
+import { alive, childrenWithArgument } from "../../support/process_tree.ts";
+import { GUARD, TestGuard, type TestGuardOptions } from "./test_guard.ts";
+import { asNobody, withoutCgroup } from "../../support/privileges.ts";
 
 const FAMILY = ["top", "group", "session", "forked", "frozen"];
 /** Starts processes that leave the process group in every possible way. */
@@ -50,7 +51,7 @@ Deno.test("the kernel kills the command when its guard and the guard's helper ar
   await using guard = await TestGuard.start();
   await guard.run("echo ready=$$; exec sleep 1000");
   const pids = await guard.pids("ready");
-  const killers = await childrenOf(guard.pid, "masterd-killer");
+  const killers = childrenWithArgument(guard.pid, "masterd-killer");
   assert.equal(killers.length, 1);
   Deno.kill(killers[0]!, "SIGKILL");
   guard.signal("SIGKILL");
@@ -67,7 +68,7 @@ Deno.test("T20 kill -9 of the daemon kills its command, and starts the release",
         "run",
         "--no-check",
         "--allow-run",
-        fromFileUrl(new URL("./small_daemon.ts", import.meta.url)),
+        fileURLToPath(new URL("./small_daemon.ts", import.meta.url)),
       ],
       ...[...GUARD, "--session-file=/no/such/file"],
     ],

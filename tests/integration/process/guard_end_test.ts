@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { HANDED_OVER } from "../../../src/supervisor/workload/detaching.ts";
 import { until } from "../../support/until.ts";
-import { alive } from "../../support/processes.ts";
+import { alive } from "../../support/process_tree.ts";
 import { TestGuard } from "./test_guard.ts";
 
 Deno.test("a guard reports how its command exited, and exits with it", async () => {

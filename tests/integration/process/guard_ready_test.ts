@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { childrenOf } from "../../support/processes.ts";
-import { TestGuard, withoutCgroup } from "./test_guard.ts";
+import { childrenWithArgument } from "../../support/process_tree.ts";
+import { TestGuard } from "./test_guard.ts";
+import { withoutCgroup } from "../../support/privileges.ts";
 
 const SURROUNDINGS = [["a cgroup", []], ["the mark alone", withoutCgroup]] as const;
 
@@ -67,7 +68,7 @@ Deno.test("a signal order does not reach the launcher of an idle guard", async (
   assert.deepEqual(await guard.pids("ready"), [pid]);
 });
 
-async function killerOf(guard: TestGuard): Promise<number> {
-  const [pid] = await childrenOf(guard.pid, "masterd-killer");
+function killerOf(guard: TestGuard): number {
+  const [pid] = childrenWithArgument(guard.pid, "masterd-killer");
   return pid!;
 }

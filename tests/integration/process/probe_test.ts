@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { probe, type ProbeTarget } from "../../../src/supervisor/health/probe.ts";
-import { alive } from "../../support/processes.ts";
+import { alive } from "../../support/process_tree.ts";
 
 const { signal } = new AbortController();
 const OPTIONS = { environment: {}, timeoutMs: 10_000, signal };

@@ -3,8 +3,9 @@ import { isMark } from "../../../src/supervisor/workload/workload.ts";
 import { readLockLimit } from "../../../src/os/processes.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { alive } from "../../support/processes.ts";
-import { asNobody, TestGuard, withoutCgroup } from "./test_guard.ts";
+import { alive } from "../../support/process_tree.ts";
+import { TestGuard } from "./test_guard.ts";
+import { asNobody, withoutCgroup } from "../../support/privileges.ts";
 
 /** An orphan in its own session, with a process title instead of its environment. */
 const TITLED =

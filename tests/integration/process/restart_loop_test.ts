@@ -4,7 +4,7 @@ import type { HealthOptions } from "../../../src/supervisor/health/health_checks
 import { type RestartLoopOptions, runWithRestarts } from "../../../src/supervisor/restart_loop.ts";
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { FakeRunContext } from "../../support/fakes/guard.ts";
-import { alive } from "../../support/processes.ts";
+import { alive } from "../../support/process_tree.ts";
 import { SupervisedHost } from "./supervised_host.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
 

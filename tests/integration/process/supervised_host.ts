@@ -7,7 +7,7 @@ import {
 } from "../../../src/supervisor/guard/guard_system.ts";
 import { Supervisor } from "../../../src/supervisor/supervisor.ts";
 import { until } from "../../support/until.ts";
-import { withEnvironment } from "../../support/processes.ts";
+import { withEnvironment } from "../../support/process_tree.ts";
 import { GUARD } from "./test_guard.ts";
 
 export interface SupervisedHostOptions {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { CommandStartError } from "../../../src/supervisor/command_state.ts";
 import { FakeRunContext } from "../../support/fakes/guard.ts";
-import { alive } from "../../support/processes.ts";
+import { alive } from "../../support/process_tree.ts";
 import { SupervisedHost } from "./supervised_host.ts";
 
 const LIMIT = { signal: new AbortController().signal };

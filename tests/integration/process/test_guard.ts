@@ -7,60 +7,19 @@ import {
   type RunOrder,
 } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { readLines } from "../../../src/base/text/lines.ts";
-import { fromFileUrl } from "../../support/daemons/source_tree.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { SOURCE_PROGRAM } from "../../support/daemons/program.ts";
-import { withEnvironment } from "../../support/processes.ts";
+import { withEnvironment } from "../../support/process_tree.ts";
 
 /** `masterd guard`, with the permissions it has in production. */
 export const GUARD: readonly string[] = [...SOURCE_PROGRAM, "guard"];
-
-// Hides the cgroup directories from this process.
-const WITHOUT_CGROUP = `
-while read -r _ _ _ _ mount rest; do
-  case $rest in *' - cgroup2 '*) umount --lazy "$mount" ;; esac
-done </proc/self/mountinfo
-exec "$@"
-`;
-const canHide = new Deno.Command("unshare", { args: ["--mount", "true"], stderr: "null" })
-  .outputSync().success;
 
 export interface TestGuardOptions {
   /** Command prefixes for the guard. */
   prefix?: readonly string[];
   args?: readonly string[];
   environment?: Record<string, string>;
-}
-
-/** Command prefix that hides cgroups from a guard, as most users cannot write them. */
-export const withoutCgroup: readonly string[] = canHide
-  ? ["unshare", "--mount", "sh", "-c", WITHOUT_CGROUP, "sh"]
-  : [];
-
-const DROP_RIGHTS = ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"];
-
-// The project may be in a directory that other users cannot read, such as /root: a private mount
-// replaces that directory with one that contains only the project.
-const WITH_PROJECT = `
-project=$1 && shift
-first=\${project#/} && first=/\${first%%/*}
-kept=$(mktemp -d) && mount --bind "$project" "$kept"
-mount -t tmpfs -o mode=755 tmpfs "$first"
-mkdir -p "$project" && mount --move "$kept" "$project" && rmdir "$kept"
-exec "$@"
-`;
-
-/** Command prefix that removes all privileges from a guard, if this process has any. */
-export const asNobody: readonly string[] = dropRights();
-
-function dropRights(): readonly string[] {
-  if (Deno.uid() !== 0) return [];
-  const project = fromFileUrl(new URL("../../..", import.meta.url)).replace(/\/$/, "");
-  const [program, ...args] = [...DROP_RIGHTS, "test", "-r", `${project}/main.ts`];
-  if (new Deno.Command(program!, { args }).outputSync().success) return DROP_RIGHTS;
-  if (!canHide) return [];
-  return ["unshare", "--mount", "sh", "-e", "-c", WITH_PROJECT, "sh", project, ...DROP_RIGHTS];
 }
 
 type ReportOf<K extends GuardReport["kind"]> = Extract<GuardReport, { kind: K }>;

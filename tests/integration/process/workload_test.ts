@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { killWorkload } from "../../../src/supervisor/workload/workload.ts";
 import { TestProcess } from "../../support/process.ts";
-import { isAlive } from "../../support/processes.ts";
+import { isAlive } from "../../support/process_tree.ts";
 
 function sleeper(environment: Record<string, string>): TestProcess {
   return TestProcess.start("sleep", { args: ["1000"], env: environment });

@@ -6,7 +6,7 @@ import { RawZooKeeper } from "../../support/raw_zookeeper.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
-import { childrenOf } from "../../support/processes.ts";
+import { childrenWithArgument } from "../../support/process_tree.ts";
 import {
   checkFailover,
   leads,
@@ -34,7 +34,7 @@ Deno.test("a leader reconnects, and its guard closes the session, while the KDC 
   const log = () => Deno.readTextFile(`${kdc.directory}/kdc.log`);
   await until(async () => {
     const tickets = (await log()).match(/TGS_REQ.*ISSUE/g)!;
-    return tickets.length > (await childrenOf(leader.pid, "guard")).length;
+    return tickets.length > childrenWithArgument(leader.pid, "guard").length;
   }, Boolean);
   kdc.signal("SIGSTOP");
   await Promise.all([logged(leader, / connected /, leader.lines.length), secured.server.restart()]);

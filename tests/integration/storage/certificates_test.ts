@@ -9,7 +9,7 @@ import {
   createCertificate,
 } from "../../support/certificates.ts";
 import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 import { textOf } from "../../support/contents.ts";
 import { signal } from "../../support/hdfs_directory.ts";

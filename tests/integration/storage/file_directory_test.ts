@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { until } from "../../support/until.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 import { pieces, textOf } from "../../support/contents.ts";
 import { FaultyStorage } from "./faulty_storage.ts";

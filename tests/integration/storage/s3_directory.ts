@@ -9,7 +9,7 @@ import {
   type S3ServerOptions,
   SECRET_KEY,
 } from "../../support/s3_server.ts";
-import { type RecordedLog, recordedLog } from "../../support/fakes/services.ts";
+import { type RecordedLog, recordedLog } from "../../support/recorded_log.ts";
 import { listed, textOf } from "../../support/contents.ts";
 
 export interface S3DirectoryOptions extends S3ServerOptions {

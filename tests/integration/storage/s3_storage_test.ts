@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { openS3Storage } from "../../../src/state/storage/s3/s3_storage.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { ACCESS_KEY, SECRET_KEY } from "../../support/s3_server.ts";
 import { manyPieces, pieces } from "../../support/contents.ts";
 import { checkInvalidNames, checkStorageContract } from "../../support/storage_contract.ts";

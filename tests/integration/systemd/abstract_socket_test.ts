@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { ServiceManager } from "../../../src/os/systemd/service_manager.ts";
 import { TestProcess } from "../../support/process.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 // Deno cannot listen on an abstract socket; this program prints each datagram.
 const PRINT_DATAGRAMS =

@@ -3,7 +3,7 @@ import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { readTimeouts } from "../../../src/hosts/daemons/settings.ts";
 import { unitNeeds } from "../../../src/hosts/units/needs.ts";
 import { releaseUnitText, type UnitSetup, unitText } from "../../../src/hosts/units/unit_file.ts";
-import { run } from "../../shell/installation.ts";
+import { run } from "../../support/login_shell.ts";
 import { sourceIn, withConfDir } from "../../support/conf_dir.ts";
 
 const FILES = {

@@ -84,7 +84,7 @@ Deno.test({
   ignore: !canMount,
   async fn() {
     await using directory = await TestDirectory.create();
-    const small = smallFileSystem(directory.path(), "1m").prefix!;
+    const small = smallFileSystem(directory.path(), "1m").prefix;
     assert.deepEqual(await takeSnapshot(directory.path(), 3_000_000, small), [
       `StorageFailedError ENOSPC Cannot write ${
         directory.path(SNAPSHOT)
@@ -113,7 +113,7 @@ Deno.test({
     await using directory = await TestDirectory.create();
     const copy = directory.path("copy");
     // The in-memory file system disappears with its process, so its files are copied at the end.
-    const small = smallFileSystem(directory.path("small"), "2m").prefix!;
+    const small = smallFileSystem(directory.path("small"), "2m").prefix;
     await Deno.mkdir(directory.path("small"));
     const script = '"$@"; code=$?; cp -r "$0" "$COPY"; exit $code';
     const keep = ["env", `COPY=${copy}`, "sh", "-c", script, directory.path("small")];
@@ -151,7 +151,7 @@ Deno.test({
   async fn() {
     await using directory = await TestDirectory.create();
     const remount = ["sh", "-c", 'mount -o remount,ro "$0" && exec "$@"', directory.path()];
-    const small = smallFileSystem(directory.path(), "1m").prefix!;
+    const small = smallFileSystem(directory.path(), "1m").prefix;
     assert.equal(
       await failureOfOpen(directory.path(), [...small, ...remount]),
       `StorageFailedError: Cannot lock ${directory.path("lock")}: ` +

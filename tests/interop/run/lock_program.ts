@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { SOURCE_PROGRAM } from "../../support/daemons/program.ts";
-import { childrenOf } from "../../support/processes.ts";
+import { childrenWithArgument } from "../../support/process_tree.ts";
 import { TestProcess } from "../../support/process.ts";
 import { compileJava, curatorClassPath } from "../java_program.ts";
 import { PYTHON, requireKazoo } from "../kazoo.ts";
@@ -41,7 +41,7 @@ export class LockProgram implements AsyncDisposable {
     try {
       const { text } = await run.waitForLine((line) => line.startsWith("waits "));
       const [, pid, session] = text.split(" ");
-      const [killer] = await childrenOf(run.pid, "masterd-killer");
+      const [killer] = childrenWithArgument(run.pid, "masterd-killer");
       return new LockProgram(run, {
         pids: { program: Number(pid), run: run.pid, killer: killer! },
         session: session!,

@@ -7,7 +7,7 @@ import type { TestProcess } from "../process.ts";
 import { TcpProxy } from "../tcp_proxy.ts";
 import { testTimeout } from "../test_timeout.ts";
 import { until } from "../until.ts";
-import { childrenOf } from "../processes.ts";
+import { childrenWithArgument } from "../process_tree.ts";
 import { MasterdHome } from "./masterd_home.ts";
 
 /** A master with its own installation, and its own link to ZooKeeper. */
@@ -45,7 +45,10 @@ export class TestMaster {
   }
 
   async guardPid(): Promise<number> {
-    return (await until(() => childrenOf(this.process.pid, "guard"), (all) => all.length === 1))[
+    return (await until(
+      () => childrenWithArgument(this.process.pid, "guard"),
+      (all) => all.length === 1,
+    ))[
       0
     ]!;
   }

@@ -15,6 +15,7 @@ import type { LeaderStatus, Role } from "../../../src/api/status.ts";
 import type { StateAccess } from "../../../src/state/status.ts";
 
 export const SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
+export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };
 export const OTHER_SESSION_ID = "ffffffff-4455-6677-8899-aabbccddeeff";
 export const LATCH = "/flink/cluster_one/leader/latch";
 

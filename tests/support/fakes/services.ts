@@ -1,8 +1,4 @@
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
-import type { Configuration } from "../../../src/config/configuration.ts";
-import { parsePortRange } from "../../../src/config/values/port_range.ts";
 import type {
   ConnectionState,
   HighAvailabilityServices,
@@ -12,33 +8,6 @@ import type {
   LeaderInformation,
   Leadership,
 } from "../../../src/election/leadership.ts";
-import { createLogger, type Logger } from "../../../src/base/log/logger.ts";
-
-export interface RecordedLog {
-  logger: Logger;
-  /** Resolves with the first matching line, including earlier ones. */
-  line: (pattern: RegExp) => Promise<string>;
-  lines: string[];
-}
-
-/** A logger that records its lines and lets tests wait for them. */
-export function recordedLog(): RecordedLog {
-  const lines: string[] = [];
-  const count = new LatestValue(0);
-  const logger = createLogger("test", {
-    level: "debug",
-    write: (line) => count.set(lines.push(line)),
-  });
-  const signal = new AbortController().signal;
-  return {
-    logger,
-    lines,
-    async line(pattern) {
-      await count.until(() => lines.some((line) => pattern.test(line)), { signal });
-      return lines.find((line) => pattern.test(line))!;
-    },
-  };
-}
 
 /** A leadership that the test ends. */
 export class FakeLeadership implements Leadership {
@@ -143,86 +112,4 @@ export class FakeServices implements HighAvailabilityServices {
     this.isDisposed = true;
     return Promise.resolve();
   }
-}
-
-/** For the session files of masters on random ports; one directory per user. */
-const PID_DIR = join(tmpdir(), `masterd-unit-tests-${Deno.uid()}`);
-
-/** A configuration for short-lived daemons on the loopback interface. */
-export function testConfiguration(
-  changes: {
-    mode?: Configuration["highAvailability"]["mode"];
-    ports?: string;
-    rpcPort?: number;
-    bindHost?: string;
-    rest?: Partial<Configuration["rest"]>;
-    taskmanager?: Partial<Configuration["taskmanager"]>;
-    heartbeat?: Configuration["heartbeat"];
-    state?: Partial<Configuration["state"]>;
-    tokenFile?: string;
-  } = {},
-): Configuration {
-  return {
-    confDir: "/nowhere/conf",
-    highAvailability: {
-      mode: changes.mode ?? { kind: "zookeeper" },
-      clusterId: "/cluster_one",
-      jobmanagerPort: parsePortRange(changes.ports ?? "0"),
-    },
-    zookeeper: {
-      quorum: "localhost:2181",
-      servers: [{ host: "localhost", port: 2181 }],
-      root: "/flink",
-      namespace: "/flink/cluster_one",
-      sessionTimeoutMs: 60_000,
-      tickTimeMs: 2000,
-      server: "auto",
-      connectionTimeoutMs: 15_000,
-      acl: "open",
-      authorization: [],
-      tolerateSuspendedConnections: false,
-    },
-    jobmanager: {
-      rpcAddress: "localhost",
-      rpcPort: changes.rpcPort ?? 6123,
-      bindHost: changes.bindHost ?? "127.0.0.1",
-    },
-    rest: { port: 8081, bindAddress: "127.0.0.1", ...changes.rest },
-    http: { maxConnections: 4096, maxConnectionsPerAddress: 2048 },
-    taskmanager: { ...changes.taskmanager },
-    service: { holdTimeoutMs: 30_000 },
-    registration: {
-      initialTimeoutMs: 1000,
-      maxTimeoutMs: 2000,
-      errorDelayMs: 20,
-      refusedDelayMs: 20,
-    },
-    heartbeat: changes.heartbeat ?? { intervalMs: 10, timeoutMs: 5000 },
-    shutdownTimeoutMs: 5000,
-    kerberos: { contexts: [] },
-    storage: { timeoutMs: 30_000, s3: { pathStyle: false }, hdfs: { nameNodes: [] } },
-    state: {
-      history: 3,
-      required: [],
-      maxBytes: 1024 * 1024,
-      collectGraceMs: 3_600_000,
-      recoverTimeoutMs: 10_000,
-      ...changes.state,
-    },
-    tokenFile: changes.tokenFile,
-    isReadProtected: false,
-    isManaged: false,
-    isDrillAllowed: false,
-    notify: undefined,
-    flinkTimeoutMs: 30_000,
-    flinkLeaseMs: 8000,
-    env: {
-      pidDir: PID_DIR,
-      logDir: "/nowhere/log",
-      identityDir: "/nowhere/state",
-      logMax: 10,
-      logLevel: "info",
-      sshOptions: [],
-    },
-  };
 }

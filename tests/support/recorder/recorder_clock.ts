@@ -1,6 +1,7 @@
 import { TestProcess } from "../process.ts";
 
-const RECORDER = new URL("recorder.pl", import.meta.url).pathname;
+/** A command that records when it runs. */
+export const RECORDER = new URL("recorder.pl", import.meta.url).pathname;
 const QUESTIONS = 20;
 
 /** Converts `performance.now()` of this process to the clock of the recorders. */

@@ -3,7 +3,8 @@ import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import { followLeader } from "../../../src/coordination/leader_follower.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import { runInBackground } from "../../support/background.ts";
-import { FakeServices, recordedLog } from "../../support/fakes/services.ts";
+import { FakeServices } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 const LEADER: LeaderInformation = { leaderSessionId: "s-1", address: "http://localhost:8081" };
 

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { ConfigError } from "../../../src/base/config_error.ts";
 import { loadModuleFactory } from "../../../src/coordination/module.ts";
 import type { HighAvailabilityServices } from "../../../src/coordination/services.ts";
-import { recordedLog, testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 const signal = new AbortController().signal;
 

@@ -5,7 +5,7 @@ import {
 } from "../../../src/coordination/standalone.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import { VERSION } from "../../../src/base/version.ts";
-import { testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
 
 const signal = new AbortController().signal;
 

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { openZooKeeperServices } from "../../../src/coordination/zookeeper.ts";
 import { ErrorCode } from "../../../src/zookeeper/wire/constants.ts";
 import { connectResponseFrame, replyFrame } from "../../support/wire/frames.ts";
-import { recordedLog, testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 /**
  * A ZooKeeper server that opens one session, reports it as expired at the reconnect, and then

@@ -6,7 +6,7 @@ import {
   HistoryFormatError,
   writeHistory,
 } from "../../../src/election/history_node.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { FakeHistoryNode } from "../../support/fakes/history.ts";
 import { led } from "../../support/examples/past_leaderships.ts";
 

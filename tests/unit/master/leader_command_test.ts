@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { LeaderCommand, type LeaderCommandOptions } from "../../../src/master/leader_command.ts";
 import type { GuardOrder } from "../../../src/supervisor/guard/guard_protocol.ts";
 import { crashAtStart, endCommand, type FakeGuard, FakeSystem } from "../../support/fakes/guard.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../support/fakes/services.ts";
+import { FakeLeadership, FakeServices } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 const ADDRESS = { host: "localhost", webuiPort: 8081, rpcPort: 6123 };
 

@@ -4,7 +4,8 @@ import { aborted } from "../../../src/base/async/abortable.ts";
 import type { LeadershipEnd } from "../../../src/election/leadership.ts";
 import type { StartedCommand, StartOptions } from "../../../src/master/leader_command.ts";
 import { type Candidate, takePartInElections } from "../../../src/master/leader_lifecycle.ts";
-import { FakeServices, recordedLog } from "../../support/fakes/services.ts";
+import { FakeServices } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 const ADDRESS = { host: "localhost", webuiPort: 8081, rpcPort: 50010 };
 

@@ -6,7 +6,7 @@ import {
   observeTogether,
 } from "../../../src/master/master_observer.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 const VALUES: FollowedValues = {
   leader: new LatestValue(undefined),

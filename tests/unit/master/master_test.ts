@@ -3,7 +3,9 @@ import { runMaster } from "../../../src/master/master.ts";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { listenAgain } from "../../support/ports.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../../support/fakes/services.ts";
+import { FakeServices } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { libc } from "../../../src/os/libc.ts";
 import { sanitized } from "../../support/sanitized.ts";
 

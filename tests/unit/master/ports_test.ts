@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { claimPort } from "../../../src/master/ports.ts";
 import { StartError } from "../../../src/base/start_error.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 function claim(ports: number[], bind: (port: number) => number) {
   const { logger, lines } = recordedLog();

@@ -6,7 +6,7 @@ import {
   type NodeAddress,
   possibleAddresses,
 } from "../../../src/master/possible_addresses.ts";
-import { testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
 
 const MASTERS: MastersEntry[] = [
   { host: "far.example", webuiPort: 8081, line: 1 },

@@ -3,7 +3,7 @@ import { rpcAnswer } from "../../../src/master/routes.ts";
 import { AccessControl } from "../../../src/master/access/access_control.ts";
 import { Tokens } from "../../../src/auth/tokens.ts";
 import type { WorkerCalls } from "../../../src/api/worker_calls.ts";
-import { testConfiguration } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
 
 const STATE = "/rpc/v1/leaderships/current/state";
 const TOKEN = "0123456789abcdef";

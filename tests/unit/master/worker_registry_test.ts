@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { WorkerRegistry, type WorkerRegistryOptions } from "../../../src/master/worker_registry.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 function setUp(options: Partial<WorkerRegistryOptions> = {}) {
   const clock = { ms: 1000 };

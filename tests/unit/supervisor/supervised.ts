@@ -1,5 +1,5 @@
 import { Supervisor, type SupervisorOptions } from "../../../src/supervisor/supervisor.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { FakeSystem } from "../../support/fakes/guard.ts";
 
 /** A supervisor with fake guards, and its log. */

@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
 import { CommandLogFile } from "../../support/recorder/command_log_file.ts";
-import { RecorderClock } from "../../support/recorder/recorder_clock.ts";
+import { RECORDER, RecorderClock } from "../../support/recorder/recorder_clock.ts";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
-
-const RECORDER = new URL("../../support/recorder/recorder.pl", import.meta.url).pathname;
 
 function record(file: CommandLogFile, epoch: number, ...options: string[]): TestProcess {
   return TestProcess.start("perl", {

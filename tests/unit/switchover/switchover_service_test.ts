@@ -5,7 +5,7 @@ import type {
   PlannedSwitchoverOptions,
 } from "../../../src/switchover/planned_switchover.ts";
 import { SwitchoverService } from "../../../src/switchover/switchover_service.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 const ACTOR = { by: "ann", from: "192.0.2.1" };
 const CONFIGURATION = { rest: { port: 8081 }, jobmanager: {} } as Configuration;

@@ -5,7 +5,7 @@ import type { RegistrationState } from "../../../src/worker/registration.ts";
 import { runWorkerCommand } from "../../../src/worker/worker_command.ts";
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import { endCommand, FakeSystem } from "../../support/fakes/guard.ts";
-import { recordedLog } from "../../support/fakes/services.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 
 /** A worker's command with fake guards, whose leader the test selects. */
 function followingCommand(onLeaderChange: TaskmanagerCommand["onLeaderChange"]) {

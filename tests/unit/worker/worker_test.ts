@@ -5,7 +5,9 @@ import { runWorker } from "../../../src/worker/worker.ts";
 import { WorkerRegistry } from "../../../src/master/worker_registry.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
-import { FakeServices, recordedLog, testConfiguration } from "../../support/fakes/services.ts";
+import { FakeServices } from "../../support/fakes/services.ts";
+import { testConfiguration } from "../../support/examples/configuration.ts";
+import { recordedLog } from "../../support/recorded_log.ts";
 import { sanitized } from "../../support/sanitized.ts";
 import { localServer } from "../../support/http/local_server.ts";
 

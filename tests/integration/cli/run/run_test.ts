@@ -9,7 +9,7 @@ import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
 import { apacheTest } from "../../../support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
 import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
-import { childrenOf, isAlive } from "../../../support/processes.ts";
+import { childrenWithArgument, isAlive } from "../../../support/process_tree.ts";
 
 // Far longer than a test waits: only a closed session lets the nodes disappear.
 const SESSIONS = { maxSessionTimeoutMs: 600_000 };
@@ -59,8 +59,8 @@ async function pidOf(run: TestProcess): Promise<number> {
 }
 
 /** The PID of the shell that kills the program if `masterd run` dies. */
-async function killerOf(run: TestProcess): Promise<number> {
-  return (await childrenOf(run.pid, "masterd-killer"))[0]!;
+function killerOf(run: TestProcess): number {
+  return childrenWithArgument(run.pid, "masterd-killer")[0]!;
 }
 
 Deno.test("masterd run closes the sessions of a killed program, also if it is killed itself", async () => {
@@ -69,7 +69,7 @@ Deno.test("masterd run closes the sessions of a killed program, also if it is ki
     const run = host.run(...PROGRAM, "{zookeeper}", "/one", "/two");
     const program = await pidOf(run);
     assert.deepEqual(await host.nodes(), ["one", "two"]);
-    const killer = await killerOf(run);
+    const killer = killerOf(run);
     for (const victim of victims.split(" ")) {
       Deno.kill({ program, killer, run: run.pid }[victim]!, "SIGKILL");
     }
@@ -103,7 +103,7 @@ Deno.test("masterd run closes the sessions of earlier runs that were killed comp
   const options = ["--session-file", file];
   const first = host.runWith(options, ...PROGRAM, "{zookeeper}", "/one");
   const program = await pidOf(first);
-  for (const pid of [await killerOf(first), first.pid, program]) Deno.kill(pid, "SIGKILL");
+  for (const pid of [killerOf(first), first.pid, program]) Deno.kill(pid, "SIGKILL");
   await first.ends();
   assert.equal((await Deno.stat(file)).mode! & 0o777, 0o600);
   // The node exists until the next run starts.

@@ -10,11 +10,12 @@ import {
   LATCH,
   LEADER,
   master,
+  PAUSE,
   reports,
   silent,
   withStandby,
 } from "../../../support/examples/snapshots.ts";
-import { BLIND, PAUSE, SITUATIONS } from "./situations.ts";
+import { BLIND, SITUATIONS } from "./situations.ts";
 
 /** Returns the names of all findings, and the message and advice of the first one. */
 function found(more: Partial<ClusterSnapshot>) {

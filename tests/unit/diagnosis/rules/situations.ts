@@ -9,6 +9,7 @@ import {
   LEADER,
   leading,
   master,
+  PAUSE,
   published,
   reports,
   silent,
@@ -16,7 +17,6 @@ import {
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 
-export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
 const REFUSED = { kind: "unreachable", reason: "refused" } as const;

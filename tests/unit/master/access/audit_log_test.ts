@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { AuditLog } from "../../../../src/master/access/audit_log.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 
 function setUp() {
   const [journal, { logger, lines }] = [new Journal(), recordedLog()];

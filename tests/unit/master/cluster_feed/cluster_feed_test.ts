@@ -12,7 +12,7 @@ import { EventHub } from "../../../../src/api/events_hub.ts";
 import type { NodeStatus } from "../../../../src/api/status.ts";
 import { until } from "../../../support/until.ts";
 import { request } from "../../../support/http/requests.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 import { cluster } from "../../../support/examples/snapshots.ts";
 import { CANDIDATES, LEADER, leading, standby } from "../../../support/examples/master_view.ts";
 import { runInBackground } from "../../../support/background.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { ZooKeeper } from "zookeeper";
 import { aborted } from "../../../../src/base/async/abortable.ts";
 import { followByEachSession } from "../../../../src/master/cluster_feed/election_watch.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 
 /** A session that is connected until the test changes its state. */
 function session() {

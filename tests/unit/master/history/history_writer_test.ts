@@ -20,7 +20,8 @@ import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 import { FakeHistoryNode } from "../../../support/fakes/history.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../../support/fakes/services.ts";
+import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 
 const CONNECTED: ConnectionState = {
   kind: "connected",

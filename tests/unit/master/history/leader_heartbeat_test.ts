@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Stat, Watcher, ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import { LeaderHeartbeat } from "../../../../src/master/history/leader_heartbeat.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 
 const NAMESPACE = "/flink/one";
 const { connectionInfo, masters } = electionLayout(NAMESPACE);

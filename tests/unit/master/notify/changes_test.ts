@@ -7,12 +7,12 @@ import {
   NOTHING_ANNOUNCED,
   type Observation,
 } from "../../../../src/master/notify/changes.ts";
-import { PAUSE } from "../../diagnosis/rules/situations.ts";
 import {
   cluster,
   election,
   LEADER,
   master,
+  PAUSE,
   silent,
   withStandby,
 } from "../../../support/examples/snapshots.ts";

@@ -7,12 +7,9 @@ import {
   type StateServiceOptions,
 } from "../../../../src/master/state/state_service.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
-import {
-  FakeLeadership,
-  FakeServices,
-  recordedLog,
-  testConfiguration,
-} from "../../../support/fakes/services.ts";
+import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
+import { testConfiguration } from "../../../support/examples/configuration.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 import { FakeStore, NEVER } from "../../state/service/fake_store.ts";
 import type { JobmanagerCommand } from "../../../../src/config/sections/leader_command.ts";

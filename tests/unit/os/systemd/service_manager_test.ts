@@ -4,7 +4,7 @@ import { runTogether } from "../../../../src/base/async/run_together.ts";
 import { ServiceManager } from "../../../../src/os/systemd/service_manager.ts";
 import { NotifyReceiver } from "../../../support/notify_receiver.ts";
 import { until } from "../../../support/until.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 
 const BEAT_OF_10_MS = { WATCHDOG_USEC: "100000" };
 

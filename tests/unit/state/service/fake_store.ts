@@ -8,7 +8,8 @@ import type { Entry } from "../../../../src/state/entry.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { StorageError } from "../../../../src/state/storage/errors.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
-import { FakeLeadership, FakeServices, recordedLog } from "../../../support/fakes/services.ts";
+import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 
 export const NEVER: HousekeepingTimes = {
   startAfterMs: 3_600_000,

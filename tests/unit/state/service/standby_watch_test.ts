@@ -10,7 +10,7 @@ import {
 import type { StateReader } from "../../../../src/state/state_reader.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import { until } from "../../../support/until.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 import { runInBackground } from "../../../support/background.ts";
 import { NEVER } from "./fake_store.ts";
 

@@ -1,7 +1,7 @@
 import { SystemFiles } from "../../../../src/state/storage/file/system_files.ts";
 import { FileStorage } from "../../../../src/state/storage/file_storage.ts";
 import { FailingFileSystem } from "../../../support/failing_file_system.ts";
-import { type RecordedLog, recordedLog } from "../../../support/fakes/services.ts";
+import { type RecordedLog, recordedLog } from "../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 import { textOf } from "../../../support/contents.ts";
 

@@ -11,7 +11,7 @@ import { ownNamespaces } from "../../../../src/os/processes.ts";
 import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { connectResponseFrame } from "../../../support/wire/frames.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 
 const ID = 0x100_0000_0000_0007n;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { SessionRecorder } from "../../../../src/supervisor/release/session_recorder.ts";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { decodeRecord } from "../../../../src/supervisor/release/session_record.ts";
-import { recordedLog } from "../../../support/fakes/services.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 
 const CREDENTIALS = { id: 0x1234n, password: new Uint8Array(16).fill(7) };

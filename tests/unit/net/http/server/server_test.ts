@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { clientAddress } from "../../../../../src/net/http/server/server.ts";
 import { libc } from "../../../../../src/os/libc.ts";
 import { sanitized } from "../../../../support/sanitized.ts";
-import { recordedLog } from "../../../../support/fakes/services.ts";
+import { recordedLog } from "../../../../support/recorded_log.ts";
 import { exchange, localServer, send } from "../../../../support/http/local_server.ts";
 
 // The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.

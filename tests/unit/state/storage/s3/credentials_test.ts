@@ -3,7 +3,7 @@ import {
   credentialsOf,
   credentialSource,
 } from "../../../../../src/state/storage/s3/credentials.ts";
-import { recordedLog } from "../../../../support/fakes/services.ts";
+import { recordedLog } from "../../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../../support/test_directory.ts";
 
 Deno.test("credentialsOf() reports the missing key and its environment variable", () => {
