@@ -1,5 +1,5 @@
 import { isLocalHost } from "../../../src/net/locality.ts";
-import { testResults } from "../config/problems.ts";
+import { testResults } from "../../support/config_problems.ts";
 
 const MACHINE = {
   hostname: "Node1.example.com",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { formatProblem, type Problem } from "../../../../src/base/config_error.ts";
 import { type MastersEntry, parseMasters } from "../../../../src/config/syntax/masters.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf } from "../../../support/config_problems.ts";
 
 const FILE = "conf/masters";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseWorkers } from "../../../../src/config/syntax/workers.ts";
-import { adviceOf, problemsOf } from "../problems.ts";
+import { adviceOf, problemsOf } from "../../../support/config_problems.ts";
 
 const FILE = "conf/workers";
 

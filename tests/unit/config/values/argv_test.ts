@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { checkArgv, formatArgv, parseArgv } from "../../../../src/config/values/argv.ts";
-import { problemsOf, testResults } from "../problems.ts";
+import { problemsOf, testResults } from "../../../support/config_problems.ts";
 
 testResults("parseArgv() reads", parseArgv, [
   ["java", ["java"]],

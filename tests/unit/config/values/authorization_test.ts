@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseAuthorizations } from "../../../../src/config/values/authorization.ts";
-import { problemsOf, testResults } from "../problems.ts";
+import { problemsOf, testResults } from "../../../support/config_problems.ts";
 
 testResults("parseAuthorizations() reads", parseAuthorizations, [
   ["digest:user:password", [{ scheme: "digest", credential: "user:password" }]],

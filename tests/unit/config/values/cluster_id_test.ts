@@ -1,5 +1,5 @@
 import { yarnApplicationId } from "../../../../src/config/values/cluster_id.ts";
-import { testResults } from "../problems.ts";
+import { testResults } from "../../../support/config_problems.ts";
 
 testResults("yarnApplicationId() reads", yarnApplicationId, [
   ["container_e17_1410901177871_0001_01_000005", "application_1410901177871_0001"],

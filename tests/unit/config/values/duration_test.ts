@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseDuration } from "../../../../src/config/values/duration.ts";
-import { problemsOf, testResults } from "../problems.ts";
+import { problemsOf, testResults } from "../../../support/config_problems.ts";
 
 testResults("parseDuration() reads", parseDuration, [
   ["60000", 60_000],

@@ -2,7 +2,7 @@ import {
   type HighAvailabilityMode,
   parseHighAvailabilityMode,
 } from "../../../../src/config/values/high_availability.ts";
-import { testProblems, testResults } from "../problems.ts";
+import { testProblems, testResults } from "../../../support/config_problems.ts";
 
 const parse = (text: string) => parseHighAvailabilityMode(text, { homeDir: "/opt/masterd" });
 const module = (specifier: string): HighAvailabilityMode => ({ kind: "module", specifier });

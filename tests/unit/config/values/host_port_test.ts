@@ -8,7 +8,12 @@ import {
   parsePort,
   splitHostPort,
 } from "../../../../src/config/values/host_port.ts";
-import { adviceOf, problemsOf, testAdvice, testProblems } from "../problems.ts";
+import {
+  adviceOf,
+  problemsOf,
+  testAdvice,
+  testProblems,
+} from "../../../support/config_problems.ts";
 
 const ADDRESSES: [string, string, number][] = [
   ["localhost:2181", "localhost", 2181],

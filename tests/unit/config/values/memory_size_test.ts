@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseMemorySize } from "../../../../src/config/values/memory_size.ts";
-import { problemsOf, testResults } from "../problems.ts";
+import { problemsOf, testResults } from "../../../support/config_problems.ts";
 
 testResults("parseMemorySize() reads", parseMemorySize, [
   ["64 mb", 64 * 1024 * 1024],

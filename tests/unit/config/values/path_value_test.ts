@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { resolvePath } from "../../../../src/config/values/path_value.ts";
-import { adviceOf, problemsOf, testResults } from "../problems.ts";
+import { adviceOf, problemsOf, testResults } from "../../../support/config_problems.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 
 const CONTEXT = { homeDir: "/opt/masterd", userHome: "/home/ann" };

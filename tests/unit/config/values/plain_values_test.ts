@@ -6,7 +6,7 @@ import {
   parsePath,
   parseText,
 } from "../../../../src/config/values/plain_values.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf } from "../../../support/config_problems.ts";
 
 Deno.test("parseText() refuses characters that would split a line in the scripts", () => {
   assert.equal(parseText(" -p 2222 "), "-p 2222");

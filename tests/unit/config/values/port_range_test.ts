@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { parseFixedPort, parsePortRange } from "../../../../src/config/values/port_range.ts";
-import { adviceOf, problemsOf, testAdvice, testProblems, testResults } from "../problems.ts";
+import {
+  adviceOf,
+  problemsOf,
+  testAdvice,
+  testProblems,
+  testResults,
+} from "../../../support/config_problems.ts";
 
 const span = (first: number, last: number) =>
   Array.from({ length: last - first + 1 }, (_, index) => first + index);

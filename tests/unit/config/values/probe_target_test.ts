@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseProbeTarget } from "../../../../src/config/values/probe_target.ts";
-import { adviceOf, problemsOf, testResults } from "../problems.ts";
+import { adviceOf, problemsOf, testResults } from "../../../support/config_problems.ts";
 
 testResults("parseProbeTarget() reads", parseProbeTarget, [
   ["8080", { kind: "tcp", host: "localhost", port: 8080 }],

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { parseQuorum } from "../../../../src/config/values/quorum.ts";
-import { problemsOf, testAdvice, testProblems, testResults } from "../problems.ts";
+import {
+  problemsOf,
+  testAdvice,
+  testProblems,
+  testResults,
+} from "../../../support/config_problems.ts";
 
 testResults("parseQuorum() reads", (text) => parseQuorum(text).connectString, [
   ["localhost:2181", "localhost:2181"],

@@ -3,7 +3,7 @@ import {
   checkSshOptions,
   parseSshOptions,
 } from "../../../../src/config/values/ssh_option_syntax.ts";
-import { problemsOf, testResults } from "../problems.ts";
+import { problemsOf, testResults } from "../../../support/config_problems.ts";
 
 testResults("parseSshOptions() reads", parseSshOptions, [
   ["", []],

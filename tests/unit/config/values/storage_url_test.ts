@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseStorageUrl } from "../../../../src/config/values/storage_url.ts";
-import { adviceOf, problemsOf, testProblems } from "../problems.ts";
+import { adviceOf, problemsOf, testProblems } from "../../../support/config_problems.ts";
 
 const parse = (text: string) => parseStorageUrl(text, { homeDir: "/opt/masterd" });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { joinZnodePath, parseZnodePath } from "../../../../src/config/values/znode_path.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf } from "../../../support/config_problems.ts";
 
 const JOINED: [string, string, string][] = [
   ["/flink", "/cluster_one", "/flink/cluster_one"],

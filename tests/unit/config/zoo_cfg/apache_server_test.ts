@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { checkApacheZooCfg } from "../../../../src/config/zoo_cfg/apache_server.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf } from "../../../support/config_problems.ts";
 
 function check(text: string): void {
   checkApacheZooCfg(parseZooCfg(text, "conf/zoo.cfg"));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { completeZooCfg } from "../../../../src/config/zoo_cfg/apache_server.ts";
 import { parseJavaProperties } from "../../../../src/config/zoo_cfg/java_properties.ts";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf } from "../../../support/config_problems.ts";
 
 const FILE = "conf/zoo.cfg";
 

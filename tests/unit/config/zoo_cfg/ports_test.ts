@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
-import { testProblems } from "../problems.ts";
+import { testProblems } from "../../../support/config_problems.ts";
 
 const FILE = "conf/zoo.cfg";
 const OWN = "give each server of a host its own, for example";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { clientListener, parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 import { formatZooServer } from "../../../../src/config/zoo_cfg/server_address.ts";
-import { problemsOf } from "../problems.ts";
+import { problemsOf } from "../../../support/config_problems.ts";
 
 const FILE = "conf/zoo.cfg";
 const EXAMPLE =

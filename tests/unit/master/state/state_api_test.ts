@@ -5,7 +5,7 @@ import { RequestError } from "../../../../src/net/http/server/responses.ts";
 import type { NotLeadingError } from "../../../../src/api/state_calls.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { pieces } from "../../../support/contents.ts";
-import { diskFull, entry, fakeLeaderState } from "../../state/service/fake_store.ts";
+import { diskFull, entry, fakeLeaderState } from "../../../support/fakes/store.ts";
 
 const signal = new AbortController().signal;
 const CURRENT = { leaderSessionId: "current", signal };

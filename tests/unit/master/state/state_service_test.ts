@@ -11,7 +11,7 @@ import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts
 import { testConfiguration } from "../../../support/examples/configuration.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
-import { FakeStore, NEVER } from "../../state/service/fake_store.ts";
+import { FakeStore, NEVER } from "../../../support/fakes/store.ts";
 import type { JobmanagerCommand } from "../../../../src/config/sections/leader_command.ts";
 import type { Recovery } from "../../../../src/state/recovery.ts";
 

@@ -5,7 +5,7 @@ import { StateError } from "../../../../src/state/errors.ts";
 import { StorageError } from "../../../../src/state/storage/errors.ts";
 import { until } from "../../../support/until.ts";
 import { pieces } from "../../../support/contents.ts";
-import { diskFull, entry, fakeLeaderState, NEVER } from "./fake_store.ts";
+import { diskFull, entry, fakeLeaderState, NEVER } from "../../../support/fakes/store.ts";
 
 const signal = new AbortController().signal;
 const BROKEN = { name: "b", problem: "b is broken: its blob is missing" };

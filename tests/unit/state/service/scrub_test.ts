@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { scrub, type ScrubbedReader } from "../../../../src/state/service/scrub.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { pieces } from "../../../support/contents.ts";
-import { entry } from "./fake_store.ts";
+import { entry } from "../../../support/fakes/store.ts";
 
 const signal = new AbortController().signal;
 

@@ -12,7 +12,7 @@ import { MemoryStorage } from "../../../support/memory_storage.ts";
 import { until } from "../../../support/until.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
 import { runInBackground } from "../../../support/background.ts";
-import { NEVER } from "./fake_store.ts";
+import { NEVER } from "../../../support/fakes/store.ts";
 
 const TIMES = { ...NEVER, startAfterMs: 1, standbyCheckEveryMs: 1, standbyRetryEveryMs: 1 };
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { ConfigError, formatProblem } from "../../../src/base/config_error.ts";
+import { ConfigError, formatProblem } from "../../src/base/config_error.ts";
 
 /** Returns the formatted problems that `read` throws; fails if it throws none. */
 export function problemsOf(read: () => unknown): string[] {

@@ -2,14 +2,14 @@ import {
   type FencedStore,
   LeaderState,
   type LeaderStateOptions,
-} from "../../../../src/state/service/leader_state.ts";
-import type { HousekeepingTimes } from "../../../../src/state/service/housekeeping.ts";
-import type { Entry } from "../../../../src/state/entry.ts";
-import { StateError } from "../../../../src/state/errors.ts";
-import { StorageError } from "../../../../src/state/storage/errors.ts";
-import { MemoryStorage } from "../../../support/memory_storage.ts";
-import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
-import { recordedLog } from "../../../support/recorded_log.ts";
+} from "../../../src/state/service/leader_state.ts";
+import type { HousekeepingTimes } from "../../../src/state/service/housekeeping.ts";
+import type { Entry } from "../../../src/state/entry.ts";
+import { StateError } from "../../../src/state/errors.ts";
+import { StorageError } from "../../../src/state/storage/errors.ts";
+import { MemoryStorage } from "../memory_storage.ts";
+import { FakeLeadership, FakeServices } from "./services.ts";
+import { recordedLog } from "../recorded_log.ts";
 
 export const NEVER: HousekeepingTimes = {
   startAfterMs: 3_600_000,
