@@ -78,6 +78,27 @@ export class FakeEnsemble {
     return this.#tree.get(path)!.czxid;
   }
 
+  /** Creates a node with its parents, or writes to it; `node` overrides any of its fields. */
+  put(path: string, node: Partial<FakeNode> = {}): this {
+    const { data = new Uint8Array() } = node;
+    if (this.#tree.has(path)) this.commit([{ kind: "setData", path, data }]);
+    else this.make(path, { data });
+    return this.patch(path, node);
+  }
+
+  /** Creates empty nodes with their parents. */
+  add(...paths: readonly string[]): this {
+    for (const path of paths) this.put(path);
+    return this;
+  }
+
+  /** Changes a node without a transaction, so that no watch fires. */
+  patch(path: string, changes: Partial<FakeNode>): this {
+    this.#tree = new Map(this.#tree).set(path, { ...this.#tree.get(path)!, ...changes });
+    for (const follower of this.#followers) follower();
+    return this;
+  }
+
   /** Deletes a node and its descendants, like an operator would. */
   remove(path: string): void {
     const paths = [...this.#tree.keys()].filter((other) =>

@@ -1,17 +1,20 @@
 import {
   type Acl,
-  isZkError,
+  type CreateMode,
+  isFinal,
   type NodeData,
   parentPath,
+  type SessionState,
   type Stat,
+  TransactionError,
   type TransactionStep,
   type Watcher,
   ZkError,
   type ZkErrorCode,
+  type ZooKeeper,
 } from "zookeeper";
 import { abortable } from "../../../src/base/async/abortable.ts";
-import { FakeSession } from "./session.ts";
-import { childrenOf, type FakeEnsemble, type FakeTree, statOf } from "./ensemble.ts";
+import { childrenOf, FakeEnsemble, type FakeTree, statOf } from "./ensemble.ts";
 
 /** A fault for the next request of an operation. */
 export interface FakeFault {
@@ -23,13 +26,25 @@ export interface FakeFault {
    * error.
    */
   kind: "lost-before" | "lost-after" | ZkErrorCode;
+  /** The step of a transaction that causes the error. */
+  step?: number;
   /** Runs instead of the request's effect, or after it. */
-  then?: () => void;
+  then?: (path: string) => void;
 }
 
-interface Request {
+/** A request as the client sent it. */
+export interface SentRequest {
   operation: string;
   path: string;
+  data?: Uint8Array;
+  mode?: CreateMode;
+  acl?: readonly Acl[];
+  steps?: readonly TransactionStep[];
+}
+
+type Options = Pick<SentRequest, "mode" | "acl"> & { watch?: Watcher; signal?: AbortSignal };
+
+interface Request extends SentRequest {
   act: () => unknown;
   resolve: (value: unknown) => void;
   reject: (error: unknown) => void;
@@ -38,28 +53,36 @@ interface Request {
 
 /**
  * A session with the fake ensemble: requests take effect in order, and responses arrive in that
- * order. By default both happen immediately; a model controls each step.
+ * order. By default both happen immediately; a model controls each step. The test sets the state
+ * of the session, which does not hold back requests.
  */
-export class FakeZooKeeper extends FakeSession {
-  readonly calls: string[] = [];
-  readonly acls: (readonly Acl[] | undefined)[] = [];
+export class FakeZooKeeper {
+  readonly requests: SentRequest[] = [];
   readonly faults: FakeFault[] = [];
-  readonly #ensemble: FakeEnsemble;
+  readonly listeners = new Set<(state: SessionState) => void>();
+  /** The watchers that wait for a change of a node, and of its children. */
+  readonly watches = {
+    data: new Map<string, Set<Watcher>>(),
+    children: new Map<string, Set<Watcher>>(),
+  };
+  state: SessionState = { kind: "connecting" };
+  /** Whether the server of this session lags behind the writes of others. */
+  isLagging = false;
+  /** Delays a transaction or fails it; gets its number, from 1. */
+  beforeTransaction: ((count: number) => Promise<void> | void) | undefined;
+  /** Called when the client gives up its connection. */
+  reconnect: (reason: Error) => void = () => {};
   readonly #isManual: boolean;
-  readonly #watchers = new Map<string, Set<Watcher>>();
   #queue: Request[] = [];
   #replies: { request: Request; settle: () => void }[] = [];
   #view: FakeTree;
-  /** Whether the server of this session lags behind the writes of others. */
-  isLagging = false;
+  #sequence = 0;
 
   constructor(
-    ensemble: FakeEnsemble,
-    readonly session: bigint,
+    readonly ensemble = new FakeEnsemble(),
+    readonly session = 1n,
     { isManual = false }: { isManual?: boolean } = {},
   ) {
-    super();
-    this.#ensemble = ensemble;
     this.#isManual = isManual;
     this.#view = ensemble.tree;
     ensemble.follow(() => {
@@ -67,9 +90,35 @@ export class FakeZooKeeper extends FakeSession {
     });
   }
 
-  /** Number of waiting watchers. */
+  get asZooKeeper(): ZooKeeper {
+    return this as unknown as ZooKeeper;
+  }
+
+  get credentials(): { id: bigint } {
+    return { id: this.session };
+  }
+
+  /** The operation of each request. */
+  get calls(): string[] {
+    return this.requests.map(({ operation }) => operation);
+  }
+
+  get transactions(): (readonly TransactionStep[])[] {
+    return this.requests.flatMap(({ steps }) => steps ? [steps] : []);
+  }
+
+  /** The ACL of each attempt to create nodes. */
+  get acls(): (readonly Acl[] | undefined)[] {
+    return [
+      ...this.requests.filter(({ operation }) => operation.startsWith("create")),
+      ...this.transactions.flat().filter((step) => step.kind === "create"),
+    ].map(({ acl }) => acl);
+  }
+
+  /** Number of distinct waiting watchers. */
   get watcherCount(): number {
-    return [...this.#watchers.values()].reduce((sum, { size }) => sum + size, 0);
+    const sets = Object.values(this.watches).flatMap((byPath) => [...byPath.values()]);
+    return new Set(sets.flatMap((watchers) => [...watchers])).size;
   }
 
   get hasRequest(): boolean {
@@ -78,6 +127,36 @@ export class FakeZooKeeper extends FakeSession {
 
   get hasReply(): boolean {
     return this.#replies.length > 0;
+  }
+
+  requestsOf(operation: string): SentRequest[] {
+    return this.requests.filter((request) => request.operation === operation);
+  }
+
+  onStateChange(listener: (state: SessionState) => void): () => void {
+    this.listeners.add(listener);
+    return () => this.listeners.delete(listener);
+  }
+
+  changeState(state: SessionState): void {
+    this.state = state;
+    for (const listener of [...this.listeners]) listener(state);
+  }
+
+  /** Reports a new connection. */
+  connect(negotiatedTimeoutMs: number, attachSentAt = performance.now()): void {
+    const connection = { negotiatedTimeoutMs, server: "a:1", attachSentAt };
+    this.changeState({ kind: "connected", sessionId: this.session, ...connection });
+  }
+
+  async connected({ signal }: { signal: AbortSignal }): Promise<void> {
+    while (this.state.kind !== "connected") {
+      signal.throwIfAborted();
+      if (isFinal(this.state)) throw new ZkError("SessionExpired", { operation: "connect" });
+      const changed = Promise.withResolvers<void>();
+      const unsubscribe = this.onStateChange(() => changed.resolve());
+      await abortable(changed.promise, signal).finally(unsubscribe);
+    }
   }
 
   /** Executes the next request on the server. */
@@ -111,96 +190,101 @@ export class FakeZooKeeper extends FakeSession {
     }
   }
 
-  exists(
-    path: string,
-    { watch, signal }: { watch?: Watcher; signal?: AbortSignal } = {},
-  ): Promise<Stat | undefined> {
-    return this.#call("exists", path, () => {
+  exists(path: string, { watch, signal }: Options = {}): Promise<Stat | undefined> {
+    return this.#call({ operation: "exists", path }, signal, () => {
       const node = this.#view.get(path);
-      if (watch !== undefined) this.#watch(path, watch);
+      this.#watch("data", path, watch);
       return node && statOf(this.#view, path, node);
-    }, signal);
+    });
   }
 
-  getData(path: string, { signal }: { signal?: AbortSignal } = {}): Promise<NodeData> {
-    return this.#call("getData", path, () => this.#read(path), signal);
+  getData(path: string, { watch, signal }: Options = {}): Promise<NodeData> {
+    return this.#call({ operation: "getData", path }, signal, () => {
+      const node = this.#read(path);
+      this.#watch("data", path, watch);
+      return node;
+    });
   }
 
   getChildren(
     path: string,
-    { signal }: { signal?: AbortSignal } = {},
+    { watch, signal }: Options = {},
   ): Promise<{ children: string[]; stat: Stat }> {
-    return this.#call("getChildren", path, () => {
+    return this.#call({ operation: "getChildren", path }, signal, () => {
       const { stat } = this.#read(path);
+      this.#watch("children", path, watch);
       return { children: childrenOf(this.#view, path), stat };
-    }, signal);
+    });
   }
 
-  multiRead(
-    paths: readonly string[],
-    { signal }: { signal?: AbortSignal } = {},
-  ): Promise<(NodeData | ZkError)[]> {
-    return this.#call("multiRead", paths[0]!, () =>
-      paths.map((path) => {
-        try {
-          return this.#read(path);
-        } catch (error) {
-          return error as ZkError;
-        }
-      }), signal);
+  multiRead(paths: readonly string[], { signal }: Options = {}): Promise<(NodeData | ZkError)[]> {
+    const read = (path: string) => {
+      try {
+        return this.#read(path);
+      } catch (error) {
+        return error as ZkError;
+      }
+    };
+    return this.#call({ operation: "multiRead", path: paths[0]! }, signal, () => paths.map(read));
   }
 
-  sync(path: string, { signal }: { signal?: AbortSignal } = {}): Promise<void> {
-    return this.#call("sync", path, () => this.#catchUp(), signal);
+  sync(path: string, { signal }: Options = {}): Promise<void> {
+    return this.#call({ operation: "sync", path }, signal, () => this.#catchUp());
   }
 
-  multi(
-    steps: readonly TransactionStep[],
-    { signal }: { signal?: AbortSignal } = {},
-  ): Promise<unknown[]> {
-    for (const step of steps) if (step.kind === "create") this.acls.push(step.acl);
-    return this.#call("multi", steps.at(-1)!.path, () => {
-      this.#ensemble.commit(steps, this.session);
-      this.#catchUp();
-      return steps.map(() => ({ kind: "done" }));
-    }, signal);
+  multi(steps: readonly TransactionStep[], { signal }: Options = {}): Promise<unknown[]> {
+    const request = { operation: "multi", path: steps.at(-1)!.path, steps };
+    const send = () =>
+      this.#send(request, signal, () => {
+        this.#commit(steps);
+        return steps.map(() => ({ kind: "done" }));
+      });
+    this.requests.push(request);
+    const before = this.beforeTransaction;
+    return before ? Promise.try(before, this.transactions.length).then(send) : send();
   }
 
-  async createPath(
-    path: string,
-    { acl, signal }: { acl?: readonly Acl[]; signal?: AbortSignal } = {},
-  ): Promise<void> {
-    const create = (path: string) =>
-      this.#call("create", path, () => {
-        if (this.#ensemble.tree.has(path)) return;
-        if (!this.#ensemble.tree.has(parentPath(path))) {
-          throw new ZkError("NoNode", { operation: "create", path });
-        }
-        this.acls.push(acl);
-        this.#ensemble.commit([{ kind: "create", path, acl }], this.session);
-      }, signal);
-    try {
-      await create(path);
-    } catch (error) {
-      if (!isZkError(error, "NoNode")) throw error;
-      await this.createPath(parentPath(path), { acl, signal });
-      await create(path);
-    }
+  create(prefix: string, data: Uint8Array, { mode, acl, signal }: Options = {}) {
+    return this.#call({ operation: "create", path: prefix, data, mode, acl }, signal, () => {
+      const number = mode?.endsWith("Sequential") ? `${this.#sequence++}`.padStart(10, "0") : "";
+      const path = prefix + number;
+      const lifetime = mode?.startsWith("ephemeral") ? "ephemeral" : "persistent";
+      this.#commit([{ kind: "create", path, data, acl, mode: lifetime }]);
+      return { path, stat: this.#read(path).stat };
+    });
   }
 
-  #call<T>(
-    operation: string,
-    path: string,
-    act: () => T,
-    signal: AbortSignal | undefined,
-  ): Promise<T> {
-    this.calls.push(operation);
+  createPath(path: string, { mode, acl, signal }: Options = {}): Promise<void> {
+    const create = (path: string) => {
+      if (this.ensemble.tree.has(path)) return;
+      create(parentPath(path));
+      this.#commit([{ kind: "create", path, acl }]);
+    };
+    return this.#call({ operation: "createPath", path, mode, acl }, signal, () => create(path));
+  }
+
+  delete(path: string, { signal }: Options = {}): Promise<void> {
+    const act = () => this.#commit([{ kind: "delete", path }]);
+    return this.#call({ operation: "delete", path }, signal, act);
+  }
+
+  #call<T>(request: SentRequest, signal: AbortSignal | undefined, act: () => T): Promise<T> {
+    this.requests.push(request);
+    return this.#send(request, signal, act);
+  }
+
+  #send<T>(request: SentRequest, signal: AbortSignal | undefined, act: () => T): Promise<T> {
     const answer = Promise.withResolvers<T>();
     const resolve = (value: unknown) => answer.resolve(value as T);
     if (signal?.aborted) return Promise.reject(signal.reason);
-    this.#queue.push({ operation, path, act, resolve, reject: answer.reject, isLost: false });
+    this.#queue.push({ ...request, act, resolve, reject: answer.reject, isLost: false });
     if (!this.#isManual) queueMicrotask(() => this.#pump());
     return signal === undefined ? answer.promise : abortable(answer.promise, signal);
+  }
+
+  #commit(steps: readonly TransactionStep[]): void {
+    this.ensemble.commit(steps, this.session);
+    this.#catchUp();
   }
 
   #pump(): void {
@@ -208,22 +292,23 @@ export class FakeZooKeeper extends FakeSession {
     while (this.hasReply) this.deliverNext();
   }
 
-  #execute({ operation, path, act }: Request): unknown {
+  #execute({ operation, path, steps, act }: Request): unknown {
     const what = { operation, path };
-    if (this.#ensemble.isEnded(this.session)) {
+    if (this.ensemble.isEnded(this.session)) {
       if (this.state.kind !== "expired") {
         this.changeState({ kind: "expired", sessionId: this.session });
       }
       throw new ZkError("SessionExpired", what);
     }
-    if (this.#ensemble.unimplemented.has(operation)) throw new ZkError("Unimplemented", what);
+    if (this.ensemble.unimplemented.has(operation)) throw new ZkError("Unimplemented", what);
     const at = this.faults.findIndex((fault) =>
       fault.operation === operation && path.includes(fault.path ?? "")
     );
     if (at < 0) return act();
-    const { kind, then } = this.faults.splice(at, 1)[0]!;
+    const { kind, step, then } = this.faults.splice(at, 1)[0]!;
     if (kind === "lost-after") act();
-    then?.();
+    then?.(path);
+    if (step !== undefined) throw new TransactionError(kind as ZkErrorCode, steps![step]!, step);
     if (!kind.startsWith("lost")) throw new ZkError(kind as ZkErrorCode, what);
     throw new ZkError("ConnectionLoss", what);
   }
@@ -232,22 +317,26 @@ export class FakeZooKeeper extends FakeSession {
     const what = { operation: "getData", path };
     const node = this.#view.get(path);
     if (node === undefined) throw new ZkError("NoNode", what);
-    if (this.#ensemble.forbidden.has(path)) throw new ZkError("NoAuth", what);
+    if (this.ensemble.forbidden.has(path)) throw new ZkError("NoAuth", what);
     return { data: node.data, stat: statOf(this.#view, path, node) };
   }
 
-  #watch(path: string, watcher: Watcher): void {
-    const watchers = this.#watchers.get(path) ?? new Set();
-    this.#watchers.set(path, watchers.add(watcher));
+  #watch(kind: "data" | "children", path: string, watcher: Watcher | undefined): void {
+    const byPath = this.watches[kind];
+    if (watcher) byPath.set(path, (byPath.get(path) ?? new Set<Watcher>()).add(watcher));
   }
 
   #catchUp(): void {
     const before = this.#view;
-    this.#view = this.#ensemble.tree;
-    for (const [path, watchers] of [...this.#watchers]) {
-      if (before.get(path)?.mzxid === this.#view.get(path)?.mzxid) continue;
-      this.#watchers.delete(path);
-      for (const watcher of watchers) watcher({ kind: "dataChanged", path });
+    this.#view = this.ensemble.tree;
+    for (const [kind, zxid] of [["data", "mzxid"], ["children", "pzxid"]] as const) {
+      for (const [path, watchers] of [...this.watches[kind]]) {
+        const [old, now] = [before.get(path), this.#view.get(path)];
+        if (old?.[zxid] === now?.[zxid]) continue;
+        this.watches[kind].delete(path);
+        const change = !now ? "deleted" : !old ? "created" : `${kind}Changed` as const;
+        for (const watcher of watchers) watcher({ kind: change, path });
+      }
     }
   }
 }

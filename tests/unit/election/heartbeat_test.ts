@@ -1,84 +1,21 @@
 import assert from "node:assert/strict";
-import {
-  CREATOR_ACL,
-  isFinal,
-  TransactionError,
-  type TransactionStep,
-  ZkError,
-  type ZkErrorCode,
-} from "zookeeper";
+import { CREATOR_ACL, ZkError, type ZkErrorCode } from "zookeeper";
 import { Heartbeat, type HeartbeatObserver } from "../../../src/election/heartbeat.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { FakeSession } from "../../support/fakes/session.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
 
 const LAYOUT = electionLayout("/cluster");
 const LATCH_PATH = `${LAYOUT.latch}/own`;
 const SESSION_TIMEOUT_MS = 600;
 const signal = testTimeout();
 
-/** A session whose writes the test answers; its own registration may or may not exist. */
-class FakeZooKeeper extends FakeSession {
-  readonly created: { path: string; data: string; options: unknown }[] = [];
-  readonly writes: string[][] = [];
-  readonly reconnects: Error[] = [];
-  hasLatchNode = true;
-  hasRegistration = false;
-  /** Called before each write is answered. */
-  onWrite: (count: number) => Promise<void> | void = () => {};
-
-  connect(attachSentAt = performance.now()): void {
-    const negotiatedTimeoutMs = SESSION_TIMEOUT_MS;
-    const connection = { sessionId: 1n, negotiatedTimeoutMs, server: "a:1", attachSentAt };
-    this.changeState({ kind: "connected", ...connection });
-  }
-
-  suspend(): void {
-    const negotiatedTimeoutMs = SESSION_TIMEOUT_MS;
-    this.changeState({ kind: "suspended", sessionId: 1n, negotiatedTimeoutMs });
-  }
-
-  async connected({ signal }: { signal: AbortSignal }): Promise<void> {
-    while (this.state.kind !== "connected") {
-      signal.throwIfAborted();
-      if (isFinal(this.state)) throw new ZkError("SessionExpired", { operation: "connect" });
-      const changed = Promise.withResolvers<void>();
-      const unsubscribe = this.onStateChange(() => changed.resolve());
-      signal.addEventListener("abort", () => changed.resolve());
-      await changed.promise;
-      unsubscribe();
-    }
-  }
-
-  reconnect(reason: Error): void {
-    this.reconnects.push(reason);
-  }
-
-  createPath(): Promise<void> {
-    return Promise.resolve();
-  }
-
-  create(path: string, data: Uint8Array, options: unknown): Promise<void> {
-    this.created.push({ path, data: new TextDecoder().decode(data), options });
-    this.hasRegistration = true;
-    return Promise.resolve();
-  }
-
-  async multi(steps: TransactionStep[]): Promise<void> {
-    this.writes.push(steps.map(({ kind, path }) => `${kind} ${path}`));
-    await this.onWrite(this.writes.length);
-    for (const [index, step] of steps.entries()) {
-      const isThere = step.kind === "check" ? this.hasLatchNode : this.hasRegistration;
-      if (!isThere) throw new TransactionError("NoNode", step, index);
-    }
-  }
-}
-
 function start(
   { tickTimeMs = 100, observer }: { tickTimeMs?: number; observer?: HeartbeatObserver } = {},
 ) {
-  const fake = new FakeZooKeeper();
+  const fake = new FakeZooKeeper(new FakeEnsemble().add(LATCH_PATH));
   const log: string[] = [];
   const heartbeat = new Heartbeat(fake.asZooKeeper, {
     layout: LAYOUT,
@@ -95,9 +32,13 @@ function start(
 /** A heartbeat whose first write is acknowledged. */
 async function confirmed() {
   const started = start();
-  started.fake.connect();
+  started.fake.connect(SESSION_TIMEOUT_MS);
   await started.heartbeat.confirm(signal);
   return started;
+}
+
+function writes({ transactions }: FakeZooKeeper): string[][] {
+  return transactions.map((steps) => steps.map(({ kind, path }) => `${kind} ${path}`));
 }
 
 function lost(code: ZkErrorCode = "ConnectionLoss"): never {
@@ -116,14 +57,13 @@ function renewed(heartbeat: Heartbeat): Promise<void> {
 
 Deno.test("Heartbeat registers its master with an ephemeral node", async () => {
   await using started = await confirmed();
-  const { path, data, options } = started.fake.created[0]!;
+  const { path, data, mode, acl } = started.fake.requestsOf("create")[0]!;
   assert.match(path, /^\/cluster\/masterd\/masters\/[0-9a-f-]{36}$/);
-  assert.deepEqual(JSON.parse(data), {
+  assert.deepEqual(JSON.parse(new TextDecoder().decode(data)), {
     participant: "host-1:8081",
     version: "1.2.3",
     leaseMs: 600,
   });
-  const { mode, acl } = options as { mode: string; acl: unknown };
   assert.deepEqual({ mode, acl }, { mode: "ephemeral", acl: CREATOR_ACL });
 });
 
@@ -132,7 +72,7 @@ Deno.test("Heartbeat starts the lease at the connect request once its first writ
   const { fake, heartbeat } = started;
   assert.equal(heartbeat.deadline(), -Infinity);
   const attachSentAt = performance.now();
-  fake.connect(attachSentAt);
+  fake.connect(SESSION_TIMEOUT_MS, attachSentAt);
   assert.equal(heartbeat.deadline(), -Infinity);
   await heartbeat.confirm(signal);
   assert.equal(heartbeat.deadline(), attachSentAt + SESSION_TIMEOUT_MS - 100);
@@ -141,10 +81,10 @@ Deno.test("Heartbeat starts the lease at the connect request once its first writ
 Deno.test("Heartbeat.confirm() waits for further writes until there is a valid lease", async () => {
   await using started = start();
   const { fake, heartbeat } = started;
-  fake.connect(performance.now() - 10 * SESSION_TIMEOUT_MS);
+  fake.connect(SESSION_TIMEOUT_MS, performance.now() - 10 * SESSION_TIMEOUT_MS);
   await heartbeat.confirm(signal);
   assert.ok(heartbeat.deadline() > performance.now());
-  assert.ok(fake.writes.length >= 4, "an anchor, a relay and a last write");
+  assert.ok(fake.transactions.length >= 4, "an anchor, a relay and a last write");
 });
 
 Deno.test("Heartbeat.confirm() does not accept a lease that ends before the next heartbeat", async () => {
@@ -152,7 +92,7 @@ Deno.test("Heartbeat.confirm() does not accept a lease that ends before the next
   const { fake, heartbeat } = started;
   // After the margin of 100 ms, 50 ms are left; the next heartbeat follows after 70 ms.
   const attachSentAt = performance.now() - SESSION_TIMEOUT_MS + 150;
-  fake.connect(attachSentAt);
+  fake.connect(SESSION_TIMEOUT_MS, attachSentAt);
   await heartbeat.confirm(signal);
   assert.ok(heartbeat.deadline() > attachSentAt + SESSION_TIMEOUT_MS);
 });
@@ -160,9 +100,9 @@ Deno.test("Heartbeat.confirm() does not accept a lease that ends before the next
 /** Whether confirm() resolved with the first of the two writes of a heartbeat. */
 async function isProvenByFirstWrite({ fake, heartbeat }: ReturnType<typeof start>) {
   await heartbeat.confirm(signal);
-  const second = fake.writes.length + 2;
+  const second = fake.transactions.length + 2;
   const [sent, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
-  fake.onWrite = (count) => {
+  fake.beforeTransaction = (count) => {
     if (count < second) return;
     sent.resolve();
     return answer.promise;
@@ -181,35 +121,35 @@ async function isProvenByFirstWrite({ fake, heartbeat }: ReturnType<typeof start
 // may be shorter than the stop grace period of its command.
 Deno.test("Heartbeat.confirm() does not resolve with the first write if the lease is short", async () => {
   await using started = start();
-  started.fake.connect(performance.now() - SESSION_TIMEOUT_MS / 2);
+  started.fake.connect(SESSION_TIMEOUT_MS, performance.now() - SESSION_TIMEOUT_MS / 2);
   assert.equal(await isProvenByFirstWrite(started), false);
 });
 
 Deno.test("Heartbeat.confirm() resolves with the first write if the lease is long", async () => {
   await using started = start();
-  started.fake.connect();
+  started.fake.connect(SESSION_TIMEOUT_MS);
   assert.equal(await isProvenByFirstWrite(started), true);
 });
 
 Deno.test("Heartbeat checks the leader's latch node, and writes only its own node", async () => {
   await using started = await confirmed();
   const { fake, heartbeat } = started;
-  const own = `setData ${fake.created[0]!.path}`;
-  let count = fake.writes.length;
+  const own = `setData ${fake.requestsOf("create")[0]!.path}`;
+  let count = fake.transactions.length;
   const releaseLatch = heartbeat.holdLatch({ latchPath: LATCH_PATH, onGone: () => {} });
   await heartbeat.confirm(signal);
-  assert.deepEqual(fake.writes.slice(0, count).at(-1), [own]);
-  assert.deepEqual(fake.writes.at(-1), [`check ${LATCH_PATH}`, own]);
+  assert.deepEqual(writes(fake).slice(0, count).at(-1), [own]);
+  assert.deepEqual(writes(fake).at(-1), [`check ${LATCH_PATH}`, own]);
   releaseLatch();
-  count = fake.writes.length;
+  count = fake.transactions.length;
   await heartbeat.confirm(signal);
-  assert.deepEqual(fake.writes.at(-1), [own]);
+  assert.deepEqual(writes(fake).at(-1), [own]);
 });
 
 Deno.test("Heartbeat reports a missing latch node immediately, and continues without it", async () => {
   await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.hasLatchNode = false;
+  fake.ensemble.remove(LATCH_PATH);
   let gone = 0;
   heartbeat.holdLatch({ latchPath: LATCH_PATH, onGone: () => gone++ });
   await assert.rejects(heartbeat.confirm(signal), { code: "NoNode" });
@@ -221,25 +161,26 @@ Deno.test("Heartbeat reports a missing latch node immediately, and continues wit
 Deno.test("Heartbeat restores its registration if it was deleted", async () => {
   await using started = await confirmed();
   const { fake, heartbeat } = started;
-  fake.hasRegistration = false;
+  fake.ensemble.remove(fake.requestsOf("create")[0]!.path);
   await heartbeat.confirm(signal);
-  assert.equal(fake.created.length, 2);
-  assert.equal(fake.created[0]!.path, fake.created[1]!.path);
+  const created = fake.requestsOf("create");
+  assert.equal(created.length, 2);
+  assert.equal(created[0]!.path, created[1]!.path);
 });
 
 Deno.test("Heartbeat does not extend the lease after a write with unknown outcome", async () => {
   await using started = await confirmed();
   const { fake, heartbeat } = started;
   const before = heartbeat.deadline();
-  fake.onWrite = () => {
-    fake.suspend();
+  fake.beforeTransaction = () => {
+    fake.changeState({ kind: "suspended", sessionId: 1n, negotiatedTimeoutMs: SESSION_TIMEOUT_MS });
     lost();
   };
   const proof = heartbeat.confirm(signal);
   await new Promise((resolve) => setTimeout(resolve, 0));
   assert.equal(heartbeat.deadline(), before);
-  fake.onWrite = () => {};
-  fake.connect();
+  fake.beforeTransaction = () => {};
+  fake.connect(SESSION_TIMEOUT_MS);
   await proof;
   assert.ok(heartbeat.deadline() > before);
 });
@@ -250,9 +191,9 @@ Deno.test("Heartbeat ignores an answer received after its connection was replace
   const before = heartbeat.deadline();
   let afterFirst = Infinity;
   const attachSentAt = performance.now();
-  fake.onWrite = () => {
-    fake.onWrite = () => void (afterFirst = heartbeat.deadline());
-    fake.connect(attachSentAt);
+  fake.beforeTransaction = () => {
+    fake.beforeTransaction = () => void (afterFirst = heartbeat.deadline());
+    fake.connect(SESSION_TIMEOUT_MS, attachSentAt);
   };
   await heartbeat.confirm(signal);
   assert.equal(afterFirst, before);
@@ -266,21 +207,21 @@ Deno.test("Heartbeat reconnects to another server if a write is not acknowledged
     assert.match(reason.message, /^No heartbeat was acknowledged for 180 ms$/);
     left.resolve();
   };
-  fake.onWrite = () => left.promise.then(() => lost());
-  fake.connect();
+  fake.beforeTransaction = () => left.promise.then(() => lost());
+  fake.connect(SESSION_TIMEOUT_MS);
   await left.promise;
-  fake.onWrite = () => {};
+  fake.beforeTransaction = () => {};
   await heartbeat.confirm(signal);
 });
 
 Deno.test("Heartbeat.confirm() rejects with the error of the write, which is logged once", async () => {
   await using started = start();
   const { fake, heartbeat, log } = started;
-  fake.onWrite = () => lost("NoAuth");
-  fake.connect();
+  fake.beforeTransaction = () => lost("NoAuth");
+  fake.connect(SESSION_TIMEOUT_MS);
   await assert.rejects(heartbeat.confirm(signal), { code: "NoAuth" });
   await assert.rejects(heartbeat.confirm(signal), { code: "NoAuth" });
-  fake.onWrite = () => {};
+  fake.beforeTransaction = () => {};
   await heartbeat.confirm(signal);
   assert.equal(log.length, 1);
   assert.match(log[0]!, /WARN .*heartbeat failed path=\/cluster\/masterd\/masters\//);
@@ -301,7 +242,7 @@ Deno.test("Heartbeat stops when it is disposed, whatever it waits for", async ()
   await assert.rejects(waiting.heartbeat.confirm(signal), /The heartbeat was ended/);
 
   const pausing = start();
-  pausing.fake.connect();
+  pausing.fake.connect(SESSION_TIMEOUT_MS);
   const first = renewed(pausing.heartbeat);
   await first;
   await pausing[Symbol.asyncDispose]();
@@ -309,10 +250,10 @@ Deno.test("Heartbeat stops when it is disposed, whatever it waits for", async ()
 
 Deno.test("Heartbeat warns about a session shorter than two ticks of the servers", async () => {
   await using started = start({ tickTimeMs: SESSION_TIMEOUT_MS / 2 + 1 });
-  started.fake.connect();
+  started.fake.connect(SESSION_TIMEOUT_MS);
   assert.match(started.log.join(""), /shorter than two ticks.*sessionTimeoutMs=600 tickTimeMs=301/);
   await using fitting = start({ tickTimeMs: SESSION_TIMEOUT_MS / 2 });
-  fitting.fake.connect();
+  fitting.fake.connect(SESSION_TIMEOUT_MS);
   assert.doesNotMatch(fitting.log.join(""), /shorter than two ticks/);
 });
 
@@ -329,11 +270,11 @@ Deno.test("Heartbeat reports the latency of each acknowledged write, and each fa
     },
   });
   const { fake, heartbeat } = started;
-  fake.onWrite = async (count) => {
+  fake.beforeTransaction = async (count) => {
     if (count === 2) await new Promise((resolve) => setTimeout(resolve, 30));
     if (count === 3) lost();
   };
-  fake.connect();
+  fake.connect(SESSION_TIMEOUT_MS);
   await heartbeat.confirm(signal);
   await heartbeat.confirm(signal);
   // The first write fails because the registration does not exist yet, which still counts as a

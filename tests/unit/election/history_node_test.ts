@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError, OPEN_ACL } from "zookeeper";
+import { isZkError, OPEN_ACL, parentPath } from "zookeeper";
 import type { PastLeadership } from "../../../src/election/history.ts";
 import {
   changeHistory,
@@ -7,17 +7,29 @@ import {
   writeHistory,
 } from "../../../src/election/history_node.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
-import { FakeHistoryNode } from "../../support/fakes/history.ts";
 import { led } from "../../support/examples/past_leaderships.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
 
 const PATH = "/flink/one/masterd/history";
+const LATCH_PATH = "/latch/mine";
 const { signal } = new AbortController();
 
-function historyOptions(node: FakeHistoryNode) {
+/** A session with a latch node, and the history node if there is a text. */
+function leader(text?: string): FakeZooKeeper {
+  const ensemble = new FakeEnsemble().add(LATCH_PATH, parentPath(PATH));
+  if (text !== undefined) ensemble.put(PATH, { data: new TextEncoder().encode(text) });
+  return new FakeZooKeeper(ensemble);
+}
+
+const nodeOf = (zk: FakeZooKeeper) => zk.ensemble.tree.get(PATH);
+const textOf = (zk: FakeZooKeeper) => new TextDecoder().decode(nodeOf(zk)!.data);
+
+function historyOptions(zk: FakeZooKeeper) {
   const log = recordedLog();
   const { logger } = log;
   const acl = OPEN_ACL;
-  return { log, zk: node.asZooKeeper, path: PATH, acl, latchPath: "/latch/mine", logger };
+  return { log, zk: zk.asZooKeeper, path: PATH, acl, latchPath: LATCH_PATH, logger };
 }
 
 /** Adds a leadership at the front unless it exists. */
@@ -26,76 +38,76 @@ function begin(one: PastLeadership) {
     Promise.resolve(all.some(({ epoch }) => epoch === one.epoch) ? all : [one, ...all]);
 }
 
-const epochs = (node: FakeHistoryNode) =>
-  JSON.parse(node.text!).leaderships.map(({ epoch }: PastLeadership) => epoch);
+const epochs = (zk: FakeZooKeeper) =>
+  JSON.parse(textOf(zk)).leaderships.map(({ epoch }: PastLeadership) => epoch);
 
 Deno.test("changeHistory() creates the node and its missing parents", async () => {
-  const node = new FakeHistoryNode();
-  node.hasParent = false;
-  const written = await changeHistory(historyOptions(node), begin(led("1")), signal);
+  const zk = leader();
+  zk.ensemble.remove("/flink");
+  const written = await changeHistory(historyOptions(zk), begin(led("1")), signal);
   assert.deepEqual(written, { leaderships: [led("1")], version: 0 });
-  assert.deepEqual(epochs(node), ["1"]);
+  assert.deepEqual(epochs(zk), ["1"]);
 });
 
 Deno.test("changeHistory() retries after a conflicting write", async () => {
-  const node = new FakeHistoryNode();
-  await changeHistory(historyOptions(node), begin(led("1")), signal);
+  const zk = leader();
+  await changeHistory(historyOptions(zk), begin(led("1")), signal);
   let calls = 0;
   const change = async (all: readonly PastLeadership[]) => {
-    if (calls++ === 0) await changeHistory(historyOptions(node), begin(led("2")), signal);
+    if (calls++ === 0) await changeHistory(historyOptions(zk), begin(led("2")), signal);
     return await begin(led("3"))(all);
   };
-  const { version } = await changeHistory(historyOptions(node), change, signal);
-  assert.deepEqual(epochs(node), ["3", "2", "1"]);
-  assert.equal(version, node.version);
+  const { version } = await changeHistory(historyOptions(zk), change, signal);
+  assert.deepEqual(epochs(zk), ["3", "2", "1"]);
+  assert.equal(version, nodeOf(zk)!.version);
 });
 
 Deno.test("changeHistory() reads the history after an unknown outcome, and writes nothing twice", async () => {
   for (const takesEffect of [true, false]) {
     for (const before of [undefined, '{"format":1,"leaderships":[]}']) {
-      const node = new FakeHistoryNode();
-      if (before !== undefined) node.put(before);
-      node.plans.push({ takesEffect, answer: "ConnectionLoss" });
-      node.readsLost = 2;
-      const { version } = await changeHistory(historyOptions(node), begin(led("1")), signal);
-      assert.deepEqual(epochs(node), ["1"]);
-      assert.equal(version, node.version);
-      assert.equal(node.writes, takesEffect ? 1 : 2);
+      const zk = leader(before);
+      const lostRead = { operation: "getData", kind: "lost-before" } as const;
+      zk.faults.push({ operation: "multi", kind: takesEffect ? "lost-after" : "lost-before" });
+      zk.faults.push(lostRead, lostRead);
+      const { version } = await changeHistory(historyOptions(zk), begin(led("1")), signal);
+      assert.deepEqual(epochs(zk), ["1"]);
+      assert.equal(version, nodeOf(zk)!.version);
+      assert.equal(zk.transactions.length, takesEffect ? 1 : 2);
     }
   }
 });
 
 Deno.test("changeHistory() writes nothing once its latch node is gone", async () => {
-  const node = new FakeHistoryNode();
-  node.hasLatch = false;
+  const zk = leader();
+  zk.ensemble.remove(LATCH_PATH);
   await assert.rejects(
-    changeHistory(historyOptions(node), begin(led("1")), signal),
+    changeHistory(historyOptions(zk), begin(led("1")), signal),
     (error) => isZkError(error, "NoNode"),
   );
-  assert.equal(node.data, undefined);
-  assert.equal(node.writes, 1);
+  assert.equal(nodeOf(zk), undefined);
+  assert.equal(zk.transactions.length, 1);
 });
 
 Deno.test("changeHistory() stops after several conflicting writes", async () => {
-  const node = new FakeHistoryNode().put('{"format":1,"leaderships":[]}');
+  const zk = leader('{"format":1,"leaderships":[]}');
   const change = (all: readonly PastLeadership[]) => {
-    node.version++;
+    zk.ensemble.put(PATH, { data: nodeOf(zk)!.data });
     return begin(led("1"))(all);
   };
   await assert.rejects(
-    changeHistory(historyOptions(node), change, signal),
+    changeHistory(historyOptions(zk), change, signal),
     (error) => isZkError(error, "BadVersion"),
   );
-  assert.equal(node.writes, 5);
+  assert.equal(zk.transactions.length, 5);
 });
 
 Deno.test("changeHistory() replaces unreadable data, and logs this once", async () => {
   for (const text of ["", "not JSON", "[1,2]", "x".repeat(1_000_000)]) {
-    const node = new FakeHistoryNode().put(text);
-    const { log, ...rest } = historyOptions(node);
+    const zk = leader(text);
+    const { log, ...rest } = historyOptions(zk);
     await changeHistory(rest, begin(led("1")), signal);
     await changeHistory(rest, begin(led("2")), signal);
-    assert.deepEqual(epochs(node), ["2", "1"]);
+    assert.deepEqual(epochs(zk), ["2", "1"]);
     assert.equal(
       log.lines.filter((line) => line.includes("is invalid and will be replaced")).length,
       1,
@@ -105,20 +117,20 @@ Deno.test("changeHistory() replaces unreadable data, and logs this once", async 
 });
 
 Deno.test("changeHistory() does not change the history of another version of masterd", async () => {
-  const node = new FakeHistoryNode().put('{"format":2}');
+  const zk = leader('{"format":2}');
   await assert.rejects(
-    changeHistory(historyOptions(node), begin(led("1")), signal),
+    changeHistory(historyOptions(zk), begin(led("1")), signal),
     new HistoryFormatError(`${PATH} was written by another version of masterd`),
   );
-  assert.equal(node.text, '{"format":2}');
+  assert.equal(textOf(zk), '{"format":2}');
 });
 
 Deno.test("writeHistory() returns the new node version, even beyond 32 bits", async () => {
-  const node = new FakeHistoryNode().put("{}");
+  const zk = leader("{}");
   for (const [version, next] of [[7, 8], [2 ** 31 - 1, -(2 ** 31)], [-2, 0]] as const) {
-    node.version = version;
+    zk.ensemble.patch(PATH, { version });
     const history = { leaderships: [], version };
-    const written = await writeHistory(historyOptions(node), history, signal);
+    const written = await writeHistory(historyOptions(zk), history, signal);
     assert.equal(written.version, next);
   }
 });

@@ -13,10 +13,10 @@ function reasonOf(lost: AbortSignal): string | undefined {
 Deno.test("confirm() leaves no watch behind on a missing latch node", async () => {
   using candidacy = candidate();
   const { fake, leadership } = candidacy;
-  fake.hasNode = false;
+  fake.ensemble.remove(NODE.path);
   await assert.rejects(leadership.confirm(signal), LatchNodeGoneError);
   assert.equal(leadership.lost.aborted, true);
-  assert.equal(fake.watchers.length, 0);
+  assert.equal(fake.watcherCount, 0);
 });
 
 Deno.test("confirm() rejects when the latch node is missing at the write", async () => {
@@ -34,14 +34,14 @@ Deno.test("confirm() rejects with the error of the write", async () => {
 });
 
 for (
-  const [what, stat] of Object.entries({
-    "of another session (T6)": { ephemeralOwner: 8n, czxid: NODE.czxid },
-    "created by another transaction": { ephemeralOwner: SESSION_ID, czxid: 9n },
+  const [what, change] of Object.entries({
+    "of another session (T6)": { owner: 8n },
+    "created by another transaction": { czxid: 9n },
   })
 ) {
   Deno.test(`confirm() does not accept a node ${what} as its own`, async () => {
     using candidacy = candidate();
-    candidacy.fake.stat = stat;
+    candidacy.fake.ensemble.patch(NODE.path, change);
     await assert.rejects(candidacy.leadership.confirm(signal), LatchNodeGoneError);
   });
 
@@ -49,7 +49,7 @@ for (
     using led = await leader();
     const { fake, leadership } = led;
     fake.changeState(SUSPENDED);
-    fake.stat = stat;
+    fake.ensemble.patch(NODE.path, change);
     fake.changeState(CONNECTED);
     await new Promise((resolve) => setTimeout(resolve, 0));
     assert.equal(reasonOf(leadership.lost), "the latch node belongs to another session");
@@ -60,8 +60,7 @@ Deno.test("Leadership.lost reports the deletion of a node that was changed first
   using led = await leader();
   const { fake, leadership } = led;
   const lost = aborted(leadership.lost);
-  fake.hasNode = false;
-  fake.watchers[0]!({ kind: "dataChanged", path: NODE.path });
+  fake.ensemble.put(NODE.path).remove(NODE.path);
   await lost;
   assert.equal(reasonOf(leadership.lost), "the latch node was deleted");
 });
@@ -109,7 +108,7 @@ const WAKE_UPS: Record<string, (led: Awaited<ReturnType<typeof leader>>) => void
   "the acknowledgement of a heartbeat": ({ heartbeat }) => heartbeat.renew(9000),
   "a lost connection": ({ fake }) => fake.changeState(SUSPENDED),
   "a new connection": ({ fake }) => fake.changeState(CONNECTED),
-  "a watch": ({ fake }) => fake.watchers[0]!({ kind: "dataChanged", path: NODE.path }),
+  "a watch": ({ fake }) => void fake.ensemble.put(NODE.path),
   "reading the deadline": ({ leadership }) => void leadership.deadline(),
   "reading the signal": ({ leadership }) => void leadership.lost,
 };

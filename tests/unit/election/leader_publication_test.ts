@@ -1,13 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  OPEN_ACL,
-  type Stat,
-  TransactionError,
-  type TransactionStep,
-  ZkError,
-  type ZkErrorCode,
-  type ZooKeeper,
-} from "zookeeper";
+import { OPEN_ACL, parentPath, TransactionError, type TransactionStep } from "zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
 import {
   isPublished,
@@ -16,6 +8,8 @@ import {
   withdraw,
 } from "../../../src/election/leader_publication.ts";
 import { leaderAddress } from "../../../src/election/leadership.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
 
 const layout = electionLayout("/flink/cluster_one");
 const LATCH_PATH = `${layout.latch}/_c_x-latch-0000000000`;
@@ -26,54 +20,21 @@ const PUBLICATION = {
 };
 const signal = new AbortController().signal;
 
-/** The parts of a client that a publication uses: some nodes, and the effect of each multi. */
-class FakeZooKeeper {
-  readonly credentials = { id: OWN_ID };
-  readonly state = { kind: "connected" };
-  readonly nodes = new Map<string, { data: Uint8Array; stat: Stat }>();
-  readonly transactions: TransactionStep[][] = [];
-  readonly createdPaths: string[] = [];
-  onMulti: (steps: TransactionStep[]) => void = () => {};
+/** A session with a latch node. */
+function candidate(): FakeZooKeeper {
+  const ensemble = new FakeEnsemble().add(parentPath(layout.connectionInfo));
+  return new FakeZooKeeper(ensemble.put(LATCH_PATH, { owner: OWN_ID }), OWN_ID);
+}
 
-  put(path: string, ephemeralOwner: bigint, version: number): void {
-    const stat = { ephemeralOwner, version } as Stat;
-    this.nodes.set(path, { data: new Uint8Array(), stat });
-  }
-
-  exists(path: string): Promise<Stat | undefined> {
-    return Promise.resolve(this.nodes.get(path)?.stat);
-  }
-
-  getData(path: string): Promise<{ data: Uint8Array; stat: Stat }> {
-    return Promise.resolve(this.nodes.get(path)!);
-  }
-
-  createPath(path: string): Promise<void> {
-    this.createdPaths.push(path);
-    return Promise.resolve();
-  }
-
-  async multi(steps: TransactionStep[]): Promise<void> {
-    this.transactions.push(steps);
-    await Promise.resolve();
-    this.onMulti(steps);
-    for (const step of steps) {
-      if (step.kind !== "create") continue;
-      const stat = { ephemeralOwner: OWN_ID, version: 0 } as Stat;
-      this.nodes.set(step.path, { data: step.data!, stat });
-    }
-  }
-
-  /** Makes every multi fail at one step. */
-  failAt(index: number, code: ZkErrorCode): void {
-    this.onMulti = (steps) => {
-      throw new TransactionError(code, steps[index]!, index);
-    };
-  }
+/** A session with a latch node and leader information. */
+function leader(): FakeZooKeeper {
+  const zk = candidate();
+  zk.ensemble.add(layout.connectionInfo, layout.details);
+  return zk;
 }
 
 function publisherOn(zk: FakeZooKeeper): Publisher {
-  return { zk: zk as unknown as ZooKeeper, layout, acl: OPEN_ACL, latchPath: LATCH_PATH };
+  return { zk: zk.asZooKeeper, layout, acl: OPEN_ACL, latchPath: LATCH_PATH };
 }
 
 function summary(steps: readonly TransactionStep[]): string[] {
@@ -89,7 +50,7 @@ Deno.test("leaderAddress() has Flink's format, with IPv6 in brackets", () => {
 });
 
 Deno.test("publish() checks the latch node first and creates both nodes as ephemeral", async () => {
-  const zk = new FakeZooKeeper();
+  const zk = candidate();
   await publish(publisherOn(zk), PUBLICATION, signal);
   assert.deepEqual(zk.transactions.map(summary), [
     ["check _c_x-latch-0000000000", "create connection_info", "create masterd_info"],
@@ -99,9 +60,9 @@ Deno.test("publish() checks the latch node first and creates both nodes as ephem
 });
 
 Deno.test("publish() writes to its own nodes and replaces those of other sessions", async () => {
-  const zk = new FakeZooKeeper();
-  zk.put(layout.connectionInfo, OWN_ID, 4);
-  zk.put(layout.details, 8n, 2);
+  const zk = candidate();
+  zk.ensemble.put(layout.connectionInfo, { owner: OWN_ID, version: 4 });
+  zk.ensemble.put(layout.details, { owner: 8n, version: 2 });
   await publish(publisherOn(zk), PUBLICATION, signal);
   assert.deepEqual(zk.transactions.map(summary), [[
     "check _c_x-latch-0000000000",
@@ -113,17 +74,20 @@ Deno.test("publish() writes to its own nodes and replaces those of other session
 
 for (const code of ["BadVersion", "NoNode", "NodeExists"] as const) {
   Deno.test(`publish() reads the nodes again after ${code}, a limited number of times`, async () => {
-    const zk = new FakeZooKeeper();
-    zk.failAt(1, code);
+    const zk = candidate();
+    for (let count = 0; count < 20; count++) {
+      zk.faults.push({ operation: "multi", kind: code, step: 1 });
+    }
     await assert.rejects(publish(publisherOn(zk), PUBLICATION, signal), { code });
     assert.equal(zk.transactions.length, 10);
-    assert.deepEqual(new Set(zk.createdPaths), new Set(["/flink/cluster_one/leader/rest_server"]));
+    const created = zk.requestsOf("createPath").map(({ path }) => path);
+    assert.deepEqual(new Set(created), new Set(["/flink/cluster_one/leader/rest_server"]));
   });
 }
 
 Deno.test("publish() fails immediately when the latch node is gone", async () => {
-  const zk = new FakeZooKeeper();
-  zk.failAt(0, "NoNode");
+  const zk = candidate();
+  zk.ensemble.remove(LATCH_PATH);
   await assert.rejects(publish(publisherOn(zk), PUBLICATION, signal), (error) => {
     assert.ok(error instanceof TransactionError);
     assert.equal(error.step.kind, "check");
@@ -133,16 +97,14 @@ Deno.test("publish() fails immediately when the latch node is gone", async () =>
 });
 
 Deno.test("publish() does not repeat a transaction whose outcome is unknown", async () => {
-  const zk = new FakeZooKeeper();
-  zk.onMulti = () => {
-    throw new ZkError("ConnectionLoss", { operation: "multi" });
-  };
+  const zk = candidate();
+  zk.faults.push({ operation: "multi", kind: "lost-before" });
   await assert.rejects(publish(publisherOn(zk), PUBLICATION, signal), { code: "ConnectionLoss" });
   assert.equal(zk.transactions.length, 1);
 });
 
 Deno.test("isPublished() is true only for what publish() wrote", async () => {
-  const zk = new FakeZooKeeper();
+  const zk = candidate();
   const publisher = publisherOn(zk);
   const isLogged = () => isPublished(publisher, PUBLICATION, { watch: () => {}, signal });
   assert.equal(await isLogged(), false);
@@ -150,23 +112,23 @@ Deno.test("isPublished() is true only for what publish() wrote", async () => {
   assert.equal(await isLogged(), true);
 
   for (const path of [layout.connectionInfo, layout.details]) {
-    const node = zk.nodes.get(path)!;
-    const { data, stat } = node;
+    const node = zk.ensemble.tree.get(path)!;
+    const { data } = node;
     for (
-      const other of [
-        { data: data.slice(1), stat },
-        { data: Uint8Array.from([...data, 0]), stat },
-        { data: data.with(data.length - 1, data.at(-1)! ^ 1), stat },
-        { data, stat: { ...stat, ephemeralOwner: 8n } },
-        { data, stat: { ...stat, ephemeralOwner: 0n } },
+      const change of [
+        { data: data.slice(1) },
+        { data: Uint8Array.from([...data, 0]) },
+        { data: data.with(data.length - 1, data.at(-1)! ^ 1) },
+        { owner: 8n },
+        { owner: 0n },
       ]
     ) {
-      zk.nodes.set(path, other);
+      zk.ensemble.patch(path, { ...node, ...change });
       assert.equal(await isLogged(), false);
     }
-    zk.nodes.delete(path);
+    zk.ensemble.remove(path);
     assert.equal(await isLogged(), false);
-    zk.nodes.set(path, node);
+    zk.ensemble.put(path, node);
     assert.equal(await isLogged(), true);
   }
 });
@@ -182,27 +144,22 @@ function deletedPaths(zk: FakeZooKeeper): string[][] {
 }
 
 Deno.test("withdraw() deletes latch node and leader information together, whatever they contain", async () => {
-  const zk = new FakeZooKeeper();
+  const zk = leader();
   assert.equal(await withdraw(publisherOn(zk), signal), true);
   assert.deepEqual(deletedPaths(zk), [WITHDRAWN]);
 });
 
 Deno.test("withdraw() deletes the rest if another client deleted some nodes", async () => {
-  const zk = new FakeZooKeeper();
-  zk.failAt(1, "NoNode");
-  const onMulti = zk.onMulti;
-  zk.onMulti = (steps) => {
-    zk.onMulti = () => {};
-    onMulti(steps);
-  };
+  const zk = leader();
+  zk.ensemble.remove(layout.connectionInfo);
   assert.equal(await withdraw(publisherOn(zk), signal), true);
   assert.deepEqual(deletedPaths(zk), [WITHDRAWN, [LATCH_PATH, layout.details]]);
 });
 
 for (const [code, isGone] of [["NoNode", true], ["NoAuth", false]] as const) {
   Deno.test(`withdraw() deletes nothing when the latch node fails with ${code}`, async () => {
-    const zk = new FakeZooKeeper();
-    zk.failAt(0, code);
+    const zk = leader();
+    zk.faults.push({ operation: "multi", kind: code, step: 0 });
     assert.equal(await withdraw(publisherOn(zk), signal), isGone);
     assert.equal(zk.transactions.length, 1);
   });

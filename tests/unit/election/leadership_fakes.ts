@@ -1,9 +1,10 @@
-import { OPEN_ACL, type SessionState, type Watcher, ZkError, type ZkErrorCode } from "zookeeper";
+import { OPEN_ACL, ZkError, type ZkErrorCode } from "zookeeper";
 import type { HeldLatch } from "../../../src/election/heartbeat.ts";
 import { LatchLeadership } from "../../../src/election/latch_leadership.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
-import { FakeSession } from "../../support/fakes/session.ts";
+import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
 
 export const NODE = { name: "latch-1", path: "/latch/latch-1", czxid: 3n };
 export const SESSION_ID = 7n;
@@ -19,30 +20,6 @@ export const CONNECTED = {
   attachSentAt: 0,
 } as const;
 const signal = new AbortController().signal;
-
-/**
- * A server whose latch node may or may not exist; like a real one, only `exists` sets a watch on a
- * missing node.
- */
-class FakeZooKeeper extends FakeSession {
-  readonly credentials = { id: SESSION_ID };
-  readonly watchers: Watcher[] = [];
-  override state: SessionState = CONNECTED;
-  hasNode = true;
-  stat = { ephemeralOwner: SESSION_ID, czxid: NODE.czxid };
-
-  exists(_path: string, { watch }: { watch: Watcher }): Promise<undefined> {
-    this.watchers.push(watch);
-    return Promise.resolve(undefined);
-  }
-
-  async getData(path: string, { watch }: { watch: Watcher }): Promise<unknown> {
-    await Promise.resolve();
-    if (!this.hasNode) throw new ZkError("NoNode", { operation: "getData", path });
-    this.watchers.push(watch);
-    return { stat: this.stat };
-  }
-}
 
 /** A heartbeat whose deadline the test changes. */
 class FakeHeartbeat {
@@ -81,7 +58,9 @@ class FakeHeartbeat {
 
 /** A candidate that is next in the queue; disposal leaves nothing behind. */
 export function candidate({ tolerateSuspendedConnections = true } = {}) {
-  const fake = new FakeZooKeeper();
+  const ensemble = new FakeEnsemble().put(NODE.path, { owner: SESSION_ID, czxid: NODE.czxid });
+  const fake = new FakeZooKeeper(ensemble, SESSION_ID);
+  fake.state = CONNECTED;
   const heartbeat = new FakeHeartbeat();
   const clock = { now: 0 };
   const zk = fake.asZooKeeper;

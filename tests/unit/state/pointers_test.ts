@@ -9,7 +9,7 @@ async function setUp(count: number) {
   const fixture = new StateFixture();
   for (let index = 0; index < count; index++) await fixture.put(`entry-${index}`, "x");
   const { zk } = fixture;
-  zk.calls.length = 0;
+  zk.requests.length = 0;
   return { ...fixture, fixture, zk, read: () => readPointers(zk.asZooKeeper, LAYOUT, OPTIONS) };
 }
 

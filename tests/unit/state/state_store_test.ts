@@ -146,7 +146,7 @@ Deno.test("a disposed store waits for a pointer that is being written", async ()
 
 Deno.test("put() needs two reads and one write in ZooKeeper once it has verified the storage", async () => {
   const fixture = await StateFixture.withEntry();
-  fixture.zk.calls.length = 0;
+  fixture.zk.requests.length = 0;
   await fixture.put("a", "v2");
   assert.deepEqual(fixture.zk.calls, ["getData", "exists", "multi"]);
 });

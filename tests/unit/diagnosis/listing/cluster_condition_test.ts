@@ -3,7 +3,8 @@ import { BoundedReads } from "../../../../src/diagnosis/listing/bounded_reads.ts
 import { readCondition } from "../../../../src/diagnosis/listing/cluster_condition.ts";
 import type { ClusterKind } from "../../../../src/diagnosis/listing/cluster_parts.ts";
 import { encodeLeaderInformation } from "../../../../src/election/leader_format.ts";
-import { FakeTree } from "../../../support/fakes/tree.ts";
+import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../../support/fakes/ensemble.ts";
 
 const PATH = "/flink/one";
 const LATCH = `${PATH}/leader/latch`;
@@ -16,42 +17,43 @@ const LEADER = {
 };
 const DATA = encodeLeaderInformation(LEADER);
 
-function conditionOf(tree: FakeTree, kind: ClusterKind = "masterd") {
+function conditionOf(tree: FakeEnsemble | FakeZooKeeper, kind: ClusterKind = "masterd") {
   const { signal } = new AbortController();
-  const reads = new BoundedReads(tree.asZooKeeper, { limit: 100, signal });
+  const zk = tree instanceof FakeZooKeeper ? tree : new FakeZooKeeper(tree);
+  const reads = new BoundedReads(zk.asZooKeeper, { limit: 100, signal });
   return readCondition(reads, { path: PATH, kind });
 }
 
 /** Two registered candidates with sessions 1 and 2, in this order. */
-function twoMasters(): FakeTree {
-  return new FakeTree()
-    .addNode(`${LATCH}/_c_b-latch-0000000003`, { owner: 1n })
-    .addNode(`${LATCH}/_c_a-latch-0000000007`, { owner: 2n })
-    .addNode(`${MASTERS}/one`, { owner: 1n })
-    .addNode(`${MASTERS}/two`, { owner: 2n });
+function twoMasters(): FakeEnsemble {
+  return new FakeEnsemble()
+    .put(`${LATCH}/_c_b-latch-0000000003`, { owner: 1n })
+    .put(`${LATCH}/_c_a-latch-0000000007`, { owner: 2n })
+    .put(`${MASTERS}/one`, { owner: 1n })
+    .put(`${MASTERS}/two`, { owner: 2n });
 }
 
 Deno.test("readCondition() returns alive if the first candidate is the published leader", async () => {
-  const tree = twoMasters().addNode(INFORMATION, { data: DATA, owner: 1n })
+  const tree = twoMasters().put(INFORMATION, { data: DATA, owner: 1n })
     .add(`${ENTRIES}/a`, `${ENTRIES}/b`, `${ENTRIES}/c`);
   const expected = { kind: "alive", leader: LEADER, masters: 2, entries: 3 };
   assert.deepEqual(await conditionOf(tree), expected);
 });
 
-const LEADERLESS: Readonly<Record<string, (tree: FakeTree) => FakeTree>> = {
+const LEADERLESS: Readonly<Record<string, (tree: FakeEnsemble) => FakeEnsemble>> = {
   "no leader is published": (tree) => tree,
   "the published leader is not first in the queue": (tree) =>
-    tree.addNode(INFORMATION, { data: DATA, owner: 2n }),
+    tree.put(INFORMATION, { data: DATA, owner: 2n }),
   "the published leader has no latch node": (tree) =>
-    tree.addNode(INFORMATION, { data: DATA, owner: 3n }),
+    tree.put(INFORMATION, { data: DATA, owner: 3n }),
   "the leader information is persistent": (tree) =>
-    tree.addNode(INFORMATION, { data: DATA, owner: 0n }),
-  "the leader information is empty": (tree) => tree.addNode(INFORMATION, { owner: 1n }),
+    tree.put(INFORMATION, { data: DATA, owner: 0n }),
+  "the leader information is empty": (tree) => tree.put(INFORMATION, { owner: 1n }),
   "the leader information is invalid": (tree) =>
-    tree.addNode(INFORMATION, { data: Uint8Array.of(0xac, 0xed, 0, 5, 0x77, 200), owner: 1n }),
+    tree.put(INFORMATION, { data: Uint8Array.of(0xac, 0xed, 0, 5, 0x77, 200), owner: 1n }),
   "the first latch node is persistent": (tree) =>
-    tree.addNode(`${LATCH}/_c_x-latch-0000000000`)
-      .addNode(INFORMATION, { data: DATA, owner: 1n }),
+    tree.put(`${LATCH}/_c_x-latch-0000000000`)
+      .put(INFORMATION, { data: DATA, owner: 1n }),
 };
 for (const [what, change] of Object.entries(LEADERLESS)) {
   Deno.test(`readCondition() finds no leader if ${what}`, async () => {
@@ -61,48 +63,48 @@ for (const [what, change] of Object.entries(LEADERLESS)) {
 }
 
 Deno.test("readCondition() reads again if leadership changed meanwhile", async () => {
-  const tree = twoMasters().addNode(INFORMATION, { data: DATA, owner: 2n });
-  const zk = tree.asZooKeeper;
-  const getData: typeof zk.getData = async (path, options) => {
+  const tree = twoMasters().put(INFORMATION, { data: DATA, owner: 2n });
+  const moving = new FakeZooKeeper(tree);
+  const getData = moving.getData.bind(moving);
+  moving.getData = async (path, options) => {
     // The queue has already been read.
     await new Promise((resolve) => setTimeout(resolve, 0));
     tree.remove(`${LATCH}/_c_b-latch-0000000003`);
-    return await zk.getData(path, options);
+    return await getData(path, options);
   };
-  const moving = { asZooKeeper: { ...zk, getData } } as unknown as FakeTree;
   assert.equal((await conditionOf(moving)).kind, "alive");
 });
 
 Deno.test("readCondition() ignores children of the latch that are not candidates", async () => {
-  const tree = twoMasters().addNode(`${LATCH}/aaa`, { owner: 9n })
-    .addNode(INFORMATION, { data: DATA, owner: 1n });
+  const tree = twoMasters().put(`${LATCH}/aaa`, { owner: 9n })
+    .put(INFORMATION, { data: DATA, owner: 1n });
   assert.equal((await conditionOf(tree)).kind, "alive");
 });
 
 Deno.test("readCondition() counts a candidate without a registration", async () => {
-  const tree = new FakeTree().addNode(`${LATCH}/_c_a-latch-0000000001`, { owner: 1n });
+  const tree = new FakeEnsemble().put(`${LATCH}/_c_a-latch-0000000001`, { owner: 1n });
   assert.deepEqual(await conditionOf(tree), { kind: "no-leader", masters: 0, entries: 0 });
 });
 
 Deno.test("readCondition() returns dead if only persistent nodes exist", async () => {
-  const tree = new FakeTree().add(`${ENTRIES}/a`, `${MASTERS}/old`, LATCH);
+  const tree = new FakeEnsemble().add(`${ENTRIES}/a`, `${MASTERS}/old`, LATCH);
   assert.deepEqual(await conditionOf(tree), { kind: "dead", masters: 0, entries: 1 });
 });
 
 Deno.test("readCondition() works with only the cluster's root node", async () => {
-  const tree = new FakeTree().add(PATH);
+  const tree = new FakeEnsemble().add(PATH);
   assert.deepEqual(await conditionOf(tree), { kind: "dead", masters: 0, entries: 0 });
 });
 
 const FLINK_LOCK = `${PATH}/leader/rest_server_lock`;
 for (const node of [INFORMATION, FLINK_LOCK]) {
   Deno.test(`readCondition() reads Flink's leader from ${node.slice(PATH.length)}`, async () => {
-    const tree = new FakeTree().addNode(node, { data: DATA, owner: 5n });
+    const tree = new FakeEnsemble().put(node, { data: DATA, owner: 5n });
     assert.deepEqual(await conditionOf(tree, "flink"), { kind: "flink", leader: LEADER });
   });
 }
 
 Deno.test("readCondition() ignores a Flink leader whose session has ended", async () => {
-  const tree = new FakeTree().addNode(INFORMATION, { data: DATA });
+  const tree = new FakeEnsemble().put(INFORMATION, { data: DATA });
   assert.deepEqual(await conditionOf(tree, "flink"), { kind: "flink", leader: undefined });
 });

@@ -18,10 +18,11 @@ import {
 } from "../../../../src/election/history.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
-import { FakeHistoryNode } from "../../../support/fakes/history.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
 import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
+import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../../support/fakes/ensemble.ts";
 
 const CONNECTED: ConnectionState = {
   kind: "connected",
@@ -29,6 +30,7 @@ const CONNECTED: ConnectionState = {
   sessionId: "0x1f",
   sessionTimeoutMs: 4000,
 };
+const PATH = "/history";
 const NODE = { host: "b", webuiPort: 8082, pid: 20, startedAt: "2026-01-01T00:00:00.000Z" };
 const ENDED: LeadershipEnd = { kind: "ended" };
 
@@ -38,26 +40,25 @@ async function start(
     history?: readonly PastLeadership[];
   } = {},
 ) {
-  const node = new FakeHistoryNode();
-  if (history.length > 0) node.put(new TextDecoder().decode(encodeHistory(history)));
+  const zk = new FakeZooKeeper(new FakeEnsemble().add("/latch/mine"), 0x1fn);
+  if (history.length > 0) zk.ensemble.put(PATH, { data: encodeHistory(history) });
   const log = recordedLog();
   const ask = () => Promise.reject(new Deno.errors.ConnectionRefused());
   const { logger } = log;
-  const path = "/history";
   const recorder = new HistoryWriter({
-    ...{ path, acl: OPEN_ACL, node: () => NODE, logger, ask, ...more },
+    ...{ path: PATH, acl: OPEN_ACL, node: () => NODE, logger, ask, ...more },
   });
   const leader = new LatestValue<LeaderInformation | undefined>(undefined);
   const connection = new LatestValue<ConnectionState>(CONNECTED);
   const stop = new AbortController();
   const command = new LatestValue<CommandState>({ kind: "idle" });
   const following = recorder.follow({ leader, connection, command }, stop.signal);
-  const fence = { zk: node.asZooKeeper, path: "/latch/mine" };
+  const fence = { zk: zk.asZooKeeper, path: "/latch/mine" };
   const fake = new FakeLeadership(new FakeServices(), 8n);
   const leadership: Leadership & FakeLeadership = Object.assign(fake, { fence });
   await Promise.resolve();
   return {
-    node,
+    zk,
     log,
     leader,
     command,
@@ -74,21 +75,22 @@ async function start(
   };
 }
 
-function historyOf({ data }: FakeHistoryNode): readonly PastLeadership[] {
+function historyOf(zk: FakeZooKeeper): readonly PastLeadership[] {
+  const data = zk.ensemble.tree.get(PATH)?.data;
   const document = data && decodeHistory(data);
   return document?.kind === "readable" ? document.leaderships : [];
 }
 
-const begun = (node: FakeHistoryNode) =>
-  until(() => historyOf(node), ([newest]) => newest?.epoch === "8", { intervalMs: 1 });
+const begun = (zk: FakeZooKeeper) =>
+  until(() => historyOf(zk), ([newest]) => newest?.epoch === "8", { intervalMs: 1 });
 
 Deno.test("HistoryWriter records the leader once it is published, and the end of the previous one", async () => {
   await using started = await start();
-  const { recorder, node, leadership } = started;
+  const { recorder, zk, leadership } = started;
   recorder.published(leadership);
-  assert.equal(node.writes, 0);
+  assert.equal(zk.transactions.length, 0);
   started.see();
-  const [newest, before] = await begun(node);
+  const [newest, before] = await begun(zk);
   assert.deepEqual({ ...newest, publishedAt: "" }, {
     epoch: "8",
     host: "b",
@@ -112,16 +114,16 @@ Deno.test("HistoryWriter records how its own leadership ended", async () => {
   ] as const;
   for (const [ending, end, isHandedOver] of cases) {
     await using started = await start();
-    const { recorder, node, leadership } = started;
+    const { recorder, zk, leadership } = started;
     recorder.published(leadership);
     started.see();
-    await begun(node);
+    await begun(zk);
     // The HistoryWriter must also know that the write has finished.
     await new Promise((resolve) => setTimeout(resolve));
     if (isHandedOver) leadership.askForHandover("as asked");
     recorder.leadershipEnded(leadership, end);
     await recorder[Symbol.asyncDispose]();
-    const [newest] = historyOf(node);
+    const [newest] = historyOf(zk);
     assert.equal(newest!.ending, ending);
     assert.notEqual(newest!.endedAt, null);
   }
@@ -129,33 +131,33 @@ Deno.test("HistoryWriter records how its own leadership ended", async () => {
 
 Deno.test("HistoryWriter does not record the end of a leadership that was lost or not recorded", async () => {
   await using started = await start();
-  const { recorder, node, leadership } = started;
+  const { recorder, zk, leadership } = started;
   recorder.leadershipEnded(leadership, ENDED);
   recorder.published(leadership);
   started.see();
-  await begun(node);
+  await begun(zk);
   leadership.lose("expired");
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
-  assert.equal(node.writes, 1);
+  assert.equal(zk.transactions.length, 1);
 });
 
 Deno.test("HistoryWriter does not delay the leader while a write hangs, and logs the failure", async () => {
   await using started = await start({ limitMs: 1 });
-  const { recorder, node, leadership, log } = started;
-  node.plans.push({ takesEffect: false, answer: "hangs" });
+  const { recorder, zk, leadership, log } = started;
+  zk.beforeTransaction = () => new Promise(() => {});
   recorder.published(leadership);
   started.see();
   const line = await log.line(/could not write the leadership to the history/);
   assert.match(line, /epoch=8 .*longer than 1 ms/);
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
-  assert.equal(node.writes, 1);
+  assert.equal(zk.transactions.length, 1);
 });
 
 Deno.test("HistoryWriter records nothing for a leadership that was lost before publication", async () => {
   await using started = await start({ ask: () => new Promise(() => {}) });
-  const { recorder, node, leadership, log } = started;
+  const { recorder, zk, leadership, log } = started;
   recorder.published(leadership);
   started.see();
   await Promise.resolve();
@@ -165,18 +167,18 @@ Deno.test("HistoryWriter records nothing for a leadership that was lost before p
   });
   recorder.published(next);
   await new Promise((resolve) => setTimeout(resolve));
-  assert.equal(node.writes, 0);
+  assert.equal(zk.transactions.length, 0);
   assert.deepEqual(log.lines, []);
 });
 
 Deno.test("HistoryWriter records nothing without ZooKeeper", async () => {
   await using started = await start();
-  const { recorder, node } = started;
+  const { recorder, zk } = started;
   const leadership = new FakeLeadership(new FakeServices(), 8n);
   recorder.published(leadership);
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
-  assert.equal(node.writes, 0);
+  assert.equal(zk.transactions.length, 0);
 });
 
 const tick = () => new Promise((resolve) => setTimeout(resolve, 1));
@@ -191,7 +193,7 @@ Deno.test("HistoryWriter records no gap of which a part is unknown", async () =>
     }
     started.recorder.published(started.leadership);
     started.see();
-    return (await begun(started.node))[0]!.gapMs;
+    return (await begun(started.zk))[0]!.gapMs;
   };
   const crashed = { ...led("7"), ending: null };
   assert.notEqual(await gapAfter(crashed), null);
@@ -204,7 +206,7 @@ Deno.test("HistoryWriter records no gap of which a part is unknown", async () =>
 
 Deno.test("HistoryWriter records that the command is down, and since when it was unhealthy", async () => {
   await using started = await start();
-  const { recorder, node, leadership, command } = started;
+  const { recorder, zk, leadership, command } = started;
   const lastEnd = { cause: "not-started", error: "", isGone: true } as const;
   const ready = {
     kind: "running",
@@ -216,17 +218,17 @@ Deno.test("HistoryWriter records that the command is down, and since when it was
   } as const;
   const show = async (state: CommandState, isDown: true | undefined) => {
     command.set(state);
-    await until(() => historyOf(node)[0]!, (newest) => newest.isDown === isDown, { intervalMs: 1 });
+    await until(() => historyOf(zk)[0]!, (newest) => newest.isDown === isDown, { intervalMs: 1 });
     await tick();
   };
   recorder.published(leadership);
   started.see();
-  await begun(node);
+  await begun(zk);
   await show(ready, undefined);
   await show({ kind: "waiting", pauseMs: 1, restarts: 1, lastEnd }, true);
   await show(ready, undefined);
   await show({ kind: "stopping", pid: 1, unhealthyMs: 30_000 }, undefined);
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
-  assert.ok(historyOf(node)[0]!.stopMs! >= 30_000);
+  assert.ok(historyOf(zk)[0]!.stopMs! >= 30_000);
 });

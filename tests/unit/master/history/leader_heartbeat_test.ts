@@ -1,70 +1,33 @@
 import assert from "node:assert/strict";
-import type { Stat, Watcher, ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import { LeaderHeartbeat } from "../../../../src/master/history/leader_heartbeat.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
+import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
+import { FakeEnsemble } from "../../../support/fakes/ensemble.ts";
 
+const SESSION_TIMEOUT_MS = 10_000;
 const NAMESPACE = "/flink/one";
 const { connectionInfo, masters } = electionLayout(NAMESPACE);
 
-/** Ephemeral nodes with one-shot watches, as a connected session sees them. */
-class FakeNodes {
-  state = { kind: "connected", negotiatedTimeoutMs: 10_000 };
-  readonly credentials = { id: 2n };
-  readonly #nodes = new Map<string, Stat>();
-  readonly #watchers = new Set<Watcher>();
-
-  onStateChange(): () => void {
-    return () => {};
-  }
-
-  exists(path: string, { watch }: { watch?: Watcher }): Promise<Stat | undefined> {
-    if (watch) this.#watchers.add(watch);
-    return Promise.resolve(path === masters ? {} as Stat : this.#nodes.get(path));
-  }
-
-  getChildren(): Promise<{ children: string[] }> {
-    const names = [...this.#nodes.keys()].filter((path) => path.startsWith(`${masters}/`));
-    return Promise.resolve({ children: names.map((path) => path.slice(masters.length + 1)) });
-  }
-
-  put(path: string, ephemeralOwner: bigint, version = 0): void {
-    this.#nodes.set(path, { ephemeralOwner, version, czxid: ephemeralOwner } as Stat);
-    this.#notify(path);
-  }
-
-  reconnect(): void {
-    this.state = { ...this.state };
-    this.#notify("");
-  }
-
-  delete(path: string): void {
-    this.#nodes.delete(path);
-    this.#notify(path);
-  }
-
-  #notify(path: string): void {
-    const watchers = [...this.#watchers];
-    this.#watchers.clear();
-    for (const watcher of watchers) watcher({ path } as Parameters<Watcher>[0]);
-  }
-}
-
 /** Observes a cluster in which session 1 leads and 2 is a standby, by a clock that only the test advances. */
 function start() {
-  const nodes = new FakeNodes();
-  nodes.put(`${masters}/standby`, 2n);
-  nodes.put(`${masters}/leader`, 1n);
-  nodes.put(connectionInfo, 1n);
+  const nodes = new FakeEnsemble();
+  const zk = new FakeZooKeeper(nodes, 2n);
+  zk.connect(SESSION_TIMEOUT_MS);
+  nodes.put(`${masters}/standby`, { owner: 2n, czxid: 2n });
+  nodes.put(`${masters}/leader`, { owner: 1n, czxid: 1n });
+  nodes.put(connectionInfo, { owner: 1n, czxid: 1n });
   const clock = { ms: 0 };
   const { logger } = recordedLog();
-  const source = { connected: () => Promise.resolve(nodes as unknown as ZooKeeper) };
+  const source = { connected: () => Promise.resolve(zk.asZooKeeper) };
   const options = { source, namespace: NAMESPACE, tickTimeMs: 2000, logger, now: () => clock.ms };
   const heartbeat = new LeaderHeartbeat(options);
   const stop = new AbortController();
   const following = heartbeat.follow(stop.signal);
   return {
     nodes,
+    zk,
     /** Advances the clock, changes nodes, and lets the observer read them: the fake answers immediately. */
     async at(ms: number, change: () => void = () => {}) {
       clock.ms = ms;
@@ -83,11 +46,11 @@ Deno.test("LeaderHeartbeat remembers the last heartbeat of a leader until its no
   await using started = start();
   const { nodes, at } = started;
   assert.equal(await at(1000), "unknown");
-  assert.equal(await at(3000, () => nodes.put(`${masters}/leader`, 1n, 1)), undefined);
+  assert.equal(await at(3000, () => nodes.put(`${masters}/leader`, { version: 1 })), undefined);
   assert.equal(await at(7000), undefined, "a heartbeat may be late");
   const expire = () => {
-    nodes.delete(connectionInfo);
-    nodes.delete(`${masters}/leader`);
+    nodes.remove(connectionInfo);
+    nodes.remove(`${masters}/leader`);
   };
   assert.equal(await at(13_000, expire), 3000);
 });
@@ -96,51 +59,54 @@ Deno.test("LeaderHeartbeat observes the next leader, and not the standbys", asyn
   await using started = start();
   const { nodes, at } = started;
   await at(0);
-  await at(1000, () => nodes.put(`${masters}/leader`, 1n, 1));
-  assert.equal(await at(9000, () => nodes.put(`${masters}/standby`, 2n, 1)), 1000);
-  assert.equal(await at(10_000, () => nodes.put(connectionInfo, 2n)), undefined);
+  await at(1000, () => nodes.put(`${masters}/leader`, { version: 1 }));
+  assert.equal(await at(9000, () => nodes.put(`${masters}/standby`, { version: 1 })), 1000);
+  assert.equal(
+    await at(10_000, () => nodes.put(connectionInfo, { owner: 2n, czxid: 2n })),
+    undefined,
+  );
   assert.equal(await at(20_000), 10_000);
 });
 
 Deno.test("LeaderHeartbeat reports the end of the lease of a leader that was cut off and came back", async () => {
   await using started = start();
-  const { nodes, at } = started;
+  const { nodes, zk, at } = started;
   await at(0);
-  await at(1000, () => nodes.put(`${masters}/leader`, 1n, 1));
+  await at(1000, () => nodes.put(`${masters}/leader`, { version: 1 }));
   // As after an outage of ZooKeeper, in which this master was disconnected, too.
-  await at(24_000, () => nodes.reconnect());
-  assert.equal(await at(24_100, () => nodes.put(`${masters}/leader`, 1n, 2)), 1000 + 8300);
-  assert.equal(await at(24_200, () => nodes.delete(connectionInfo)), 1000 + 8300);
+  await at(24_000, () => zk.connect(SESSION_TIMEOUT_MS));
+  assert.equal(await at(24_100, () => nodes.put(`${masters}/leader`, { version: 2 })), 1000 + 8300);
+  assert.equal(await at(24_200, () => nodes.remove(connectionInfo)), 1000 + 8300);
 });
 
 Deno.test("LeaderHeartbeat does not take its own disconnection for a failure of the leader", async () => {
   await using started = start();
-  const { nodes, at } = started;
+  const { nodes, zk, at } = started;
   await at(0);
-  await at(1000, () => nodes.put(`${masters}/leader`, 1n, 1));
-  nodes.state = { ...nodes.state };
+  await at(1000, () => nodes.put(`${masters}/leader`, { version: 1 }));
+  zk.state = { ...zk.state };
   assert.equal(await at(20_000), "unknown", "nothing was read since the connection was lost");
-  assert.equal(await at(20_100, () => nodes.put(`${masters}/leader`, 1n, 30)), "unknown");
-  assert.equal(await at(21_000, () => nodes.put(`${masters}/leader`, 1n, 31)), undefined);
+  assert.equal(await at(20_100, () => nodes.put(`${masters}/leader`, { version: 30 })), "unknown");
+  assert.equal(await at(21_000, () => nodes.put(`${masters}/leader`, { version: 31 })), undefined);
 });
 
 Deno.test("LeaderHeartbeat does not take the nodes that a power failure has left for a heartbeat", async () => {
   await using started = start();
   const { nodes, at } = started;
   await at(1000);
-  assert.equal(await at(11_000, () => nodes.delete(connectionInfo)), "unknown");
+  assert.equal(await at(11_000, () => nodes.remove(connectionInfo)), "unknown");
 });
 
 Deno.test("LeaderHeartbeat does not know the time of a last heartbeat that it has missed", async () => {
   await using started = start();
-  const { nodes, at } = started;
+  const { nodes, zk, at } = started;
   await at(0);
-  await at(1000, () => nodes.put(`${masters}/leader`, 1n, 1));
+  await at(1000, () => nodes.put(`${masters}/leader`, { version: 1 }));
   await at(30_000, () => {
-    nodes.reconnect();
-    nodes.put(`${masters}/leader`, 1n, 2);
+    zk.connect(SESSION_TIMEOUT_MS);
+    nodes.put(`${masters}/leader`, { version: 2 });
   });
-  assert.equal(await at(40_000, () => nodes.delete(connectionInfo)), "unknown");
+  assert.equal(await at(40_000, () => nodes.remove(connectionInfo)), "unknown");
 });
 
 Deno.test("LeaderHeartbeat forgets an outage of ZooKeeper that the leader has outlasted", async () => {
@@ -149,7 +115,7 @@ Deno.test("LeaderHeartbeat forgets an outage of ZooKeeper that the leader has ou
   await at(0);
   const silences = [];
   for (const [index, ms] of [1000, 30_000, 36_000, 42_000].entries()) {
-    silences.push(await at(ms, () => nodes.put(`${masters}/leader`, 1n, index + 1)));
+    silences.push(await at(ms, () => nodes.put(`${masters}/leader`, { version: index + 1 })));
   }
   assert.deepEqual(silences, [undefined, 9300, 9300, undefined]);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { WakeUp } from "../../../../src/zookeeper/client/deprecated.ts";
 import { ChangeListener } from "../../../../src/zookeeper/client/change_listener.ts";
-import { FakeSession } from "../../../support/fakes/session.ts";
+import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
 
 const signal = new AbortController().signal;
 
@@ -14,7 +14,7 @@ async function isSettled(promise: Promise<unknown>): Promise<boolean> {
 }
 
 Deno.test("ChangeListener.next() waits until a watch fires", async () => {
-  using changes = new ChangeListener(new FakeSession().asZooKeeper);
+  using changes = new ChangeListener(new FakeZooKeeper().asZooKeeper);
   const next = changes.next(signal);
   assert.equal(await isSettled(next), false);
   changes.notify();
@@ -22,7 +22,7 @@ Deno.test("ChangeListener.next() waits until a watch fires", async () => {
 });
 
 Deno.test("ChangeListener.next() resolves immediately if a watch fired since reset()", async () => {
-  using changes = new ChangeListener(new FakeSession().asZooKeeper);
+  using changes = new ChangeListener(new FakeZooKeeper().asZooKeeper);
   changes.reset();
   changes.notify();
   await changes.next(signal);
@@ -30,7 +30,7 @@ Deno.test("ChangeListener.next() resolves immediately if a watch fired since res
 });
 
 Deno.test("ChangeListener.reset() discards earlier events", async () => {
-  using changes = new ChangeListener(new FakeSession().asZooKeeper);
+  using changes = new ChangeListener(new FakeZooKeeper().asZooKeeper);
   changes.notify();
   assert.equal(changes.hasChanged, true);
   changes.reset();
@@ -42,7 +42,7 @@ Deno.test("ChangeListener.reset() discards earlier events", async () => {
 });
 
 Deno.test("ChangeListener.next() resolves on a change of the session's state, until disposed", async () => {
-  const session = new FakeSession();
+  const session = new FakeZooKeeper();
   {
     using changes = new ChangeListener(session.asZooKeeper);
     session.changeState({ kind: "closed" });
@@ -53,7 +53,7 @@ Deno.test("ChangeListener.next() resolves on a change of the session's state, un
 });
 
 Deno.test("ChangeListener.next() rejects with the signal's reason, before and while it waits", async () => {
-  using changes = new ChangeListener(new FakeSession().asZooKeeper);
+  using changes = new ChangeListener(new FakeZooKeeper().asZooKeeper);
   const controller = new AbortController();
   const next = changes.next(controller.signal);
   const reason = new Error("the end");
@@ -63,14 +63,14 @@ Deno.test("ChangeListener.next() rejects with the signal's reason, before and wh
 });
 
 Deno.test("ChangeListener.notify is one function, so that a watch set again is the same watch", () => {
-  using changes = new ChangeListener(new FakeSession().asZooKeeper);
+  using changes = new ChangeListener(new FakeZooKeeper().asZooKeeper);
   const { notify } = changes;
   changes.reset();
   assert.equal(changes.notify, notify);
 });
 
 Deno.test("WakeUp, the former name of ChangeListener, still has its members", async () => {
-  using wakeUp = new WakeUp(new FakeSession().asZooKeeper);
+  using wakeUp = new WakeUp(new FakeZooKeeper().asZooKeeper);
   wakeUp.reset();
   assert.equal(wakeUp.isWoken, false);
   wakeUp.wake();
