@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import type { ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import { LeaderHeartbeat } from "../../../../src/master/history/leader_heartbeat.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
