@@ -1,6 +1,3 @@
-/** The exit code after a violation: EX_SOFTWARE of sysexits.h. */
-export const EXIT_VIOLATION = 70;
-
 /** The code has reached a state that its proof excludes. */
 export class InvariantError extends Error {
   override readonly name = "InvariantError";

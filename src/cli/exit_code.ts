@@ -1,3 +1,15 @@
+import {
+  EXIT_CONFIGURATION,
+  EXIT_DENIED,
+  EXIT_FAILED,
+  EXIT_OK,
+  EXIT_STORAGE_FAILED,
+  EXIT_TRY_AGAIN,
+  EXIT_UNEXPECTED,
+  EXIT_UNREACHABLE,
+  EXIT_UNUSABLE_FILE,
+  EXIT_USAGE,
+} from "../base/exit_codes.ts";
 import { ConfigError } from "../base/config_error.ts";
 import { StartError } from "../base/start_error.ts";
 import { OperationError } from "../hosts/errors.ts";
@@ -12,31 +24,7 @@ import { StorageError } from "../state/storage/errors.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "./errors.ts";
 import type { CommandContext } from "./command_context.ts";
 
-export const EXIT_OK = 0;
-/** A daemon cannot start, or a command failed or found problems. */
-export const EXIT_FAILED = 1;
-export const EXIT_UNEXPECTED = 2;
-/** EX_USAGE of sysexits.h. */
-export const EXIT_USAGE = 64;
-/** EX_DATAERR of sysexits.h: an invalid or insecure session file, or corrupt data. */
-export const EXIT_UNUSABLE_FILE = 65;
-/** EX_UNAVAILABLE of sysexits.h: ZooKeeper, the storage or the leader cannot be reached. */
-export const EXIT_UNREACHABLE = 69;
-export { EXIT_VIOLATION } from "../base/invariant.ts";
-/** EX_OSERR of sysexits.h: processes that cannot be killed. */
-export const EXIT_PROCESSES_LEFT = 71;
-/** EX_IOERR of sysexits.h: the storage failed, is full or is read-only. */
-export const EXIT_STORAGE_FAILED = 74;
-/** EX_TEMPFAIL of sysexits.h: the daemon that owns the session is running. */
-export const EXIT_STILL_HELD = 75;
-/** EX_TEMPFAIL of sysexits.h: a switchover was started, but another master is the leader. */
-export const EXIT_NOT_COMPLETED = 75;
-/** EX_TEMPFAIL of sysexits.h: a temporary problem; it may be unknown whether the operation succeeded. */
-export const EXIT_TRY_AGAIN = 75;
-/** EX_NOPERM of sysexits.h: the token is missing or invalid. */
-export const EXIT_DENIED = 77;
-/** EX_CONFIG of sysexits.h. */
-export const EXIT_CONFIGURATION = 78;
+export { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_VIOLATION } from "../base/exit_codes.ts";
 
 /** Prints the JSON or the message of a change, a failure on standard error. Returns the exit code. */
 export function printOutcome(

@@ -1,7 +1,5 @@
+import { EXIT_NOT_COMPLETED } from "../base/exit_codes.ts";
 import { OperationError } from "../hosts/errors.ts";
-
-/** The cluster was changed, but has not recovered. */
-const EXIT_NOT_COMPLETED = 75;
 
 /** The error of an operation that has not begun. It exits with 1. */
 export function refusal(reason: string): OperationError {

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { EXIT_NO_PROGRAM } from "../base/exit_codes.ts";
 import { distinctHosts, type Host, type ServerDaemon } from "../hosts/host.ts";
 import { HostCalls, type HostCommand } from "../hosts/host_calls.ts";
 import type { Installation, Operation } from "../hosts/installation.ts";
@@ -106,7 +107,10 @@ export async function provideMasterd(
     const { failure } = await runShell(host, `[[ -e ${quoted(program)} ]]`, operation);
     if (failure === undefined || failure.isUnreachable) return failure;
     if (!Deno.build.standalone) {
-      return { exitCode: 127, reason: `${program} is missing: install masterd on all hosts` };
+      return {
+        exitCode: EXIT_NO_PROGRAM,
+        reason: `${program} is missing: install masterd on all hosts`,
+      };
     }
     output.print(`Copying masterd to ${program}.`);
     return await copyProgram(program, host, operation);

@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { EXIT_CONFIGURATION } from "../base/exit_codes.ts";
 import { ConfigError, type Place, type Problem, ProblemList } from "../base/config_error.ts";
 import type { Environment } from "../config/environment.ts";
 import { KEYS } from "../config/keys.ts";
@@ -94,7 +95,7 @@ export async function requireJava(
   throw new OperationError(
     `Flink needs Java, but host ${Deno.hostname()} cannot run ${java}: ${problem}. ` +
       "Install it (apt-get install default-jre-headless), or set JAVA_HOME or env.java.home.",
-    { exitCode: 78 },
+    { exitCode: EXIT_CONFIGURATION },
   );
 }
 

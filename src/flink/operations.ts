@@ -1,3 +1,4 @@
+import { EXIT_FAILED, EXIT_UNREACHABLE } from "../base/exit_codes.ts";
 import { counted } from "../base/text/phrases.ts";
 import { failureText, isSameName } from "../diagnosis/text.ts";
 import { OperationError } from "../hosts/errors.ts";
@@ -79,7 +80,7 @@ export class FlinkOperations {
     throw new OperationError(
       `JobManager ${survivor} may still run, so the TaskManagers were not stopped: its jobs could fail for good. ` +
         "Stop it, or wait for the session timeout if its host is down, and repeat the command.",
-      { exitCode: calls.exitCode || 1 },
+      { exitCode: calls.exitCode || EXIT_FAILED },
     );
   }
 
@@ -247,7 +248,7 @@ export class FlinkOperations {
     const jobs = this.#recovery.expectJobsOf(snapshot);
     const [obstacle] = diagnoseFlink(snapshot).obstacles;
     if (snapshot.election.kind !== "seen") {
-      throw new OperationError(`${obstacle?.sentence}.`, { exitCode: 69 });
+      throw new OperationError(`${obstacle?.sentence}.`, { exitCode: EXIT_UNREACHABLE });
     }
     if (snapshot.application?.end) throw refusal(obstacle!.sentence);
     if (isForced) return snapshot;

@@ -1,3 +1,5 @@
+import { EXIT_CONFIGURATION, EXIT_FAILED } from "../base/exit_codes.ts";
+
 /** An operation on hosts cannot continue. Printed as `[ERROR] message`, which callers on other hosts look for. */
 export class OperationError extends Error {
   override readonly name = "OperationError";
@@ -5,11 +7,9 @@ export class OperationError extends Error {
 
   constructor(message: string, options: ErrorOptions & { exitCode?: number } = {}) {
     super(message, options);
-    this.exitCode = options.exitCode ?? 1;
+    this.exitCode = options.exitCode ?? EXIT_FAILED;
   }
 }
-
-const EXIT_CONFIGURATION = 78;
 
 /** Parses an environment variable that contains a positive number; undefined if it is not set. */
 export function numberVariable(

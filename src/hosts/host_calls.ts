@@ -1,3 +1,4 @@
+import { EXIT_FAILED } from "../base/exit_codes.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
@@ -134,7 +135,10 @@ export class HostCalls {
 
   #finish({ host, pending, state, failure }: Call): void {
     pending.splice(0).forEach((print) => print());
-    const unfinished = { exitCode: 1, reason: state === "running" ? "interrupted" : state };
+    const unfinished = {
+      exitCode: EXIT_FAILED,
+      reason: state === "running" ? "interrupted" : state,
+    };
     this.record(host, state === "done" ? failure : unfinished);
   }
 }

@@ -1,3 +1,4 @@
+import { EXIT_FAILED, EXIT_NO_PROGRAM } from "../base/exit_codes.ts";
 import type { Environment } from "../config/environment.ts";
 import { type InstalledPackage, programDirOf } from "../os/own_program.ts";
 import type { ConfiguredDaemon, Host } from "./host.ts";
@@ -24,9 +25,6 @@ export interface Operation {
   readonly output: Output;
   readonly signal: AbortSignal;
 }
-
-/** The exit code of a call of a host that has no installation. */
-export const EXIT_NOT_INSTALLED = 127;
 
 /** Hosts are called through their scripts, which have the same interface in all versions. */
 const SCRIPTS = { master: "jobmanager.sh", worker: "taskmanager.sh", server: "zookeeper.sh" };
@@ -74,7 +72,7 @@ export async function checkInstallation(
   const reason = `The masterd in ${programDirOf(installation)} on host ${host.name} is version ` +
     `${version ?? "unknown"}, but the cluster is started with version ${installation.version}: ` +
     sameVersionAdvice(installation);
-  return { exitCode: 1, reason };
+  return { exitCode: EXIT_FAILED, reason };
 }
 
 export function sameVersionAdvice(installation: Pick<Installation, "package">): string {
@@ -90,7 +88,7 @@ export function requireInstallation(installation: Installation): string {
       ? sameVersionAdvice(installation)
       : "bin/deploy-cluster.sh copies it to the hosts.");
   return `[[ -e ${quoted(configScript(installation))} ]] || ` +
-    `{ echo ${quoted(message)} >&2; exit ${EXIT_NOT_INSTALLED}; }`;
+    `{ echo ${quoted(message)} >&2; exit ${EXIT_NO_PROGRAM}; }`;
 }
 
 /** How the scripts tell a daemon from the others of its kind. */

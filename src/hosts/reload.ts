@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import * as v from "valibot";
+import { EXIT_USAGE } from "../base/exit_codes.ts";
 import { parseJson } from "../base/json_document.ts";
 import { tryParse } from "../base/schema.ts";
 import { findConfFile } from "../config/syntax/conf_file.ts";
@@ -41,7 +42,6 @@ type Daemon = MasterDaemon | WorkerDaemon;
 export const NOT_FOUND = "not running, or of a release without reload";
 const OTHER_USER =
   "not found; if it runs as another user, log in as that user or allow sudo without a password";
-const EXIT_USAGE = 64;
 
 export async function reloadThisHost(
   { confDir, env: { pidDir } }: Configuration,

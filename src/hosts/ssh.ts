@@ -1,3 +1,4 @@
+import { EXIT_NO_PROGRAM, EXIT_SSH_FAILED, EXIT_TIMEOUT } from "../base/exit_codes.ts";
 import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
@@ -37,8 +38,6 @@ export interface ShellOptions {
 }
 
 const SSH_DEFAULTS = ["ConnectTimeout=10", "ServerAliveInterval=10", "ServerAliveCountMax=3"];
-const EXIT_SSH_FAILED = 255;
-const EXIT_TIMEOUT = 124;
 /** Stands for success, because a login profile that exits or replaces the shell can return 0 without running the script. */
 const EXIT_SCRIPT_DONE = 199;
 const KILL_DELAY_MS = 5000;
@@ -153,7 +152,10 @@ export function spawnShell(
     const reason = program === "ssh" && cause instanceof Deno.errors.NotFound
       ? "ssh is not installed (apt-get install openssh-client)"
       : (cause as Error).message;
-    throw new OperationError(`Cannot call ${host.name}: ${reason}.`, { exitCode: 127, cause });
+    throw new OperationError(`Cannot call ${host.name}: ${reason}.`, {
+      exitCode: EXIT_NO_PROGRAM,
+      cause,
+    });
   }
 }
 

@@ -1,3 +1,4 @@
+import { EXIT_FAILED } from "../base/exit_codes.ts";
 import type { ConfiguredDaemon, Host } from "./host.ts";
 import { callHost } from "./host_calls.ts";
 import type { Operation } from "./installation.ts";
@@ -44,7 +45,7 @@ export class SystemdUnits {
       if (access !== "allowed") {
         const reason = `No permission to restart ${unit}: log in as root, ` +
           `or allow \`sudo systemctl restart ${unit}\` without a password.`;
-        return { exitCode: 1, reason };
+        return { exitCode: EXIT_FAILED, reason };
       }
       if (properties.length > 0) {
         operation.output.printError(`[WARN] -D and -z do not apply to ${unit} on ${host.name}.`);

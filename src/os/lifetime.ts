@@ -1,3 +1,4 @@
+import { EXIT_UNEXPECTED } from "../base/exit_codes.ts";
 import { aborted } from "../base/async/abortable.ts";
 import type { Service } from "../base/async/run_together.ts";
 import { asError, type Logger } from "../base/log/logger.ts";
@@ -13,9 +14,6 @@ export interface LifetimeOptions {
   /** Called for SIGHUP, which is ignored by default. */
   onHangup?: () => void;
 }
-
-/** The exit code after an unexpected error. */
-export const EXIT_FATAL = 2;
 
 const SIGNALS = [["SIGTERM", 143], ["SIGINT", 130]] as const;
 /** Sent at logout and by logrotate. Logs are reopened without them. */
@@ -34,7 +32,7 @@ export async function runUntilStopped(daemon: Service, options: LifetimeOptions)
     if (!shutdown.signal.aborted) throw error;
     if (error !== shutdown.signal.reason) {
       options.logger.error("shutdown failed", { error: asError(error) });
-      return EXIT_FATAL;
+      return EXIT_UNEXPECTED;
     }
   }
   return shutdown.exitCode;
@@ -96,7 +94,7 @@ class Shutdown implements Disposable {
       event.preventDefault();
       const error = asError(reasonOf(event));
       this.#options.logger.error("unexpected error", { error, stack: error.stack });
-      this.#start(EXIT_FATAL);
+      this.#start(EXIT_UNEXPECTED);
     };
     globalThis.addEventListener(type, onEvent);
     this.#removeListeners.push(() => globalThis.removeEventListener(type, onEvent));
@@ -110,7 +108,7 @@ class Shutdown implements Disposable {
     onStopping?.();
     this.#forceTimer = setTimeout(() => {
       logger.error("shutdown timed out: exiting immediately", { shutdownTimeoutMs });
-      exit(EXIT_FATAL);
+      exit(EXIT_UNEXPECTED);
     }, shutdownTimeoutMs);
     this.#stop.abort(new DOMException("The daemon is stopping", "AbortError"));
   }

@@ -12,7 +12,7 @@ import { problemsOf, warningsOf } from "../../flink/review.ts";
 import { addedSettings, storage } from "../../flink/settings.ts";
 import type { CommandContext } from "../command_context.ts";
 import { printWarnings } from "../errors.ts";
-import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../exit_code.ts";
+import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../base/exit_codes.ts";
 import { interruptible } from "../interruption.ts";
 
 /** The settings that masterd uses with Flink, even if they are defaults, and those that matter only if they are set. */

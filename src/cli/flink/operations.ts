@@ -28,7 +28,7 @@ import { targetOf } from "../commands/switchover/switchover.ts";
 import { DrillReport } from "../commands/drill/report.ts";
 import { postponeRestart, unitOptions } from "../commands/units/units.ts";
 import { UsageError } from "../errors.ts";
-import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../exit_code.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../base/exit_codes.ts";
 import { runOperation } from "../host_operation.ts";
 import { interruptible } from "../interruption.ts";
 import { showStatus } from "./views.ts";

@@ -14,7 +14,7 @@ import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
 import { bootNote, findingLines } from "../commands/doctor/report.ts";
-import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../base/exit_codes.ts";
 import { interruptible } from "../interruption.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
 import { showWaiting, waitOf } from "../commands/status/waiting.ts";

@@ -28,7 +28,7 @@ import {
 } from "../commands/cluster_control/cluster_control.ts";
 import { prepareServer, readiness } from "../commands/zoo_cfg/zoo_cfg.ts";
 import { UsageError } from "../errors.ts";
-import { EXIT_OK } from "../exit_code.ts";
+import { EXIT_OK } from "../../base/exit_codes.ts";
 import { Options } from "../options.ts";
 
 /** Starts the servers on their hosts, and waits for a quorum. */

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { EXIT_CONFIGURATION } from "../../base/exit_codes.ts";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { askServer } from "../../diagnosis/ensemble/server_state.ts";
 import type { Environment } from "../../config/environment.ts";
@@ -56,7 +57,9 @@ export async function apacheStart(
 ): Promise<StartRequest> {
   const heap = environment.ZK_HEAP || "256";
   if (!/^[1-9]\d*$/.test(heap)) {
-    throw new OperationError(`ZK_HEAP=${heap} is not a number of megabytes.`, { exitCode: 78 });
+    throw new OperationError(`ZK_HEAP=${heap} is not a number of megabytes.`, {
+      exitCode: EXIT_CONFIGURATION,
+    });
   }
   const program = flinkDir && !environment.ZOOKEEPER_HOME && !existsSync(DEBIAN_ZOOKEEPER)
     ? [...SHADED_OPTIONS, "-cp", `${flinkDir}/lib/*`, SHADED_MAIN_CLASS]

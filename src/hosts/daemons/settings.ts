@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { basename, dirname, join } from "node:path";
+import { EXIT_CONFIGURATION } from "../../base/exit_codes.ts";
 import type { Environment } from "../../config/environment.ts";
 import type { InstalledPackage } from "../../os/own_program.ts";
 import { OperationError } from "../errors.ts";
@@ -56,7 +57,7 @@ export function readTimeouts(
     const text = environment[name] || `${defaultSeconds}`;
     if (/^\d{1,6}(\.\d+)?$/.test(text)) return 1000 * Number(text);
     const message = `${name}=${text} is not a number of seconds from 0 to 999999.`;
-    throw new OperationError(message, { exitCode: 78 });
+    throw new OperationError(message, { exitCode: EXIT_CONFIGURATION });
   };
   return {
     startMs: read("MASTERD_START_TIMEOUT", 30),

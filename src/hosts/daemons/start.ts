@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { EXIT_FAILED } from "../../base/exit_codes.ts";
 import { currentUser } from "../../config/local_host.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { OperationError } from "../errors.ts";
@@ -130,7 +131,7 @@ async function awaitReady(
     if (exit) return { reason: `it exited with code ${exit.code}`, exitCode: exit.code || 1 };
     if (await isReady()) return undefined;
   } while (monotonicNow() < deadline);
-  return { reason: `it was not ready within ${timeoutMs / 1000} seconds`, exitCode: 1 };
+  return { reason: `it was not ready within ${timeoutMs / 1000} seconds`, exitCode: EXIT_FAILED };
 }
 
 /** Creates a directory and checks that it is writable. After a first start as root, it belongs to root. */

@@ -1,3 +1,4 @@
+import { EXIT_NO_PROGRAM } from "../../base/exit_codes.ts";
 import { hasConfFile } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { OperationError } from "../errors.ts";
@@ -9,12 +10,7 @@ import {
   type Host,
   localHost,
 } from "../host.ts";
-import {
-  EXIT_NOT_INSTALLED,
-  type Installation,
-  type Operation,
-  requireInstallation,
-} from "../installation.ts";
+import { type Installation, type Operation, requireInstallation } from "../installation.ts";
 import { Deployment } from "./deployment.ts";
 import { PARTS, readManifest } from "./manifest.ts";
 import { realPath } from "../daemons/settings.ts";
@@ -135,7 +131,7 @@ export async function installOnNewHosts(
       `[WARN] The configuration is different on ${where}: ${remedy} copies that of this host to all others.`,
     );
   }
-  const missing = others.filter((host) => calls.failureOf(host)?.exitCode === EXIT_NOT_INSTALLED);
+  const missing = others.filter((host) => calls.failureOf(host)?.exitCode === EXIT_NO_PROGRAM);
   if (missing.length === 0 || installation.package) return;
   output.print(`Installing masterd on ${names(missing)}.`);
   await deployTo(missing, operation, { isPartial: true });

@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { EXIT_TIMEOUT } from "../../base/exit_codes.ts";
 import type { Environment } from "../../config/environment.ts";
 import { type Scope, unitDirectory } from "../../os/systemd/boot.ts";
 import { OperationError } from "../errors.ts";
@@ -107,6 +108,6 @@ export async function call(
   const [{ code, stdout, stderr }] = await Promise.all([child.output(), writing]);
   const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes).trim();
   if (code === 0) return decode(stdout);
-  const cause = code === 124 ? `not done within ${seconds} seconds` : `exit code ${code}`;
+  const cause = code === EXIT_TIMEOUT ? `not done within ${seconds} seconds` : `exit code ${code}`;
   throw new OperationError(decode(stderr).replaceAll("\n", " ") || `${argv.join(" ")}: ${cause}`);
 }

@@ -1,3 +1,11 @@
+import {
+  EXIT_CONFIGURATION,
+  EXIT_PROCESSES_LEFT,
+  EXIT_STILL_HELD,
+  EXIT_UNREACHABLE,
+  EXIT_UNUSABLE_FILE,
+  EXIT_USAGE,
+} from "../../base/exit_codes.ts";
 import { BOOT_TARGETS, type Scope } from "../../os/systemd/boot.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { type DaemonKind, type DaemonSettings, logFileOf } from "../daemons/settings.ts";
@@ -98,6 +106,15 @@ export function releaseUnitOf(unit: string): string {
   return unit.replace(/-jobmanager(-\d+\.service)$/, "-release$1");
 }
 
+/** With these, `masterd release --wait` leaves the session to `ExecStopPost=` of the master's unit. */
+const RELEASE_OUTCOMES = [
+  EXIT_USAGE,
+  EXIT_UNUSABLE_FILE,
+  EXIT_UNREACHABLE,
+  EXIT_PROCESSES_LEFT,
+  EXIT_STILL_HELD,
+];
+
 /**
  * When a daemon dies, systemd kills all processes of its unit, so only one outside it can close the session without
  * first having to start. Nothing depends on it: ExecStopPost= does the same later.
@@ -117,7 +134,7 @@ export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: str
     "\n[Service]",
     `EnvironmentFile=-${escaped(environmentFile)}`,
     `ExecStart=${commandLine([program, "release", "--wait"])} --session-file ${runtimeDir}/session`,
-    ["SuccessExitStatus=64 65 69 71 75", "Restart=on-abnormal", "RestartSec=1s"],
+    [`SuccessExitStatus=${RELEASE_OUTCOMES.join(" ")}`, "Restart=on-abnormal", "RestartSec=1s"],
     // A restart of the master waits for this.
     "TimeoutStopSec=500ms",
     "SyslogIdentifier=%N",
@@ -146,7 +163,11 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
     `ExecStart=${commandLine(command)}`,
     kind === "zookeeper"
       // Its script registers it in a PID file, where it would look like a server without a unit.
-      ? ["Environment=FLINK_PID_DIR=%t/%N", "SuccessExitStatus=143", "RestartPreventExitStatus=65"]
+      ? [
+        "Environment=FLINK_PID_DIR=%t/%N",
+        "SuccessExitStatus=143",
+        `RestartPreventExitStatus=${EXIT_UNUSABLE_FILE}`,
+      ]
       : [
         `Environment=${word(`FLINK_PID_DIR=${pidDir}`)} MASTERD_SESSION_FILE=%t/%N/session`,
         `ExecStopPost=-${commandLine([program, "release"])} --session-file %t/%N/session`,
@@ -161,7 +182,7 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
     ],
     // A leader in failsafe mode needs the promises of a restarted master within about 2 s.
     ["Restart=always", `RestartSec=${kind === "standalonesession" ? "100ms" : "1s"}`],
-    "RestartPreventExitStatus=64 78",
+    `RestartPreventExitStatus=${EXIT_USAGE} ${EXIT_CONFIGURATION}`,
     ["LimitNOFILE=65536", "TasksMax=infinity", "SyslogIdentifier=%N"],
     ["RuntimeDirectory=%N", "RuntimeDirectoryPreserve=yes"],
     scope === "system" && volatileDir && `RuntimeDirectory=${volatileDir}`,

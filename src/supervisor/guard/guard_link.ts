@@ -1,6 +1,6 @@
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
-import { EXIT_VIOLATION } from "../../base/invariant.ts";
+import { EXIT_VIOLATION } from "../../base/exit_codes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { decodeReport, encodeLine, type GuardOrder, type GuardReport } from "./guard_protocol.ts";
 import type { GuardProcess } from "./guard_system.ts";

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { COMMANDS } from "../../../src/cli/commands.ts";
-import { EXIT_CONFIGURATION, EXIT_UNUSABLE_FILE, EXIT_USAGE } from "../../../src/cli/exit_code.ts";
+import {
+  EXIT_CONFIGURATION,
+  EXIT_UNUSABLE_FILE,
+  EXIT_USAGE,
+} from "../../../src/base/exit_codes.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { ENVIRONMENT_VARIABLES } from "../../../src/config/environment.ts";

@@ -10,7 +10,7 @@ import { describeError } from "../../../base/log/logger.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { printWarnings } from "../../errors.ts";
-import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
+import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../../base/exit_codes.ts";
 import { Interruption } from "../../interruption.ts";
 import { featuresOf } from "../../permissions.ts";
 

@@ -18,7 +18,7 @@ import { findOtherUsers } from "../../../hosts/zookeeper_users.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
-import { EXIT_CONFIGURATION, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_CONFIGURATION, EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import { Options } from "../../options.ts";
 import { reportConfiguration } from "../hosts/hosts.ts";

@@ -8,7 +8,7 @@ import { CommandTimeoutError } from "../../errors.ts";
 import { listingJson, listingTable, type ServiceListing } from "./listing_text.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
-import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { styleFor } from "../../../base/text/style.ts";

@@ -1,7 +1,7 @@
 import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { UsageError } from "../../errors.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { suggestion } from "../../suggestion.ts";
 import bash from "./bash.sh" with { type: "text" };
 import { findCandidates } from "./candidates.ts";

@@ -23,7 +23,7 @@ import { quoted } from "../../../hosts/ssh.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { Options } from "../../options.ts";
 
 const MAX_PID = 2 ** 22;

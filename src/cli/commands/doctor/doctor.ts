@@ -7,7 +7,7 @@ import { openClusterStorage } from "../../../master/state/open_state.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { diagnosisJson, formatDiagnosis, isWell } from "./report.ts";
-import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { styleFor } from "../../../base/text/style.ts";
 import { targetOf } from "../switchover/switchover.ts";

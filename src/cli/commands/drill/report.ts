@@ -1,7 +1,7 @@
 import { milliseconds, named, rounded } from "../../../switchover/switchover_text.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../../base/exit_codes.ts";
 import type { DrillResult, RoundResult } from "./rounds.ts";
 import { counted } from "../../../base/text/phrases.ts";
 

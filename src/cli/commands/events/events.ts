@@ -8,7 +8,7 @@ import { loadFor } from "../../configuration_files.ts";
 import { writeLine } from "../../byte_streams.ts";
 import { follow, type FollowOptions } from "./follow.ts";
 import { eventJson, eventLine, parseJournal, type ReadEvent } from "./journal_text.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { failureText } from "../../../diagnosis/text.ts";

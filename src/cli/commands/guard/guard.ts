@@ -6,7 +6,7 @@ import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts
 import { LineWriter, readChunks } from "../../../base/text/lines.ts";
 import { DaemonLog } from "../../../os/log/daemon_log.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 
 // The service manager sends these signals to all processes of a unit. The guard must ignore them and wait for the
 // daemon, because it has to exit after its command to be able to kill it.

@@ -8,7 +8,7 @@ import { StateError } from "../../../state/errors.ts";
 import { asStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";

@@ -10,7 +10,7 @@ import {
 } from "../../../hosts/host.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { printWarnings } from "../../errors.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Prints each master: host, web UI port, `local` or `remote`, ssh user and ssh port. */

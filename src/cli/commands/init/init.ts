@@ -46,7 +46,7 @@ import { quoted } from "../../../hosts/ssh.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { type Directories, findDirectories, SYSTEM } from "../../configuration_files.ts";
 import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";

@@ -5,7 +5,7 @@ import type { LeaderInformation } from "../../../election/leadership.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { writeLine } from "../../byte_streams.ts";
 import { loadFor } from "../../configuration_files.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { Interruption } from "../../interruption.ts";
 import { MAX_SECONDS, type Options } from "../../options.ts";
 import { leaderJson, noLeaderText } from "./leader_text.ts";

@@ -9,7 +9,7 @@ import { describeError } from "../../../base/log/logger.ts";
 import { writeLine } from "../../byte_streams.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
-import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { readLocalLogs, type Selection } from "./local_logs.ts";
 import { formatLogLine, inOrder, type LogLine, logLineJson } from "./log_line.ts";

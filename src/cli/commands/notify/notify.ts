@@ -5,7 +5,8 @@ import { runNotifyCommand } from "../../../master/notify/notify_command.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_OK, printOutcome } from "../../exit_code.ts";
+import { printOutcome } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 
 /** Runs the notify command with a test event. */

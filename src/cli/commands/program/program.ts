@@ -6,7 +6,8 @@ import { asStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { errorMessage, UsageError } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK, printOutcome } from "../../exit_code.ts";
+import { printOutcome } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 
 const EXIT_CODES = {

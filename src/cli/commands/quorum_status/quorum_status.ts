@@ -14,7 +14,8 @@ import { evaluateQuorum, type QuorumVerdict } from "../../../diagnosis/ensemble/
 import { monotonicNow } from "../../../base/clock.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, sourceFor } from "../../configuration_files.ts";
-import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, printOutcome } from "../../exit_code.ts";
+import { printOutcome } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { styleFor } from "../../../base/text/style.ts";

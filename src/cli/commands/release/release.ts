@@ -14,7 +14,7 @@ import {
   EXIT_STILL_HELD,
   EXIT_UNREACHABLE,
   EXIT_UNUSABLE_FILE,
-} from "../../exit_code.ts";
+} from "../../../base/exit_codes.ts";
 import { UsageError } from "../../errors.ts";
 
 /**

@@ -3,7 +3,7 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { NOT_FOUND, reloadCluster, type ReloadRow, reloadThisHost } from "../../../hosts/reload.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
-import { EXIT_CONFIGURATION, EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_CONFIGURATION, EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 
 const MAX_PID = 2 ** 22;

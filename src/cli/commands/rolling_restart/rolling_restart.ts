@@ -13,7 +13,7 @@ import {
 import { SystemdUnits } from "../../../hosts/systemd_restarter.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 
 /** Restarts all daemons without downtime. */

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import { parseConnectString } from "zookeeper";
+import { EXIT_NO_PROGRAM } from "../../../base/exit_codes.ts";
 import { abandonAfter } from "../../../base/async/abortable.ts";
 import { ConfigError, formatProblem } from "../../../base/config_error.ts";
 import { KEYS } from "../../../config/keys.ts";
@@ -33,8 +34,6 @@ import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { accessOf, type AccessSettings } from "../../../zookeeper/access/settings.ts";
 
-/** As `env` and shells do. */
-const EXIT_NO_PROGRAM = 127;
 /** Sessions that are not closed within this time expire by themselves. */
 const CLOSE_LIMIT_MS = 10_000;
 /** The program waits for its session until that is recorded. */

@@ -1,6 +1,6 @@
 import { VERSION } from "../../../base/version.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Prints the settings for the scripts in bin: one name and value per line, separated by a tab. */

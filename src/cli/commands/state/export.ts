@@ -15,7 +15,7 @@ import { encodeExport, type ExportedVersion, verifyExport } from "../../../state
 import { importState } from "../../../state/import.ts";
 import { brokenEntry, type StateReader } from "../../../state/state_reader.ts";
 import { asLocalFileError, LocalFileError, UsageError } from "../../errors.ts";
-import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { openTarget } from "./content_target.ts";
 import { exclusiveAccess } from "./exclusive_access.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";

@@ -24,7 +24,7 @@ import { problemOf } from "../../../state/recovery.ts";
 import type { StateReader } from "../../../state/state_reader.ts";
 import { StateStore } from "../../../state/state_store.ts";
 import { asLocalFileError } from "../../errors.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { exclusiveAccess } from "./exclusive_access.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize, styledTitles, table } from "../../../base/text/table.ts";

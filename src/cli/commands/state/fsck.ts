@@ -1,6 +1,6 @@
 import { type CheckProblem, type CheckReport, checkState } from "../../../state/check.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { showingProgress } from "./progress.ts";
 import { blobRows, printTables, stateCommand, type StateCommandContext } from "./state_command.ts";
 import { formatSize } from "../../../base/text/table.ts";

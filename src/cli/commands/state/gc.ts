@@ -2,7 +2,7 @@ import { parseDuration } from "../../../config/values/duration.ts";
 import type { Collection } from "../../../state/garbage_collector.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { Options } from "../../options.ts";
 import { LeaderCalls } from "./leader_calls.ts";
 import { blobRows, printTables, stateCommand, type StateCommandContext } from "./state_command.ts";

@@ -1,6 +1,6 @@
 import { abortable } from "../../../base/async/abortable.ts";
 import { isStateError } from "../../../state/errors.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { Options } from "../../options.ts";
 import {
   entryJson,

@@ -1,4 +1,4 @@
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import {
   entryJson,
   entryName,

@@ -1,6 +1,6 @@
 import { isGenerationEntry, isPartEntry } from "../../../state/files/archive.ts";
 import type { Entry } from "../../../state/entry.ts";
-import { EXIT_FAILED, EXIT_OK } from "../../exit_code.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import {
   entryJson,
   stateCommand,

@@ -6,7 +6,7 @@ import { type MoveResult, moveState } from "../../../state/move.ts";
 import { fencedStorage } from "../../../state/zookeeper_storage.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { exclusiveAccess } from "./exclusive_access.ts";
 import { showingProgress } from "./progress.ts";
 import { stateCommand, type StateCommandContext } from "./state_command.ts";

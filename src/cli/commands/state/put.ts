@@ -1,7 +1,7 @@
 import type { Entry, EntryVersion, Expectation } from "../../../state/entry.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
 import { type Measure, measured } from "../../../state/verified_content.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { Options } from "../../options.ts";
 import {
   entryJson,

@@ -1,7 +1,8 @@
 import type { Expectation } from "../../../state/entry.ts";
 import { isStateError, StateError } from "../../../state/errors.ts";
 import { checkName } from "../../../state/state_reader.ts";
-import { EXIT_OK, exitCodeOf } from "../../exit_code.ts";
+import { exitCodeOf } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { Options } from "../../options.ts";
 import { LeaderCalls } from "./leader_calls.ts";
 import { stateCommand, type StateCommandContext, versionOption } from "./state_command.ts";

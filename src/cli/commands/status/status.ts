@@ -7,7 +7,12 @@ import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.t
 import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
-import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../exit_code.ts";
+import {
+  EXIT_FAILED,
+  EXIT_OK,
+  EXIT_TRY_AGAIN,
+  EXIT_UNREACHABLE,
+} from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { formatJson, formatRoles, formatTables, isWell, notesOf, problemLines } from "./report.ts";
 import { styleFor } from "../../../base/text/style.ts";

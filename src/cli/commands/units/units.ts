@@ -12,7 +12,7 @@ import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import { Options } from "../../options.ts";
 import { startCluster } from "../cluster_control/cluster_control.ts";

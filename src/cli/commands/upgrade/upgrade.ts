@@ -8,7 +8,8 @@ import type { Operation } from "../../../hosts/installation.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { errorMessage, UsageError } from "../../errors.ts";
-import { EXIT_OK, exitCodeOf } from "../../exit_code.ts";
+import { exitCodeOf } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import { restartPlanFor } from "../rolling_restart/rolling_restart.ts";
 

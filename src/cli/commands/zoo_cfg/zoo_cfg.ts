@@ -20,7 +20,7 @@ import { chooseServer, type ServerKind } from "../../../zookeeper_daemon/server_
 import { refuseEmbeddedData } from "../../../zookeeper_daemon/embedded_directory.ts";
 import type { ApacheServer, Readiness } from "../../../hosts/daemons/apache_zookeeper.ts";
 import { findDirectories } from "../../configuration_files.ts";
-import { EXIT_OK } from "../../exit_code.ts";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
 import {
