@@ -3,7 +3,8 @@ import type { Environment } from "../config/environment.ts";
 import { type InstalledPackage, programDirOf } from "../os/own_program.ts";
 import type { ConfiguredDaemon, Host } from "./host.ts";
 import type { HostCommand, Output } from "./host_calls.ts";
-import { type HostFailure, quoted, runShell, type SshSettings } from "./ssh.ts";
+import { type HostFailure, runShell, type SshSettings } from "./ssh.ts";
+import { quoted } from "../base/text/shell_word.ts";
 
 /** An installation, which has the same directories on all hosts. */
 export interface Installation {

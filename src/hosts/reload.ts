@@ -18,7 +18,8 @@ import {
 import { HostCalls, type HostTask } from "./host_calls.ts";
 import { masterdCommand, type Operation } from "./installation.ts";
 import { isInMaintenance } from "./maintenance.ts";
-import { type HostFailure, quoted, runShell } from "./ssh.ts";
+import { type HostFailure, runShell } from "./ssh.ts";
+import { quoted } from "../base/text/shell_word.ts";
 import { monitorCluster } from "./cluster_monitor.ts";
 
 /** The output of `masterd reload --local --json`. */

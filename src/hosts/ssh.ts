@@ -1,4 +1,5 @@
 import { EXIT_NO_PROGRAM, EXIT_SSH_FAILED, EXIT_TIMEOUT } from "../base/exit_codes.ts";
+import { quoted } from "../base/text/shell_word.ts";
 import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
@@ -70,11 +71,6 @@ export function sshSettings(
     parallel: numberVariable(environment, "MASTERD_SSH_PARALLEL", { unit: "hosts", max: 9999 }) ??
       16,
   };
-}
-
-/** One word for any POSIX shell. */
-export function quoted(word: string): string {
-  return /^[\w./:-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`;
 }
 
 /**

@@ -3,7 +3,8 @@ import type { ConfiguredDaemon, Host } from "./host.ts";
 import { callHost } from "./host_calls.ts";
 import type { Operation } from "./installation.ts";
 import type { Restarter, RestartPlan } from "./rolling_restart.ts";
-import { type HostFailure, quoted, runShell } from "./ssh.ts";
+import { type HostFailure, runShell } from "./ssh.ts";
+import { quoted } from "../base/text/shell_word.ts";
 
 const PREFIX = "masterd-unit";
 

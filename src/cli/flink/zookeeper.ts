@@ -14,7 +14,7 @@ import type { DaemonSettings } from "../../hosts/daemons/settings.ts";
 import { startInBackground, type StartRequest } from "../../hosts/daemons/start.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import { configuredServers, type ServerDaemon } from "../../hosts/host.ts";
-import { quoted } from "../../hosts/ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { isOwnHost } from "../../hosts/units/needs.ts";
 import { startUnit, stopUnitsAndInstances } from "../../hosts/units/unit.ts";
 import type { UnitNeeds } from "../../hosts/units/unit_file.ts";

@@ -19,8 +19,9 @@ cd -- "$MASTERD_HOME" || exit
 [[ -z $log_file ]] || exec 3>&1 >>"$log_file" 2>&1 || exit
 if [[ -n $log_file && $(stat -f -c %T -- "$log_file") =~ nfs|fuse|cifs|smb|ceph ]]; then
   # shellcheck disable=SC2016
-  copy='trap "" HUP INT; while IFS= read -r line; do printf "%s\n" "$line" >>"$0"; done'
-  exec > >(exec sh -c "$copy" "$log_file" >/dev/null 2>&1 3>&-) 2>&1
+  copy='trap "" HUP INT; while IFS= read -r line; do printf "%s\n" "$line" >>"$1"; done'
+  # shellcheck disable=SC2016
+  exec > >(masterd_script=$copy exec sh -c 'eval "$masterd_script"' masterd-log-writer "$log_file" >/dev/null 2>&1 3>&-) 2>&1
 fi
 if [[ -n $session_file ]]; then
   export MASTERD_SESSION_FILE=$session_file

@@ -4,7 +4,7 @@ import { EXIT_FAILED } from "../../base/exit_codes.ts";
 import { currentUser } from "../../config/local_host.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { OperationError } from "../errors.ts";
-import { quoted } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";
 import { launchInBackground, launchInForeground } from "./launch.ts";
 import { type Instance, lockPidDirectory } from "./pid_file.ts";

@@ -7,11 +7,11 @@ import {
   forEachLine,
   type HostFailure,
   printableLine,
-  quoted,
   spawnShell,
   type SshSettings,
   stopShell,
 } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import stepLoopScript from "./step_loop.sh" with { type: "text" };
 

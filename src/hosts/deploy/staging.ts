@@ -1,5 +1,5 @@
 import { OperationError } from "../errors.ts";
-import { quoted } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { contentsOf, formatSums, isConf, type Manifest } from "./manifest.ts";
 import type { Plan } from "./plan.ts";
 import { explained, forPaths, type ShellSession } from "./shell_session.ts";

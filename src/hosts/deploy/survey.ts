@@ -1,4 +1,4 @@
-import { quoted } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { type Manifest, parseSums, PARTS } from "./manifest.ts";
 import { forPaths, type ShellSession } from "./shell_session.ts";
 import fileSystemScript from "./file_system.sh" with { type: "text" };

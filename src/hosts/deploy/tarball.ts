@@ -1,7 +1,8 @@
 import { OperationError } from "../errors.ts";
 import { localHost } from "../host.ts";
 import type { Operation } from "../installation.ts";
-import { printableLine, quoted, runShell } from "../ssh.ts";
+import { printableLine, runShell } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { type Manifest, parseSums, readManifest } from "./manifest.ts";
 
 /** Files of a tarball that no daemon needs. */

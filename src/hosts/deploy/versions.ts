@@ -4,7 +4,7 @@
  * of this module run in the installation directory.
  * @module
  */
-import { quoted } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { type Part, PARTS } from "./manifest.ts";
 import type { HostProcess, Layout } from "./survey.ts";
 

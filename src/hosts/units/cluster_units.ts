@@ -2,7 +2,8 @@ import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import { masterdCommand, type Operation } from "../installation.ts";
-import { quoted, runShell } from "../ssh.ts";
+import { runShell } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { installOptions, NEEDS_RESTART } from "./install.ts";
 import { findUnits } from "./unit.ts";
 

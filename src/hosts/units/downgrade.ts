@@ -1,5 +1,5 @@
 import { unitDirectory } from "../../os/systemd/boot.ts";
-import { quoted } from "../ssh.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { HEADER } from "./unit_file.ts";
 
 const REFUSAL = "[ERROR] That version has no install-units, so it cannot control the units of " +

@@ -1,6 +1,6 @@
 import { trySignal } from "../../os/processes.ts";
 import type { Confinement } from "../launch/confinement.ts";
-import { encodeLaunch, type Launch, launcherArgv, launchProblem } from "../launch/launch_script.ts";
+import { encodeLaunch, type Launch, launcherCall, launchProblem } from "../launch/launch_script.ts";
 import type { HostTools } from "../launch/shell.ts";
 import type { Workload } from "../workload/workload.ts";
 
@@ -20,10 +20,13 @@ export class GuardedCommand {
   #firstOutput = new Uint8Array();
 
   constructor(workload: Workload, tools: HostTools, confinement: Confinement = {}) {
-    const [program, ...args] = launcherArgv(tools, { ...confinement, cgroup: workload.cgroup });
+    const { argv: [program, ...args], env } = launcherCall(tools, {
+      ...confinement,
+      cgroup: workload.cgroup,
+    });
     this.#child = new Deno.Command(program, {
       args,
-      env: { MASTERD_WORKLOAD_ID: workload.id },
+      env: { ...env, MASTERD_WORKLOAD_ID: workload.id },
       detached: true,
       stdin: "piped",
       stdout: "piped",

@@ -2,6 +2,7 @@
 # Reads the command to run, and then replaces itself with it. Slow preparations,
 # especially joining the cgroup, are done before the command is known. It follows require_program.sh.
 #
+# - Argument: the cgroup, or an empty string.
 # - Input: the working directory, or an empty string; the file for standard input; a number and that many
 #   NAME=VALUE; a number and that many arguments.
 #   A string is encoded as a line `=STRING`; if it has several lines, all except the last
@@ -10,7 +11,8 @@
 # - All variables start with masterd_, because the shell may pass them on to the command.
 # - With LC_ALL=C, the shell reads bytes and accepts invalid UTF-8.
 exec 2>/dev/null
-if [ -n "$0" ]; then echo $$ >"$0/cgroup.procs"; fi
+if [ -n "$1" ]; then echo $$ >"$1/cgroup.procs"; fi
+shift
 unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE
 
 # Reads the next string into masterd_text.

@@ -1,7 +1,13 @@
 import type { Argv } from "../command_options.ts";
 import { confined, type Confinement } from "./confinement.ts";
 import { programProblem } from "./program_check.ts";
-import { dyingWithParent, type HostTools, shellArgv } from "./shell.ts";
+import {
+  dyingWithParent,
+  type HostTools,
+  RUN_FROM_ENVIRONMENT,
+  scriptEnvironment,
+  shellArgv,
+} from "./shell.ts";
 import launchScript from "./launch.sh" with { type: "text" };
 import privilegedScript from "./launch_privileged.sh" with { type: "text" };
 import requireProgram from "./require_program.sh" with { type: "text" };
@@ -16,16 +22,19 @@ export interface Launch {
   readonly isStandby?: boolean;
 }
 
-/** The program and arguments that run the script, in this cgroup if there is one. */
-export function launcherArgv(
+/** The process that runs the script, in this cgroup if there is one. */
+export function launcherCall(
   tools: HostTools,
   { cgroup = "", ...confinement }: Confinement & { cgroup?: string },
-): Argv {
+): { argv: Argv; env: Record<string, string> } {
   const { user } = confinement;
-  const script: Argv = [...shellArgv(tools, requireProgram + launchScript), user ? "" : cgroup];
+  const script: Argv = [...shellArgv(tools, RUN_FROM_ENVIRONMENT), "masterd-waiting-command"];
   // After the confinement, because a change of the user clears this signal.
   const argv = confined(dyingWithParent(tools, script), confinement);
-  return user ? [...shellArgv(tools, privilegedScript), cgroup, String(user.uid), ...argv] : argv;
+  return {
+    argv: user ? [...shellArgv(tools, privilegedScript), cgroup, String(user.uid), ...argv] : argv,
+    env: scriptEnvironment(requireProgram + launchScript, [user ? "" : cgroup]),
+  };
 }
 
 /** Encodes the input of the script. */

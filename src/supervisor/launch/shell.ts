@@ -1,3 +1,4 @@
+import { quoted } from "../../base/text/shell_word.ts";
 import type { Argv } from "../command_options.ts";
 
 /** The optional programs with which a command is started. */
@@ -24,6 +25,18 @@ export function shellArgv({ bash }: HostTools, script: string): Argv {
   // BASH_ENV names.
   const shell: Argv = bash === undefined ? ["sh"] : [bash, "-p"];
   return [...shell, "-c", withoutComments(script)];
+}
+
+/** The argument of `sh -c` that runs the script of `scriptEnvironment()`. */
+export const RUN_FROM_ENVIRONMENT = 'eval "$masterd_script"';
+
+/**
+ * Passes a script and its arguments outside the command line, so that `ps` shows one short line for a shell that waits.
+ * A file would need a writable disk. Programs that the script starts do not inherit the variable.
+ */
+export function scriptEnvironment(script: string, args: readonly string[]): Record<string, string> {
+  const start = `unset masterd_script\nset -- ${args.map(quoted).join(" ")}\n`;
+  return { masterd_script: start + withoutComments(script) };
 }
 
 /** Lets the kernel kill a command when this process dies, where that is possible. */

@@ -1,4 +1,4 @@
-import { withoutComments } from "../launch/shell.ts";
+import { RUN_FROM_ENVIRONMENT, scriptEnvironment } from "../launch/shell.ts";
 import type { Workload } from "./workload.ts";
 import script from "./workload_killer.sh" with { type: "text" };
 
@@ -15,7 +15,8 @@ export class WorkloadKiller implements AsyncDisposable {
 
   constructor({ id, cgroup = "" }: Workload, { program, sessionFile = "" }: ReleaseCall) {
     this.#child = new Deno.Command("sh", {
-      args: ["-c", withoutComments(script), "masterd-killer", id, cgroup, sessionFile, ...program],
+      args: ["-c", RUN_FROM_ENVIRONMENT, "masterd-killer"],
+      env: scriptEnvironment(script, [id, cgroup, sessionFile, ...program]),
       stdin: "piped",
       stdout: "null",
       stderr: "inherit",

@@ -32,6 +32,20 @@ Deno.test("a guard starts the process for its command in advance, in the cgroup"
   assert.equal((await guard.report("started")).pid, pid);
 });
 
+Deno.test("the waiting command and the killer each show one short line in the process list", async () => {
+  await using guard = await TestGuard.start();
+  const lineOf = async (pid: number) =>
+    (await Deno.readTextFile(`/proc/${pid}/cmdline`)).replaceAll("\0", " ").trim();
+  const launcher = await launcherOf(guard);
+  // Until then, it may be one of the programs that confine it.
+  const waiting = await until(() => lineOf(launcher), (line) => /^\S*sh /.test(line));
+  assert.match(waiting, /^\S*sh (-p )?-c eval "\$masterd_script" masterd-waiting-command$/);
+  assert.match(
+    await lineOf(await killerOf(guard)),
+    /^\S*sh -c eval "\$masterd_script" masterd-killer$/,
+  );
+});
+
 for (const [name, prefix] of SURROUNDINGS) {
   Deno.test(`no process remains of an idle guard that is killed, by ${name}`, async () => {
     await using guard = await TestGuard.start({ prefix });

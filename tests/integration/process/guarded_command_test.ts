@@ -3,7 +3,7 @@ import { GuardedCommand } from "../../../src/supervisor/guard/guarded_command.ts
 import {
   encodeLaunch,
   type Launch,
-  launcherArgv,
+  launcherCall,
 } from "../../../src/supervisor/launch/launch_script.ts";
 
 const SHELLS = [["bash", "bash"], ["the default shell", undefined]] as const;
@@ -64,9 +64,9 @@ Deno.test("a launcher that received an incomplete command because its guard died
     environment: { A: "1" },
   };
   const all = encodeLaunch(launch);
-  const [program, ...args] = launcherArgv({ hasParentDeathSignal: false }, {});
+  const { argv: [program, ...args], env } = launcherCall({ hasParentDeathSignal: false }, {});
   for (let length = 0; length <= all.length; length++) {
-    const child = new Deno.Command(program!, { args, stdin: "piped", stdout: "piped" }).spawn();
+    const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
     const input = child.stdin.getWriter();
     await input.write(new TextEncoder().encode(all.slice(0, length)));
     await input.close().catch(() => {});

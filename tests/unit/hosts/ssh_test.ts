@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { localHost } from "../../../src/hosts/host.ts";
-import { describeFailure, quoted, runShell } from "../../../src/hosts/ssh.ts";
+import { describeFailure, runShell } from "../../../src/hosts/ssh.ts";
+import { quoted } from "../../../src/base/text/shell_word.ts";
 import { remote, SSH } from "./example_hosts.ts";
 
 const OPTIONS = { ssh: SSH, signal: new AbortController().signal };

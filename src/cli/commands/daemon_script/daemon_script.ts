@@ -19,7 +19,7 @@ import {
 } from "../../../hosts/daemons/start.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { sameVersionAdvice } from "../../../hosts/installation.ts";
-import { quoted } from "../../../hosts/ssh.ts";
+import { quoted } from "../../../base/text/shell_word.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";

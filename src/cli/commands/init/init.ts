@@ -42,7 +42,7 @@ import {
 import { tokenFile, tokenSettings } from "../../../hosts/init/tokens.ts";
 import { checkVirtualIps } from "../../../hosts/init/virtual_ip_checks.ts";
 import type { Operation } from "../../../hosts/installation.ts";
-import { quoted } from "../../../hosts/ssh.ts";
+import { quoted } from "../../../base/text/shell_word.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { type Directories, findDirectories, SYSTEM } from "../../configuration_files.ts";
 import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";

@@ -1,7 +1,8 @@
 import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { Host } from "../../../hosts/host.ts";
-import { quoted, spawnShell, type SshSettings, stopShell } from "../../../hosts/ssh.ts";
+import { spawnShell, type SshSettings, stopShell } from "../../../hosts/ssh.ts";
+import { quoted } from "../../../base/text/shell_word.ts";
 import { readLines } from "../../../base/text/lines.ts";
 import type { Directories } from "../../configuration_files.ts";
 import { printable } from "../../../base/text/printable.ts";
