@@ -15,6 +15,7 @@ export function flinkRoutes(): Route[] {
 
 async function refuse({ body }: Request, { path }: { path?: string }): Promise<Response> {
   const signal = AbortSignal.timeout(UPLOAD_LIMIT_MS);
+  // A client that is still sending would not see the reply. It is the same if the upload fails.
   await body?.pipeTo(new WritableStream(), { signal }).catch(() => {});
   const message =
     `This server is masterd, not Flink, and has no route /v1/${path}. If masterd and Flink use the ` +

@@ -47,7 +47,7 @@ export async function secretFileWarning(path: string): Promise<string | undefine
     }
     return info.mode! & 0o020 ? `its group can change ${advice}` : undefined;
   } catch {
-    return undefined; // Whoever needs the file reports that.
+    return undefined; // The code that reads the file reports the error.
   }
 }
 

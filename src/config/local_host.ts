@@ -36,6 +36,7 @@ export async function resolveLocalNames(
         isLoopback(address) ? isFullName(name) : isLocalHost(address, identity);
       if (addresses.length > 0 && addresses.every(isOwn) && !signal.aborted) found.add(name);
     });
+  // A name that is not resolved in time counts as that of another host.
   await abandonAfter(lookUpAll, { act: "Looking up hosts", timeoutMs: LOOKUP_LIMIT_MS }).catch(
     () => {},
   );

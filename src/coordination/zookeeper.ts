@@ -7,7 +7,7 @@ import {
 } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay } from "../base/async/delay.ts";
+import { sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { campaign } from "../election/campaign.ts";
@@ -193,7 +193,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       if (final === undefined) return;
       if (final.kind === "auth-failed") {
         // The status keeps the reason until a session is connected.
-        await delay(this.#pauses.next().value, { signal }).catch(() => {});
+        await sleep(this.#pauses.next().value, signal);
       } else {
         this.#logger.error("session ended, opening a new one", { state: final.kind });
         this.connection.set({ kind: "connecting" });
@@ -209,6 +209,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     const layout = electionLayout(this.#configuration.namespace);
     const logger = this.#logger.named("election");
     while (member !== undefined && !signal.aborted) {
+      // It rejects only when the signal aborts, which ends the loop.
       const zk = await this.#connected(signal).catch(() => undefined);
       if (zk === undefined) continue;
       await Promise.all([
@@ -233,7 +234,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
     const { quorum, sasl } = this.#configuration;
     while (sasl !== undefined && !signal.aborted) {
       await prefetchTickets(parseConnectString(quorum).servers, sasl, { signal });
-      await delay(PREFETCH_INTERVAL_MS, { signal }).catch(() => {});
+      await sleep(PREFETCH_INTERVAL_MS, signal);
     }
   }
 
@@ -307,6 +308,7 @@ async function finalState(zk: ZooKeeper, signal: AbortSignal): Promise<SessionSt
   const unsubscribe = zk.onStateChange((state) => {
     if (isFinal(state)) ended.resolve();
   });
+  // It rejects only when the signal aborts.
   if (!isFinal(zk.state)) await abortable(ended.promise, signal).catch(() => {});
   unsubscribe();
   return isFinal(zk.state) ? zk.state : undefined;

@@ -55,6 +55,7 @@ export async function* followLeader(
       if (key !== last) yield leader;
       last = key;
     }
+    // It rejects only when the signal aborts, which ends the loop.
     await changes.next(signal).catch(() => {});
   }
 }

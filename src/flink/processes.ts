@@ -15,7 +15,7 @@ const PROGRAMS: Readonly<Record<Kind, readonly { service: string; mainClass: str
   }],
 };
 
-/** The JVMs of this host and configuration, whoever has called Flink's scripts. */
+/** The JVMs of this host and configuration, including those that masterd has not started. */
 export async function findJvms(
   kind: Kind,
   { confDir, homeDir }: DaemonSettings,

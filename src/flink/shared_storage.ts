@@ -50,6 +50,7 @@ export async function checkStorage(
   await Promise.allSettled(directories.map(follow));
   const remove = () =>
     Promise.all(directories.map(({ path }) => runScript([marksIn(path), owner])));
+  // A mark that remains is replaced by the next run of this JobManager.
   await abandonAfter(remove, { act: "Removing", timeoutMs: REMOVE_TIMEOUT_MS }).catch(() => {});
 }
 

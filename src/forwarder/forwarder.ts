@@ -3,7 +3,7 @@ import { writeAll } from "zookeeper";
 import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, sleep } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { Semaphore } from "../base/async/semaphore.ts";
@@ -127,7 +127,7 @@ class Forwarder {
         );
       } catch (error) {
         if (!signal.aborted) this.#warn("cannot accept a connection", { error: error as Error });
-        await delay(ACCEPT_PAUSE_MS, { signal }).catch(() => {});
+        await sleep(ACCEPT_PAUSE_MS, signal);
       }
     }
     for (const closing of connections.keys()) closing.abort(signal.reason);
@@ -170,7 +170,7 @@ class Forwarder {
       const connection = await this.#attempt(target, either.signal);
       if (connection !== undefined && !either.signal.aborted) return { connection, target };
       connection?.close();
-      await delay(pauses.next().value, { signal: either.signal }).catch(() => {});
+      await sleep(pauses.next().value, either.signal);
     }
   }
 

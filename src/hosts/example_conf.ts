@@ -15,6 +15,7 @@ export async function createConfFromExample(confDir: string): Promise<boolean> {
     await Deno.rename(copy, confDir);
     return true;
   } catch (cause) {
+    // The copy may not exist. The first error is the one to report.
     await Deno.remove(copy, { recursive: true }).catch(() => {});
     const wasCreatedByOther = !await hasOnlyExample(confDir);
     if (wasCreatedByOther) return false;

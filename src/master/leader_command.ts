@@ -4,7 +4,7 @@ import { closeSession, parseConnectString, type SessionCredentials } from "zooke
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -430,7 +430,7 @@ export class LeaderCommand implements AsyncDisposable {
         return logger.error("releasing leadership although the command may be alive", { reason });
       }
       logger.error("keeping leadership because the command may be alive", { reason });
-      await delay(Math.min(KILL_INTERVAL_MS, leftMs), { signal: lost }).catch(() => {});
+      await sleep(Math.min(KILL_INTERVAL_MS, leftMs), lost);
     }
   }
 }

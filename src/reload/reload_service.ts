@@ -34,7 +34,9 @@ export async function serveReloads(
   for await (const serial of requests.changes({ signal })) {
     await write({ serial });
     if (serial > 0) await write({ serial, result: await reload(live, { logger, signal }) });
-    else await abortable(removeStaleFiles(pidDir), signal).catch(() => {});
+    else {await abortable(removeStaleFiles(pidDir), signal).catch((error) =>
+        logger.debug("cannot remove stale reload files", { error: asError(error) })
+      );}
   }
   // Readers ignore a file that remains.
   await updates.run(() => rm(path)).catch(() => {});

@@ -147,6 +147,7 @@ export class StateReader {
         yield found.kind === "entry" ? found.entry : undefined;
         last = version;
       }
+      // It rejects only when the signal aborts, which ends the loop.
       await changes.next(signal).catch(() => {});
     }
   }

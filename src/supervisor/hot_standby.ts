@@ -1,6 +1,6 @@
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
-import { delay } from "../base/async/delay.ts";
+import { sleep } from "../base/async/delay.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { RunContext } from "./command_options.ts";
@@ -113,7 +113,7 @@ export class HotStandby {
       quickEnds = decision.quickEnds;
       logger.warn("restarting the hot standby after a pause", { pauseMs, quickEnds });
       onState({ kind: "waiting", pauseMs, restarts: restarts + 1, lastEnd });
-      await delay(pauseMs, { signal }).catch(() => {});
+      await sleep(pauseMs, signal);
     }
   }
 

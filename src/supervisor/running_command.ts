@@ -1,5 +1,5 @@
 import type { SessionCredentials } from "zookeeper";
-import { delay, untilTickMs } from "../base/async/delay.ts";
+import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { RESUME_CHECK_MS } from "../base/clock.ts";
@@ -107,6 +107,7 @@ export class SupervisedCommand implements RunningCommand {
   /** Runs the command until its workload is dead; also resolves if it never starts. */
   async run(): Promise<void> {
     const { link, order, context } = this.#options;
+    // It can reject while nothing waits for it. The end of the command reports a failed start.
     this.#started.promise.catch(() => {});
     link.listen((report) => this.#handle(report));
     link.send({ ...order, kind: "run", deadline: link.toGuardTime(context.deadline()) });
@@ -339,7 +340,7 @@ export class SupervisedCommand implements RunningCommand {
   }
 
   async #endsWithin(ms: number): Promise<boolean> {
-    await delay(ms, { signal: this.#finished.signal }).catch(() => {});
+    await sleep(ms, this.#finished.signal);
     return this.#finished.signal.aborted;
   }
 

@@ -1,7 +1,7 @@
 import type { SessionCredentials } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
-import { delay } from "../base/async/delay.ts";
+import { sleep } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { CommandOptions, Hook, RunContext } from "./command_options.ts";
@@ -276,7 +276,7 @@ async function renewalWithin(
   const renewal = new AbortController();
   const unsubscribe = context.onRenewal(() => renewal.abort());
   using either = new AnySignal([signal, renewal.signal]);
-  await delay(limitMs, { signal: either.signal }).catch(() => {});
+  await sleep(limitMs, either.signal);
   unsubscribe();
   signal.throwIfAborted();
 }

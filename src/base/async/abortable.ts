@@ -4,6 +4,7 @@ import { TimeLimit } from "./time_limit.ts";
 export function abortable<T>(promise: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
   if (signal === undefined) return promise;
   if (signal.aborted) {
+    // Nobody waits for it any more, and an unhandled rejection would end the process.
     promise.catch(() => {});
     return Promise.reject(signal.reason);
   }

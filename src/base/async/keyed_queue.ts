@@ -6,6 +6,7 @@ export class KeyedQueue<K> {
   async run<T>(key: K, task: () => Promise<T>): Promise<T> {
     const before = this.#last.get(key);
     const done = before === undefined ? task() : before.then(task);
+    // A failure belongs to the caller, not to the next task.
     const settled = done.then(() => {}, () => {});
     this.#last.set(key, settled);
     try {

@@ -94,6 +94,7 @@ export async function listedServers(flink: FlinkInstallation): Promise<ServerDae
  * has, so another ZooKeeper may be meant to have that port.
  */
 async function listsQuorum(flink: FlinkInstallation): Promise<"yes" | "no" | "shipped"> {
+  // Without a valid file, masterd could not start these servers.
   const zooCfg = await loadZooCfg(flink.confDir, flink).catch(() => undefined);
   const isListed = zooCfg &&
     flink.configuration.zookeeper.servers.every(({ host, port }) =>

@@ -43,6 +43,6 @@ function sectionsOf(jaasFile: string): ReadonlyMap<string, LoginModule> {
   try {
     return readJaasFile(jaasFile);
   } catch {
-    return new Map(); // Whoever needs the file reports that.
+    return new Map(); // The code that reads the file reports the error.
   }
 }

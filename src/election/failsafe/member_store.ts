@@ -45,6 +45,7 @@ export class MemberFile implements MemberStore {
   }
 
   write(memory: MemberMemory): Promise<void> {
+    // The caller of the previous write has got its error.
     return this.#lastWrite = this.#lastWrite.catch(() => {}).then(() => this.#replace(memory));
   }
 

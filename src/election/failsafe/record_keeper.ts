@@ -1,5 +1,5 @@
 import { type Acl, ChangeListener, isFinal, isZkError, type TransactionStep } from "zookeeper";
-import { delay } from "../../base/async/delay.ts";
+import { sleep } from "../../base/async/delay.ts";
 import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { readCandidates } from "../candidates.ts";
@@ -66,7 +66,7 @@ export class RecordKeeper {
   /** Runs until the signal aborts or the session ends. Never rejects. */
   async run(fence: LeadershipFence, signal: AbortSignal): Promise<void> {
     if (this.#options.promises.terms.serial === 0) {
-      await delay(START_DELAY_MS, { signal }).catch(() => {});
+      await sleep(START_DELAY_MS, signal);
     }
     using changes = this.#changes = new ChangeListener(fence.zk);
     await runTogether([
@@ -95,6 +95,7 @@ export class RecordKeeper {
         return monotonicNow() + RETRY_MS;
       });
       using _ = notifyAt(changes, nextAt);
+      // It rejects only when the signal aborts, which ends the loop.
       await changes.next(signal).catch(() => {});
     }
   }

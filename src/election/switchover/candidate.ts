@@ -96,6 +96,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
       this.#changes.reset();
       const deadline = await this.#update(signal).catch((error) => this.#failed(error, signal));
       using _ = notifyAt(this.#changes, deadline);
+      // It rejects only when the signal aborts, which ends the loop.
       await this.#changes.next(signal).catch(() => {});
     }
   }

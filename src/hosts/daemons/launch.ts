@@ -34,6 +34,7 @@ export async function launchInBackground(
     await input.write(new TextEncoder().encode("\n"));
     return { instance, status: child.status };
   } finally {
+    // If the shell has exited, the caller reports that.
     await input.close().catch(() => {});
   }
 }

@@ -81,7 +81,7 @@ export async function updatePidFile(
   const instances = change((await readPidFile(pidFile)).instances);
   if (instances.length === 0) return await rm(pidFile, { force: true });
   using draft = writeDraft(pidFile, instances.map(formatLine).join(""), {});
-  // If root stops a daemon of another user, that user must keep access to the file.
+  // If root stops a daemon of another user, that user must keep access to the file. Only root may do this.
   const old = await Deno.lstat(pidFile).catch(ignoreMissing);
   if (old && old.uid !== Deno.uid()) await lchown(draft.path, old.uid!, old.gid!).catch(() => {});
   await Deno.rename(draft.path, pidFile);

@@ -29,7 +29,7 @@ interface Selection {
 
 const TIMEOUT_MS = 60_000;
 
-/** Reloads daemons of this host, whoever has started them. Those of other users are found only by root. */
+/** Reloads daemons of this host, regardless of how they were started. Those of other users are found only by root. */
 export async function reloadDaemons(
   { homeDir, confDir, pidDir, pid }: Selection,
   signal: AbortSignal,

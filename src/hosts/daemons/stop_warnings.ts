@@ -7,6 +7,7 @@ const MAX_BYTES = 1024 * 1024;
 
 /** Stops a daemon, and returns what it has written to its log file meanwhile. */
 export async function logDuring(stop: () => Promise<void>, path: string): Promise<string> {
+  // A log that cannot be read must not prevent the stop.
   using log = await Deno.open(path).catch(() => undefined);
   await log?.seek(0, Deno.SeekMode.End).catch(() => {});
   await stop();

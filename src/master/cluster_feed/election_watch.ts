@@ -1,7 +1,7 @@
 import { isFinal, type ZooKeeper } from "zookeeper";
 import { aborted } from "../../base/async/abortable.ts";
 import { backoff } from "../../base/async/backoff.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { type Candidates, ElectionReader } from "../../diagnosis/collect/election_reader.ts";
@@ -159,7 +159,7 @@ export async function followByEachSession(
       const problem = describeError(error);
       if (problem !== lastProblem) logger.warn(failure, { error: error as Error });
       lastProblem = problem;
-      await delay(pause.next().value, { signal }).catch(() => {});
+      await sleep(pause.next().value, signal);
     }
   }
 }

@@ -38,6 +38,7 @@ export class LeadershipToken implements AsyncDisposable {
 
   /** Deletes the file of a dead master. Its token is no longer valid. */
   static async forget(path: string): Promise<void> {
+    // Usually there is none. One that remains gives no access.
     await Deno.remove(path).catch(() => {});
   }
 

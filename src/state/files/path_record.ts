@@ -152,6 +152,7 @@ export class RecordFile {
       await this.#disk.call("create", [draft, { content }], UNLIMITED);
       await this.#disk.call("rename", [draft, this.path], UNLIMITED);
     } catch (error) {
+      // The draft may not exist. The first error is the one to report.
       await this.#disk.call("remove", [draft], UNLIMITED).catch(() => {});
       throw error;
     }

@@ -121,6 +121,7 @@ export class FileStorage implements Storage {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const { timeoutMs } = this.#options;
+    // A call that hangs on a dead file server must not prevent the shutdown.
     await abandonAfter(() => this.#operations.idle(), { act: "Ending calls", timeoutMs }).catch(
       () => {},
     );

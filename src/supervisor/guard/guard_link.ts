@@ -1,5 +1,5 @@
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { sleep } from "../../base/async/delay.ts";
 import { EXIT_VIOLATION } from "../../base/exit_codes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { decodeReport, encodeLine, type GuardOrder, type GuardReport } from "./guard_protocol.ts";
@@ -111,7 +111,7 @@ export class GuardLink {
     await Promise.race([reading, this.#process.status]);
     await Promise.race([
       reading,
-      delay(LAST_REPORTS_MS, { signal: this.#closed.signal }).catch(() => {}),
+      sleep(LAST_REPORTS_MS, this.#closed.signal),
     ]);
     this.#closed.abort();
     this.#gone.abort(await reading);

@@ -1,7 +1,7 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { backoff } from "../../base/async/backoff.ts";
-import { delay } from "../../base/async/delay.ts";
+import { sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { CommandStartError } from "../command_state.ts";
@@ -60,6 +60,7 @@ export class GuardPool implements AsyncDisposable {
     if (value.kind !== "ready") return;
     const { guard: { link } } = value;
     const answers = this.#answers(link, this.#stop.signal);
+    // It rejects when the pool is closed, which can happen before `acquire` awaits it.
     answers.catch(() => {});
     this.#check = { link, answers, startedAt: this.#options.system.now() };
   }
@@ -125,7 +126,7 @@ export class GuardPool implements AsyncDisposable {
         this.#lastError = error;
         const pauseMs = Math.round(pauses.next().value);
         logger.warn("no guard process is ready", { error: error as Error, pauseMs });
-        await delay(pauseMs, { signal }).catch(() => {});
+        await sleep(pauseMs, signal);
       }
     }
   }

@@ -51,6 +51,7 @@ export class GuardedCommand {
     // If the process is dead, the pipe is broken and the answer below is missing.
     input.write(new TextEncoder().encode(encodeLaunch(launch))).catch(() => {});
     const { value } = await this.#chunks.next();
+    // Closing fails for the same reason.
     if (launch.isStandby) input.releaseLock();
     else await input.close().catch(() => {});
     if (value === undefined) return { kind: "gone" };

@@ -21,6 +21,7 @@ export class CheckOutput implements AsyncDisposable {
 
   /** The end of the output as one printable line. Call it when the command has exited. */
   async end(): Promise<string> {
+    // A process that the check has left behind can keep the pipes open.
     const limit = { act: "Reading the output", timeoutMs: END_LIMIT_MS };
     await abandonAfter(() => this.#reading, limit).catch(() => {});
     // deno-lint-ignore no-control-regex

@@ -1,5 +1,5 @@
 import { backoff } from "../../base/async/backoff.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, sleep } from "../../base/async/delay.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { type Listener, listListeners } from "../../net/listeners.ts";
@@ -94,7 +94,7 @@ export async function becomesReady(
       if (limit.signal.aborted) lastCheckPendingMs = Math.round(monotonicNow() - startedAt);
       else error = failure as Error;
     }
-    await delay(pauses.next().value, { signal: limit.signal }).catch(() => {});
+    await sleep(pauses.next().value, limit.signal);
   }
   signal.throwIfAborted();
   logger.error("the command was not ready in time", { readyTimeoutMs, error, lastCheckPendingMs });

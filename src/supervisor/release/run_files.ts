@@ -45,6 +45,7 @@ async function releaseDeadRun(
   }
   // One attempt is enough: when the servers respond again, the sessions will have expired.
   if (["unreachable", "unusable", "untracked"].includes(outcome.kind)) {
+    // If the file remains, the next run tries again.
     await Deno.remove(file).catch(() => {});
   }
 }

@@ -130,6 +130,7 @@ export class VirtualIps implements AsyncDisposable {
       lease.lost.aborted && monotonicNow() < this.#goneAt ? this.#remove() : undefined
     ).catch(() => {});
     const acquired = this.#acquire(lease, signal);
+    // These handle their own failures, and reject only when they are stopped. `end` reports a failed `acquired`.
     const announcing = acquired.then(() => this.#announce(held.signal)).catch(() => {});
     const searching = acquired.then(() => this.#watchConflicts(lease, held.signal)).catch(() => {});
     const end = acquired.then(() => this.#keep(lease, held.signal)).catch(
@@ -280,7 +281,7 @@ export class VirtualIps implements AsyncDisposable {
     }
   }
 
-  /** No other master has the addresses during the lease, so whoever answers is a stranger. */
+  /** No other master has the addresses during the lease, so any reply comes from a machine outside the cluster. */
   async #watchConflicts(lease: Lease, signal: AbortSignal): Promise<never> {
     const { logger } = this.#options;
     const describe = (conflicts: readonly VirtualIpConflict[]) =>

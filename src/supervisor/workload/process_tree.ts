@@ -1,4 +1,4 @@
-import { delay } from "../../base/async/delay.ts";
+import { delay, sleep } from "../../base/async/delay.ts";
 import { createCgroup, delegatedCgroup, removeCgroup } from "../../os/cgroup.ts";
 import {
   becomeSubreaper,
@@ -96,7 +96,7 @@ export class ProcessTree implements AsyncDisposable {
   ): Promise<void> {
     let reported: string | undefined;
     for (let ms = MARK_CHECKS.initialMs;; ms = Math.min(2 * ms, MARK_CHECKS.maxMs)) {
-      await delay(ms, { signal }).catch(() => {});
+      await sleep(ms, signal);
       if (signal.aborted) return;
       const reason = await this.#markAll(signal).catch((error: Error) => error.message);
       if (signal.aborted) return;

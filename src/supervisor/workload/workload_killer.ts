@@ -37,6 +37,7 @@ export class WorkloadKiller implements AsyncDisposable {
 
   /** Lets the shell act on its state, as if this process had died. */
   async [Symbol.asyncDispose](): Promise<void> {
+    // The pipe is broken if the shell is dead.
     await this.#input.close().catch(() => {});
     await this.#child.status;
   }

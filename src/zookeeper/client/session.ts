@@ -318,6 +318,7 @@ export class Session {
   async #prepare(connection: Connection, login: Authentication | undefined): Promise<void> {
     const channel = authenticationChannel(connection);
     const lost = connection.ended.then((error) => Promise.reject(error));
+    // The connection also ends when nothing waits for it any more.
     lost.catch(() => {});
     for (const authentication of this.#options.authentications) {
       // An authentication that ignores the end of its connection must not block the session.

@@ -22,6 +22,7 @@ interface Exchange {
 /** Passes on that the client has finished sending, and waits for the remaining replies. */
 export async function halfClose(server: Socket, exchange: Exchange): Promise<void> {
   await untilSessionKnown(exchange);
+  // After a failure or a timeout, the caller closes both sides.
   const finish = () => Promise.all([server.closeWrite?.().catch(() => {}), exchange.replies]);
   await abandonAfter(finish, { act: "Closing", timeoutMs: HALF_CLOSED_LIMIT_MS }).catch(() => {});
 }
@@ -48,6 +49,7 @@ function isTcp(socket: Socket): socket is Socket & Addresses {
 async function untilSessionKnown({ watch, replies }: Exchange): Promise<void> {
   if (!watch.isOpeningSession) return;
   const limit = { act: "Opening a session", timeoutMs: OPENING_LIMIT_MS };
+  // A server that has not replied in time is disconnected all the same.
   await abandonAfter(() => replies, limit).catch(() => {});
 }
 

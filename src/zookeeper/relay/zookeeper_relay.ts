@@ -11,7 +11,7 @@ import {
   type Socket,
 } from "zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { sleep } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { AccessSettings } from "../access/settings.ts";
 import { accessOptions } from "../access/options.ts";
@@ -149,7 +149,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
       } catch (error) {
         if (signal.aborted) return;
         logger.warn("cannot accept a connection to ZooKeeper", { error: error as Error });
-        await delay(ACCEPT_PAUSE_MS, { signal }).catch(() => {});
+        await sleep(ACCEPT_PAUSE_MS, signal);
       }
     }
   }

@@ -34,6 +34,7 @@ export async function watch(options: WatchOptions, signal: AbortSignal): Promise
 async function follow(options: WatchOptions, signal: AbortSignal): Promise<void> {
   const { leaderChanges, services, waitMs, show, execCommand, onNoLeader } = options;
   const timeout = Promise.withResolvers<never>();
+  // It can reject while nothing waits for it.
   timeout.promise.catch(() => {});
   const timer = waitMs === undefined
     ? setTimeout(() => onNoLeader(noLeaderText(services)), NO_LEADER_AFTER_MS)

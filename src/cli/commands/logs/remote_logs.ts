@@ -42,6 +42,7 @@ export async function readRemoteLogs(
     if (selection.isFollowing) await abortable(read(), signal);
     else await abandonAfter(read, { act: "The call", timeoutMs: ssh.timeoutMs, signal });
   } finally {
+    // The shell may have exited already.
     await child.stdin.close().catch(() => {});
     await stopShell(child);
   }

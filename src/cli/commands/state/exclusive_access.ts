@@ -57,6 +57,7 @@ async function hasFailsafeLeader(
   if (!record?.members.length) return false;
   const leader = parseHostPort(record.leader, { defaultPort: rest.port });
   const web = await WebClient.withToken(configuration);
+  // The record outlasts a crash of all masters, so a leader that does not answer counts as stopped.
   const answer = await requestStatus(leader, { web, signal }).catch(() => undefined);
   signal.throwIfAborted();
   return answer?.status?.role === "leader";

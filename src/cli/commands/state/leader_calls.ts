@@ -76,6 +76,7 @@ export class LeaderCalls {
     const [replaced, done] = [new AbortController(), new AbortController()];
     using either = new AnySignal([this.#options.signal, replaced.signal]);
     using watched = new AnySignal([this.#options.signal, done.signal]);
+    // The search only ends a call to a former leader early. Without it, the call ends by its own timeout.
     const watching = this.#find(watched.signal).then((leader) => {
       const message = `There is a new leader at ${leader.address}`;
       replaced.abort(new StateError("not-leading", message));

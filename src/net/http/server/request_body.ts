@@ -40,6 +40,7 @@ async function readBytes(request: Request, limits: BodyLimits): Promise<Uint8Arr
   try {
     return await abortable(collect(reader, limits.maxBytes), limit.signal);
   } catch (error) {
+    // Cancelling fails if the connection has ended already.
     reader.cancel(error).catch(() => {});
     throw error instanceof RequestError ? error : new RequestError(400, "The body is incomplete");
   }
@@ -93,6 +94,7 @@ export async function* streamedBody(
       yield value;
     }
   } finally {
+    // Cancelling fails if the connection has ended already.
     if (!isComplete) reader.cancel().catch(() => {});
   }
 }

@@ -83,6 +83,7 @@ async function writeStream(response: Response, target: ResponseTarget): Promise<
     if (length !== null && left !== 0) throw new Error("The body does not have its stated length");
     if (isChunked) await target.write(asChunk(new Uint8Array()));
   } finally {
+    // Cancelling fails if the body has failed, which is being thrown.
     reader?.cancel().catch(() => {});
   }
 }

@@ -1,5 +1,5 @@
 import { abandonAfter } from "../../../base/async/abortable.ts";
-import { delay } from "../../../base/async/delay.ts";
+import { sleep } from "../../../base/async/delay.ts";
 import type { Logger } from "../../../base/log/logger.ts";
 import { RateLimitedLog } from "../../../base/log/rate_limited_log.ts";
 import { TlsError } from "../../tls/errors.ts";
@@ -85,7 +85,7 @@ export class HttpServer implements AsyncDisposable {
       } catch (error) {
         if (signal.aborted) return;
         this.#clientLog.warn("cannot accept a client", { port: this.port, error: error as Error });
-        await delay(ACCEPT_RETRY_DELAY_MS, { signal }).catch(() => {});
+        await sleep(ACCEPT_RETRY_DELAY_MS, signal);
       }
     }
   }

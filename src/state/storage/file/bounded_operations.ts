@@ -54,6 +54,7 @@ export class FileOperations {
   }
 
   #track<T>(work: Promise<T>): Promise<T> {
+    // The caller gets the result.
     const ended = work.then(() => {}, () => {}).finally(() => this.#running.delete(ended));
     this.#running.add(ended);
     return work;

@@ -88,6 +88,7 @@ export class KerberosIdentity extends Identity {
   /** Cancels the token. If that fails, it expires. */
   override async [Symbol.asyncDispose](): Promise<void> {
     this.#closing.abort(new StorageError("unavailable", "The storage is closed"));
+    // Its caller reports a failure. A token that it has fetched meanwhile must be cancelled, too.
     await this.#refreshing?.catch(() => {});
     const token = this.#token;
     if (token === undefined) return;

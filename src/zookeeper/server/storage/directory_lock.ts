@@ -30,6 +30,7 @@ export class DirectoryLock implements Disposable {
       await wrapStorageErrors(act, () => sign(file));
       return new DirectoryLock(file);
     } catch (error) {
+      // Closing releases a lock that is granted late. A failure to lock is thrown below, or no longer matters.
       locked.finally(() => file.close()).catch(() => {});
       if (!isTimeoutError(error)) throw error;
       throw new DataDirectoryError(`Another server${await holder(path)} uses ${directory}`);

@@ -48,6 +48,7 @@ export class UnpublishedFile {
 
   async #discard(): Promise<void> {
     this.file.close();
+    // The first error is the one to report. Recovery never reads a temporary file.
     await Deno.remove(this.#path + TEMPORARY_SUFFIX).catch(() => {});
   }
 }

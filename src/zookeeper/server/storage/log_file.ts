@@ -122,6 +122,7 @@ export class LogFile {
    * read them from the page cache, and take them for durable.
    */
   async cut(): Promise<void> {
+    // The server stops with the first failure of the disk.
     await this.#file.truncate(this.#position).catch(() => {});
   }
 
