@@ -13,6 +13,7 @@ import { suspendFailback } from "../coordination/command_session.ts";
 import { planAndSwitchOver } from "../switchover/planned_switchover.ts";
 import { switchoverText } from "../switchover/switchover_text.ts";
 import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
+import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
 import type { Operation } from "./installation.ts";
 
@@ -82,7 +83,15 @@ export async function monitorCluster(
       const { election } = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });
       return election.maintenance ?? [];
     },
-    suspendFailback: () => suspendFailback(configuration, signal).catch(() => undefined),
+    suspendFailback: () =>
+      suspendFailback(configuration, signal).catch((error) => {
+        if (!signal.aborted) {
+          output.printError(
+            `[WARN] A failback may move the leader during the restart: ${describeError(error)}`,
+          );
+        }
+        return undefined;
+      }),
     async ensemble() {
       const zooCfg = await loadZooCfg(installation.confDir, installation);
       const servers = await surveyQuorum(zooCfg, {

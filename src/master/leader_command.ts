@@ -281,8 +281,13 @@ export class LeaderCommand implements AsyncDisposable {
       ready: ready.promise,
       end,
       [Symbol.asyncDispose]: async () => {
+        // The caller has seen an earlier failure, but no longer waits for `end`.
+        const isEnding = this.#isLeading;
         disposed.abort();
-        await end.catch(() => {});
+        await end.catch((error) => {
+          if (!isEnding || error === ended.signal.reason) return;
+          this.#options.logger.error("cannot stop the command", { error });
+        });
         ended[Symbol.dispose]();
         await this.#untilDead(leadership);
         if (this.state.value.kind !== "cooling-down") this.endCoolDown();

@@ -1,5 +1,6 @@
 import { abandonAfter } from "../base/async/abortable.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
+import { describeError } from "../base/log/logger.ts";
 import type { Bytes, Storage } from "./storage/storage.ts";
 import { isStateError, StateError } from "./errors.ts";
 import { asStateError } from "./failure.ts";
@@ -21,6 +22,8 @@ export interface MoveOptions {
   /** Proves that no master leads. */
   fence: Fence;
   onProgress?: (doneBytes: number, totalBytes: number) => void;
+  /** Called if the move has failed, and its incomplete copy remains in the target. */
+  onWarning?: (message: string) => void;
   signal: AbortSignal;
 }
 
@@ -94,14 +97,18 @@ async function allVersions(
 async function copyAndSwitch(
   reader: StateReader,
   target: Storage,
-  { versions, fence, onProgress, signal }: MoveOptions & { versions: readonly NamedVersion[] },
+  { versions, fence, onProgress, onWarning, signal }: MoveOptions & {
+    versions: readonly NamedVersion[];
+  },
 ): Promise<void> {
   const identity = newIdentity(target);
   const data = encodeIdentity(identity);
   const totalBytes = sizeOf(versions);
   let doneBytes = 0;
+  let hasWritten = false;
   try {
     await target.write(markerName(identity), ReadableStream.from([data]), { signal });
+    hasWritten = true;
     await inParallel(versions, PARALLEL_BLOBS, async (record) => {
       const { content } = await reader.get(record.name, { version: record.version, signal });
       await copyVersion(record, content, { target, identity, signal });
@@ -114,7 +121,14 @@ async function copyAndSwitch(
     if (isStateError(error, "unknown-outcome")) throw error;
     const limit = { act: "Deleting the incomplete copy", timeoutMs: CLEANUP_LIMIT_MS };
     await abandonAfter((signal) => deleteDirectory(target, identity, { signal }), limit)
-      .catch(() => {});
+      .catch((cause) => {
+        if (!hasWritten) return;
+        onWarning?.(
+          `Cannot delete the incomplete copy ${blobDirectory(identity)} in ${target.url}: ${
+            describeError(cause)
+          }`,
+        );
+      });
     throw error;
   }
 }

@@ -15,7 +15,7 @@ import {
   isEntryName,
   NAME_RULE,
 } from "./entry.ts";
-import { StateError } from "./errors.ts";
+import { isStateError, StateError } from "./errors.ts";
 import { asStateError, toStateError } from "./failure.ts";
 import {
   blobDirectory,
@@ -175,7 +175,11 @@ export class StateReader {
   ): Promise<{ identity: StateIdentity; hasEntries: boolean } | undefined> {
     const identity = await this.identity(options);
     if (identity === undefined) {
-      const trial = await readTrial(this.zk, this.layout, options);
+      // A leader needs no such mark, so a damaged one is no obstacle.
+      const trial = await readTrial(this.zk, this.layout, options).catch((error) => {
+        if (isStateError(error, "broken")) return undefined;
+        throw error;
+      });
       return trial && { identity: trial, hasEntries: false };
     }
     const { entries } = this.layout;

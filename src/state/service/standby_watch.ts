@@ -1,7 +1,9 @@
+import { isZkError } from "zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { StateAccess } from "../status.ts";
-import type { Logger } from "../../base/log/logger.ts";
+import { asError, type Logger } from "../../base/log/logger.ts";
+import { isStateError } from "../errors.ts";
 import { verifyStorage } from "../identity.ts";
 import type { StateReader } from "../state_reader.ts";
 import { isStorageError } from "../storage/errors.ts";
@@ -65,9 +67,13 @@ async function checkAccess(
     return { storage: reader.storage, shared: await reader.sharedDirectory({ signal }) };
   };
   const limit = { act: "Finding the state", timeoutMs: ZOOKEEPER_LIMIT_MS, signal };
-  const found = await abandonAfter(find, limit).catch(() => undefined);
+  const found = await abandonAfter(find, limit).catch(asError);
   signal.throwIfAborted();
-  if (found === undefined) return "unknown";
+  if (found instanceof Error) {
+    // These are answers of ZooKeeper, which this master would also get as the leader.
+    const isRefusal = isStateError(found, "broken") || isZkError(found, "NoAuth");
+    return isRefusal ? { hasEntries: true, problem: found.message } : "unknown";
+  }
   const { storage, shared } = found;
   if (shared === undefined) return "unused";
   const { identity, hasEntries } = shared;

@@ -122,6 +122,20 @@ Deno.test("ZooKeeperStorage", async (t) => {
     assert.equal(await nodes(), 2 + 16);
   });
 
+  await t.step("moveState() names an incomplete copy that it cannot delete", async () => {
+    const { master: { store }, fence } = await lead("/leftover");
+    await store.put("a", pieces("old"), options);
+    const target = new MemoryStorage({ url: "file:///target" });
+    const warnings: string[] = [];
+    target.faults.push({ act: "read", kind: "denied" }, { act: "list", kind: "denied" });
+    const onWarning = (message: string) => warnings.push(message);
+    await assert.rejects(moveState(store.reader, target, { fence, onWarning, ...options }));
+    assert.match(
+      warnings.join(),
+      /^Cannot delete the incomplete copy state-\w+ in file:...target: /,
+    );
+  });
+
   await t.step("moveState() moves everything or nothing", async () => {
     const { master: { store }, zk, fence, storage, nodes } = await lead("/move");
     const { entry: { version } } = await store.put("a", pieces("old"), options);

@@ -36,11 +36,12 @@ async function moveTo(source: ConfigurationSource, run: StateCommandContext): Pr
   const { zk } = reader;
   await using target = await openStorageOf(configuration, zk);
   const storage = fencedStorage(target, { zk, fence });
+  const onWarning = (message: string) => context.printError(`masterd: ${message}`);
   const result = await showingProgress(
     { title: "move", run },
-    (onProgress) => moveState(reader, storage, { fence, onProgress, signal }),
+    (onProgress) => moveState(reader, storage, { fence, onProgress, onWarning, signal }),
   );
-  if (result.kind === "moved" && result.warning) context.printError(`masterd: ${result.warning}`);
+  if (result.kind === "moved" && result.warning) onWarning(result.warning);
   context.print(isJson ? JSON.stringify({ ...result, url }) : describe(result, url));
   return EXIT_OK;
 }

@@ -7,6 +7,7 @@ import {
   newIdentity,
   type StateIdentity,
 } from "../../../../src/state/identity.ts";
+import { StateError } from "../../../../src/state/errors.ts";
 import type { StateReader } from "../../../../src/state/state_reader.ts";
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import { until } from "../../../support/until.ts";
@@ -95,6 +96,16 @@ Deno.test("a standby without ZooKeeper reports nothing about the storage", async
   standby.failure = new Error("ZooKeeper is away");
   await standby.untilNextCheck();
   assert.equal(standby.lines, "");
+});
+
+Deno.test("a standby reports that it could not use a state whose record in ZooKeeper is broken", async () => {
+  await using standby = new Standby();
+  standby.mark();
+  await until(() => standby.access, (access) => access?.kind === "readable");
+  const problem = "The state cannot be used: an import has not finished";
+  standby.failure = new StateError("broken", problem);
+  await standby.untilNextCheck();
+  assert.deepEqual(standby.access, { kind: "unreadable", isNeeded: true, problem });
 });
 
 Deno.test("a standby that missed one timeout of the storage still reports that it can read the state", async () => {
