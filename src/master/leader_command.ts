@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
@@ -7,21 +6,16 @@ import { backoff } from "../base/async/backoff.ts";
 import { delay, sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
-import type { Configuration } from "../config/configuration.ts";
-import { createDirectory } from "../base/file_error.ts";
 import { longestStopGrace } from "../diagnosis/preflight/lease_check.ts";
-import { ownProgram } from "../os/own_program.ts";
-import {
-  type CanAnotherLead,
-  type LeaderAddress,
-  leaderAddress,
-  type Leadership,
-  type LeadershipEnd,
+import type {
+  CanAnotherLead,
+  LeaderAddress,
+  Leadership,
+  LeadershipEnd,
 } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { Hook, RunContext } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
-import { type Confinement, guardOptions } from "../supervisor/launch/confinement.ts";
 import { CoolDown } from "../supervisor/cool_down.ts";
 import { type GuardSystem, HOST } from "../supervisor/guard/guard_system.ts";
 import { findForeignListeners, type HealthOptions } from "../supervisor/health/health_checks.ts";
@@ -34,6 +28,7 @@ import { type Protection, Supervisor, type Unfinished } from "../supervisor/supe
 import type { Workload } from "../supervisor/workload/workload.ts";
 import type { AccessSettings } from "../zookeeper/access/settings.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
+import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
 
 export interface LeaderCommandOptions {
   command: JobmanagerCommand;
@@ -440,84 +435,10 @@ export class LeaderCommand implements AsyncDisposable {
   }
 }
 
-/** Opens the configured command of a master; undefined if there is none. */
-export async function openLeaderCommand(
-  { configuration, logger }: { configuration: Configuration; logger: Logger },
-  { webuiPort, sessionFile, confinement, ...callbacks }:
-    & { webuiPort: number; sessionFile: string | undefined; confinement: Confinement }
-    & Pick<LeaderCommandOptions, "onWorkload" | "onSessions" | "onRestart" | "unfinished">,
-): Promise<LeaderCommand | undefined> {
-  const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;
-  const { quorum, tickTimeMs } = configuration.zookeeper;
-  const command = effectiveCommand(configuration, confinement);
-  if (command === undefined) return undefined;
-  await createDirectory(logDir);
-  return new LeaderCommand({
-    ...callbacks,
-    command,
-    switch: new ProgramSwitch(mode.kind === "zookeeper" ? "unknown" : "running"),
-    quorum: mode.kind === "zookeeper" ? quorum : undefined,
-    access: configuration.zookeeper,
-    confDir,
-    tickTimeMs,
-    guard: [
-      ...ownProgram(),
-      "guard",
-      ...(sessionFile ? ["--session-file", sessionFile] : []),
-      ...(configuration.zookeeper.sasl ? ["--sasl"] : []),
-      ...guardOptions(confinement),
-    ],
-    logFile: join(logDir, `masterd-jobmanager-${Deno.hostname()}-${webuiPort}-command.log`),
-    logKept: logMax,
-    logger: logger.named("command"),
-  });
-}
-
-/** The configured command, completed with what follows from other settings. */
-export function effectiveCommand(
-  { jobmanager: { command }, service }: Configuration,
-  confinement: Confinement,
-): JobmanagerCommand | undefined {
-  if (command === undefined) return undefined;
-  const virtualIps = service.virtualIps?.map(({ address }) => address);
-  let { ready } = command;
-  if (ready?.kind === "command") ready = { ...ready, confinement };
-  if (ready?.kind === "tcp" && ready.host === "localhost") ready = { ...ready, virtualIps };
-  return { ...command, ready };
-}
-
 /** Uses the hook of the current configuration, in which the operator may have corrected or removed it. */
 function withHook({ workload, reason }: Unfinished, hook: Hook | undefined): Unfinished {
   const afterStop = hook && { environment: {}, ...workload.afterStop, ...hook, cwd: Deno.cwd() };
   return { workload: { ...workload, afterStop }, reason };
-}
-
-function leaderEnvironment(
-  { leaderSessionId, epoch }: Leadership,
-  address: LeaderAddress,
-  confDir: string,
-): Record<string, string> {
-  return {
-    MASTERD_ROLE: "leader",
-    MASTERD_EPOCH: String(epoch),
-    MASTERD_LEADER_SESSION_ID: leaderSessionId,
-    MASTERD_LEADER_ADDRESS: leaderAddress(address),
-    ...masterEnvironment(address, confDir),
-  };
-}
-
-/** The variables that describe a master to its commands and checks. */
-export function masterEnvironment(
-  { host, webuiPort, rpcPort, serviceAddress }: LeaderAddress,
-  confDir: string,
-): Record<string, string> {
-  return {
-    MASTERD_HOST: host,
-    MASTERD_RPC_PORT: String(rpcPort),
-    MASTERD_WEBUI_PORT: String(webuiPort),
-    MASTERD_CONF_DIR: confDir,
-    ...(serviceAddress && { MASTERD_SERVICE_ADDRESS: serviceAddress }),
-  };
 }
 
 const REASONS = {

@@ -17,7 +17,7 @@ import { Evacuation } from "../election/switchover/evacuation.ts";
 import { Failback, type FailbackOptions } from "../election/switchover/failback.ts";
 import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
-import { masterEnvironment } from "./leader_command.ts";
+import { masterEnvironment } from "./command_environment.ts";
 import type { Obstacle } from "./program_watch.ts";
 import type { MasterRole } from "./role.ts";
 

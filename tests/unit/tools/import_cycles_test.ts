@@ -62,7 +62,7 @@ Deno.test("findCycle() finds a cycle of several files", () => {
 
 Deno.test("no file of src imports itself through others", async () => {
   const graph = await importGraph(STATIC_IMPORT);
-  assert.ok(graph.get("src/master/master.ts")!.includes("src/master/leader_lifecycle.ts"));
+  assert.ok(graph.get("src/master/master.ts")!.includes("src/master/ports.ts"));
   assert.equal(findCycle(graph), undefined);
 });
 

@@ -1,0 +1,129 @@
+import type { LatestValue } from "../base/async/latest_value.ts";
+import type { OpenServices } from "../coordination/open.ts";
+import type { HighAvailabilityServices, SessionSource } from "../coordination/services.ts";
+import type { Standing } from "./standing.ts";
+import type { FailsafeMember } from "../election/failsafe/member.ts";
+import type { LeaderAddress, LeaderInformation } from "../election/leadership.ts";
+import type { Confinement } from "../supervisor/launch/confinement.ts";
+import type { ClusterWatch } from "./cluster_feed/open.ts";
+import type { LeaderHeartbeat } from "./history/leader_heartbeat.ts";
+import type { LeaderCommand } from "./leader_command.ts";
+import { openLeaderCommand } from "./open_command.ts";
+import type { MasterMetrics } from "./metrics/master_metrics.ts";
+import type { ProgramService } from "./program/service.ts";
+import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
+import { openStateService } from "./state/open_state.ts";
+import type { StateService } from "./state/state_service.ts";
+import { addressRemovalOf } from "../diagnosis/preflight/lease_check.ts";
+import { ownProgram } from "../os/own_program.ts";
+import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
+import type { MasterOptions } from "./options.ts";
+
+/** The components that a master opens after binding its ports. */
+export interface Components {
+  services: HighAvailabilityServices;
+  /** Runs while this master leads; undefined if none is configured. */
+  command: LeaderCommand | undefined;
+  /** Held while this master leads; undefined if none are configured. */
+  virtualIps: VirtualIps | undefined;
+  /** Writable while this master leads; undefined if no state is stored. */
+  state: StateService | undefined;
+  /** Follows `masterd program`; undefined if ZooKeeper is not used. */
+  program: ProgramService | undefined;
+  /** Undefined if ZooKeeper is not used. */
+  heartbeat: LeaderHeartbeat | undefined;
+}
+
+/** What the components are opened with. */
+interface ComponentParts {
+  openServices: OpenServices;
+  member: FailsafeMember | undefined;
+  masterCount: LatestValue<number>;
+  commandPort: number | undefined;
+  confinement: Confinement;
+  master: {
+    address: LeaderAddress;
+    startedAt: Date;
+    standing: Standing;
+    leader: LatestValue<LeaderInformation | undefined>;
+  };
+  metrics: MasterMetrics;
+  watch: ClusterWatch;
+  stack: AsyncDisposableStack;
+  signal: AbortSignal;
+}
+
+/** Opens the components in the order in which they depend on each other. The stack closes them. */
+export async function openComponents(
+  options: MasterOptions,
+  parts: ComponentParts,
+): Promise<Components> {
+  const { configuration, logger } = options;
+  const { openServices, member, masterCount, commandPort, confinement } = parts;
+  const { master, metrics, watch, stack, signal } = parts;
+  const { address: { webuiPort }, startedAt } = master;
+  // Only ZooKeeper has sessions that outlive the process that opened them.
+  const recorder = configuration.highAvailability.mode.kind === "zookeeper"
+    ? stack.use(await openSessionRecorder(options, { webuiPort, signal }))
+    : undefined;
+  const services = stack.use(
+    await openServices({
+      logger,
+      signal,
+      onSession: recorder?.sessionOpened,
+      observer: metrics,
+      master: member && { member, masterCount },
+      eligibility: master.standing,
+      controlsProgram: true,
+      startedAt,
+    }),
+  );
+  const command = await openLeaderCommand(options, {
+    webuiPort,
+    confinement,
+    sessionFile: recorder?.path,
+    unfinished: recorder?.unfinished,
+    onWorkload: recorder?.workloadChanged,
+    onSessions: recorder?.commandSessionsChanged,
+    onRestart: () => metrics.commandRestarts(),
+  });
+  stack.use(command);
+  const { virtualIps: ips } = configuration.service;
+  const virtualIps = ips && stack.use(
+    new VirtualIps({
+      ips,
+      removal: addressRemovalOf(configuration)!,
+      guard: [...ownProgram(), "guard", "--addresses"],
+      onHeld: recorder?.virtualIpsChanged,
+      logger,
+    }),
+  );
+  const { zookeeper } = services;
+  const state = zookeeper && await openStateService({
+    configuration,
+    zookeeper,
+    commandPort,
+    commandUser: confinement.user,
+    leader: () => master.leader.value,
+    logger: logger.named("state"),
+    onStorageFailure: () => metrics.storageFailed(),
+    onChange: (status) => watch.stateChanged(status),
+  }, { webuiPort, stack });
+  const heartbeat = zookeeper && await openHeartbeat(zookeeper, options);
+  const program = zookeeper && new (await import("./program/service.ts")).ProgramService({
+    ...options,
+    source: zookeeper,
+    address: master.address,
+    command,
+  });
+  return { services, command, virtualIps, state, program, heartbeat };
+}
+
+/** Loads the code for ZooKeeper only if it is used. */
+async function openHeartbeat(
+  source: SessionSource,
+  { configuration: { zookeeper: { namespace, tickTimeMs } }, logger }: MasterOptions,
+): Promise<LeaderHeartbeat> {
+  const { LeaderHeartbeat } = await import("./history/leader_heartbeat.ts");
+  return new LeaderHeartbeat({ source, namespace, tickTimeMs, logger });
+}
