@@ -104,7 +104,8 @@ async function runCommand(
     }
     if (command.usesLibc) {
       countSuspendedTime();
-      trimMemoryAfterStart();
+      // Its timers would outlive a command that shares its process.
+      if (context.revoke !== undefined) trimMemoryAfterStart();
     }
     // The checks of a host need it, and it allows nothing that a program could not do.
     if (command.permissions.run === true) libc();
