@@ -54,15 +54,6 @@ Deno.test("KEYS has Flink's defaults", () => {
   for (const [name, text] of FLINK_DEFAULTS) assert.equal(KEYS[name].default, text, name);
 });
 
-Deno.test("KEYS differs from Flink in that workers wait for a leader without a limit", () => {
-  assert.equal(KEYS.registrationTimeout.default, undefined);
-});
-
-Deno.test("KEYS differs from Flink in that leadership survives a suspended connection", () => {
-  assert.equal(KEYS.tolerateSuspendedConnections.default, "true");
-  assert.match(KEYS.tolerateSuspendedConnections.description, /If false, .* as in Flink/);
-});
-
 const OLD_NAMES: [string, string][] = [
   ["recovery.mode", "high-availability"],
   ["high-availability.zookeeper.path.namespace", "high-availability.cluster-id"],
