@@ -23,6 +23,9 @@ main() {
   export DENO_NO_UPDATE_CHECK=1 DENO_NO_PROMPT=1 RUST_MIN_STACK=33554432
   # package.json is only for npm. On a machine without Node.js, Deno would add a `node` to the PATH of commands.
   export DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
+  if [[ "${1:-}" == test ]]; then
+    set -- test --preload "${tools%/*}/tests/support/preload.ts" "${@:2}"
+  fi
   exec "${deno}" "$@"
 }
 

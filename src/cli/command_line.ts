@@ -102,10 +102,10 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
-    if (command.usesLibc) {
+    // Both would outlive a command that shares its process.
+    if (command.usesLibc && context.revoke !== undefined) {
       countSuspendedTime();
-      // Its timers would outlive a command that shares its process.
-      if (context.revoke !== undefined) trimMemoryAfterStart();
+      trimMemoryAfterStart();
     }
     // The checks of a host need it, and it allows nothing that a program could not do.
     if (command.permissions.run === true) libc();
