@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { currentCredentials } from "../../../../src/net/tls/files.ts";
 import { until } from "../../../support/until.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
 import { freePort } from "../../../support/ports.ts";
@@ -126,6 +127,8 @@ Deno.test("probe() fails at a server that does not speak TLS", async () => {
 Deno.test("probe() does not wait for TLS longer than its timeout", async () => {
   await using server = SilentServer.start();
   assert.equal(await causeOf(http(`https://${server.address}/`), 20), "No answer within 20 ms");
+  // On a busy machine, the probe has given up while the system's certificates were being read.
+  await currentCredentials({});
 });
 
 Deno.test("describeProbe() returns the target as written in the configuration", () => {
