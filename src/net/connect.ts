@@ -39,24 +39,23 @@ export async function connectFirst<Connection extends { close(): void }>(
   throw first.errors.find((error) => !isRefusal(error)) ?? first.errors[0];
 }
 
-const GIVE_UP_MS = 50;
-
-/** Connects without Nagle's delay. Deno 2.9 leaks a socket that opens while its signal aborts. */
+/** Connects without Nagle's delay. */
 export async function connectTcp(
   { signal, ...address }: { hostname: string; port: number; signal: AbortSignal },
 ): Promise<Deno.TcpConn> {
   signal.throwIfAborted();
-  const giveUp = new AbortController();
-  const connecting = Deno.connect({ ...address, signal: giveUp.signal });
+  using own = new AnySignal([signal]);
+  // Deno calls this after it has opened the socket, which nobody could close then.
+  own.signal.throwIfAborted = () => {};
+  let tcp: Deno.TcpConn | undefined;
   try {
-    const tcp = await abortable(connecting, signal);
+    tcp = await Deno.connect({ ...address, signal: own.signal });
+    signal.throwIfAborted();
     tcp.setNoDelay(true);
     return tcp;
   } catch (error) {
-    // A server that answers at all almost always does so before that.
-    const timer = setTimeout(() => giveUp.abort(), GIVE_UP_MS);
-    await connecting.then((tcp) => tcp.close(), () => {});
-    clearTimeout(timer);
+    tcp?.close();
+    signal.throwIfAborted();
     throw error;
   }
 }

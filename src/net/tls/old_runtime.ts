@@ -1,4 +1,5 @@
 // What servers need on Deno 2.6, which the compiled binary may contain.
+import { connectTcp } from "../connect.ts";
 import type { Credentials } from "./files.ts";
 import type { ByteSocket } from "./socket.ts";
 import { writeAll } from "../../base/bytes.ts";
@@ -89,9 +90,8 @@ export class TlsRelay {
     using stack = new DisposableStack();
     const { hostname, port } = listener.addr;
     const plain = stack.use(
-      await Deno.connect({ hostname, port, signal: AbortSignal.timeout(5000) }),
+      await connectTcp({ hostname, port, signal: AbortSignal.timeout(5000) }),
     );
-    plain.setNoDelay(true);
     while (true) {
       const tls = await listener.accept();
       if (tls.remoteAddr.hostname === hostname && tls.remoteAddr.port === plain.localAddr.port) {

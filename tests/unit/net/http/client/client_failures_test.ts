@@ -96,8 +96,6 @@ Deno.test("exchange() stops a connect attempt at its timeout and when its signal
   stop.abort(new Error("enough"));
   await assert.rejects(asked, { message: "enough" });
   for (const connection of waiting) connection.close();
-  // connectTcp() ends an abandoned attempt with a shorter timer.
-  await delay(100, { signal });
 });
 
 Deno.test("exchange() does not apply its timeout to slow request content and slow readers", async () => {
