@@ -64,14 +64,16 @@ Deno.test("a command is not started if the lease is too short, and this is not c
 
 Deno.test("T5 a guard that was frozen past the deadline kills the command before it reads new orders", async () => {
   await using guard = await TestGuard.start();
-  const deadline = await guard.later(500);
+  // The command must have started by then, also on a busy machine.
+  const leaseMs = 5000;
+  const deadline = await guard.later(leaseMs);
+  const askedAt = performance.now();
   await guard.run(DEAF, { deadline, stopGraceMs: 100 });
   const pids = await guard.pids("ready");
-  const frozenAt = performance.now();
   guard.signal("SIGSTOP");
   await guard.order({ kind: "deadline", deadline: deadline + 3_600_000 });
   await guard.order({ kind: "stop", graceMs: 3_600_000 });
-  await delay(1000 - (performance.now() - frozenAt), { signal: testTimeout() });
+  await delay(leaseMs + 500 - (performance.now() - askedAt), { signal: testTimeout() });
   assert.deepEqual(await alive(pids), pids);
   guard.signal("SIGCONT");
   const { cause, signal } = await guard.report("ended");
