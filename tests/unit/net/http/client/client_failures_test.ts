@@ -73,7 +73,7 @@ Deno.test("exchange() times out without progress at any stage", async () => {
     await visit.say("HTTP/1.1 200 OK\r\ncontent-length: 10\r\n\r\n12345");
     await visit.count(FOREVER);
   });
-  const answer = await ask(stalled.url, { timeoutMs: 500 });
+  const answer = await ask(stalled.url, { timeoutMs: 3000 });
   await assert.rejects(answer.text(), { kind: "timeout" });
   await until(() => stalled.openCount, (count) => count === 0);
 });
