@@ -24,8 +24,6 @@ import { StorageError } from "../state/storage/errors.ts";
 import { CommandTimeoutError, LocalFileError, UsageError } from "./errors.ts";
 import type { CommandContext } from "./command_context.ts";
 
-export { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_VIOLATION } from "../base/exit_codes.ts";
-
 /** Prints the JSON or the message of a change, a failure on standard error. Returns the exit code. */
 export function printOutcome(
   { code, message, json }: { code: number; message: string; json: string },

@@ -25,6 +25,7 @@ export class StuckWrites {
         socket.close();
         if (writing === undefined) return;
         this.#add(address, 1);
+        // The writer gets the error.
         writing.finally(() => this.#add(address, -1)).catch(() => {});
         writing = undefined;
       },
@@ -50,10 +51,12 @@ export class TlsRelay {
   /** `first` was already read from the client. Closing the client ends the handshake. */
   async open(client: ByteSocket, first: Uint8Array, credentials: Credentials): Promise<ByteSocket> {
     const connecting = this.#queue.then(() => this.#connect(credentials));
+    // A failure belongs to this client, not to the next one.
     this.#queue = connecting.catch(() => {});
     const [plain, tls] = await connecting;
     let failure: unknown;
     const sent = copy(plain, client, { onFailure: (error) => failure = error });
+    // Closing fails if the socket is closed already.
     Promise.all([sent, copy(client, plain, { first })]).finally(() => plain.close()).catch(
       () => {},
     );
@@ -115,5 +118,6 @@ async function copy(
   for (let count; (count = await from.read(buffer).catch(() => null)) !== null;) {
     await send(buffer.subarray(0, count));
   }
+  // The receiver may have closed its socket.
   await to.closeWrite().catch(() => {});
 }
