@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { logged, secretOf, TokenCluster } from "../support/daemons/tokens.ts";
+import { secretOf, tokenCluster } from "../support/daemons/tokens.ts";
 import { freePorts } from "../support/ports.ts";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
@@ -7,7 +7,7 @@ import { violationsOf } from "./accessibility.ts";
 import { Chromium } from "./chromium.ts";
 
 Deno.test("the page signs in and switches over behind a proxy with basic authentication", async () => {
-  await using cluster = await TokenCluster.create("masterd.anonymous-read: false\n");
+  await using cluster = await tokenCluster("masterd.anonymous-read: false\n");
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   cluster.master(second);
@@ -54,5 +54,5 @@ listen masterd
   await enter("token", "operate");
   await page.untilText("#switchover-result", /switched over/);
   await page.untilText("#journal", /switchover requested: ann/);
-  await logged(leader, /audit - switchover requested by=ann .*forwardedFor=/);
+  await leader.waitForLine(/audit - switchover requested by=ann .*forwardedFor=/);
 });

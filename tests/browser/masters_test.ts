@@ -1,9 +1,9 @@
-import { StateCluster } from "../support/daemons/state_api.ts";
+import { stateCluster } from "../support/daemons/state_api.ts";
 import { untilHeartbeats } from "../support/prometheus_text.ts";
 import { Chromium } from "./chromium.ts";
 
 Deno.test("the open page of a standby shows the new leader after the old one is killed", async () => {
-  await using cluster = await StateCluster.create();
+  await using cluster = await stateCluster();
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
   await cluster.untilStatus(first, ({ role }) => role === "leader");

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { delay } from "../../src/base/async/delay.ts";
-import { StateCluster } from "../support/daemons/state_api.ts";
+import { stateClient, stateCluster } from "../support/daemons/state_api.ts";
 import { createAuthority, createCertificate, openssl } from "../support/certificates.ts";
 import { Kdc } from "../support/kdc.ts";
 import { testTimeout } from "../support/test_timeout.ts";
@@ -61,7 +61,7 @@ Deno.test("a leader keeps its state in HDFS with Kerberos for three token lifeti
   const caFile = await writeKeystore(kdc.directory);
   await using hdfs = await startSecureHdfs(kdc);
   const login = await kdc.addPrincipal("masterd", { lifetimeS: TICKET_LIFETIME_S });
-  await using cluster = await StateCluster.create(`high-availability.storageDir: hdfs:///masterd
+  await using cluster = await stateCluster(`high-availability.storageDir: hdfs:///masterd
 masterd.storage.hdfs.conf-dir: ${hdfs.confDir}
 masterd.storage.tls.ca-file: ${caFile}
 security.kerberos.login.keytab: ${login.keytab}
@@ -69,7 +69,7 @@ security.kerberos.krb5-conf.path: ${login.krb5Conf}
 `);
   const leader = cluster.master(cluster.ports[0]);
   await leader.waitForLine("leader address published");
-  const state = await cluster.caller(cluster.ports[0]);
+  const state = await stateClient(cluster, cluster.ports[0]);
   let writes = 0;
   for (const activeNameNode of [0, 1, 0]) {
     await hdfs.order(`active ${activeNameNode}`);

@@ -1,19 +1,20 @@
 import assert from "node:assert/strict";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { runStatus, workerCluster } from "../../support/daemons/status.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const ALLOWED = "masterd.zookeeper.tick-time: 500 ms\nmasterd.drill.allowed: true\n";
 
 /** Runs `masterd drill` and returns stdout and stderr separately. */
-async function drill(cluster: StatusCluster, ...args: string[]) {
+async function drill(cluster: LocalCluster, ...args: string[]) {
   const process = cluster.home.start("drill", ...args);
   return await process.output();
 }
 
 Deno.test("drill --rounds runs that many switchovers and measures the gap of each", async () => {
-  await using cluster = await StatusCluster.create({ conf: ALLOWED });
+  await using cluster = await workerCluster({ conf: ALLOWED });
   const [first, second] = cluster.names;
   await cluster.start();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   const { code, out, errors } = await drill(cluster, "--rounds", "3", "--to", second);
   assert.deepEqual([code, errors], [0, []]);
   const gap = String.raw`gap [\d.]+ ms; median [\d.]+ ms, max [\d.]+ ms`;
@@ -25,10 +26,10 @@ Deno.test("drill --rounds runs that many switchovers and measures the gap of eac
 });
 
 Deno.test("drill --kill kills the leader on this host, and continues when it is back", async () => {
-  await using cluster = await StatusCluster.create({ conf: ALLOWED });
+  await using cluster = await workerCluster({ conf: ALLOWED });
   const [first, second] = cluster.names;
   const { leader } = await cluster.start();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   const drilling = cluster.home.start("drill", "--kill", "--json");
   const { text } = await drilling.waitForLine((line) => line.includes('"kill"'));
   assert.equal((await leader.ended).signal, "SIGKILL");
@@ -40,7 +41,7 @@ Deno.test("drill --kill kills the leader on this host, and continues when it is 
 });
 
 Deno.test("drill changes nothing if it is not allowed or the cluster is not healthy", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const forbidden = await drill(cluster);
   assert.equal(forbidden.code, 1);
   assert.match(forbidden.errors.join(), /Drills are disabled: .* masterd\.drill\.allowed: true/);
@@ -52,14 +53,14 @@ Deno.test("drill changes nothing if it is not allowed or the cluster is not heal
 });
 
 Deno.test("drill leaves a leader behind when it is interrupted", async () => {
-  await using cluster = await StatusCluster.create({ conf: ALLOWED });
+  await using cluster = await workerCluster({ conf: ALLOWED });
   await cluster.start();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   const drilling = cluster.home.start("drill", "--rounds", "1000");
   await drilling.waitForLine((line) => line.startsWith("round 2 of 1000: "));
   drilling.signal("SIGINT");
   assert.equal((await drilling.ends()).code, 130);
   const last = drilling.lines.at(-1)!.text;
   assert.match(last, /^masterd: interrupted after \d+ rounds?: localhost:\d+ \(epoch \d+\) leads$/);
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
 });

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { untilHeartbeats } from "../../support/prometheus_text.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { workerCluster } from "../../support/daemons/status.ts";
 
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
-  await using cluster = await StatusCluster.create({
+  await using cluster = await workerCluster({
     conf: "masterd.zookeeper.tick-time: 500 ms\n",
   });
   const [first, second] = cluster.names;
@@ -48,7 +48,7 @@ Deno.test("masterd events --follow continues with the next leader, and history s
 });
 
 Deno.test("masterd history and events report an empty history, a missing leader and invalid arguments", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const { run } = { run: (...args: string[]) => cluster.home.run(...args) };
   assert.deepEqual(await run("history"), {
     code: 0,

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { workerCluster } from "../../support/daemons/status.ts";
 
 Deno.test("leader --watch prints each change of the leader, with --json as JSON documents", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const [first, second] = cluster.names.map((name) => `http://${name}`);
   const watch = cluster.home.start("leader", "--watch");
   await watch.waitForLine((line) => line === "none");
@@ -23,7 +23,7 @@ Deno.test("leader --watch prints each change of the leader, with --json as JSON 
 });
 
 Deno.test("leader --exec runs a command for each change and describes the leader in its environment", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const [first, second] = cluster.names.map((name) => `http://${name}`);
   await cluster.start();
   const log = `${cluster.home.homeDir}/changes`;
@@ -40,7 +40,7 @@ Deno.test("leader --exec runs a command for each change and describes the leader
 });
 
 Deno.test("leader --exec exits with 1 if its program does not exist, and rejects invalid arguments", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const missing = await cluster.home.run("leader", "--exec", "/nowhere/program");
   assert.equal(missing.code, 1);
   assert.match(missing.text, /^masterd: Cannot start \/nowhere\/program: /m);

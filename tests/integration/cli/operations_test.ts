@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { workerCluster } from "../../support/daemons/status.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 /** The files of the state by their paths below storageDir. */
-async function stateFiles(cluster: StatusCluster): Promise<string[]> {
+async function stateFiles(cluster: LocalCluster): Promise<string[]> {
   const directory = `${cluster.home.homeDir}/state/cluster_one`;
   const states = await Array.fromAsync(Deno.readDir(directory));
   const files = await Promise.all(states.map(async ({ name }) => {
@@ -14,7 +15,7 @@ async function stateFiles(cluster: StatusCluster): Promise<string[]> {
 }
 
 Deno.test("docs/troubleshooting.md: state can be restored from storageDir after ZooKeeper loses all data", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const { homeDir } = cluster.home;
   const { leader, standby, worker } = await cluster.start();
   for (const text of ["old", "new"]) {

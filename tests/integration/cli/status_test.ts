@@ -4,20 +4,20 @@ import { testTimeout } from "../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../support/plain_http_server.ts";
 import { until } from "../../support/until.ts";
 import { SilentServer } from "../../support/silent_server.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { runStatus, statusJson, workerCluster } from "../../support/daemons/status.ts";
 
 const MASTERS = "/flink/cluster_one/masterd/masters";
 
 Deno.test("status --wait returns once a cluster has started, and status then shows the leader", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const [first, second] = cluster.names;
-  const nobody = await cluster.status();
+  const nobody = await runStatus(cluster);
   assert.equal(nobody.code, 1);
   assert.deepEqual(nobody.errors, [
     `masterd: critical: No master is running: ${first} does not answer (Connection refused) ` +
     `and ${second} does not answer (Connection refused)`,
   ]);
-  const waiting = cluster.begin("--wait", "60", "--roles");
+  const waiting = cluster.home.start("status", "--wait", "60", "--roles");
   const { leader } = await cluster.start();
   assert.equal((await waiting.ends()).code, 0, waiting.text);
   assert.deepEqual(waiting.lines.map(({ text }) => text), [
@@ -25,57 +25,57 @@ Deno.test("status --wait returns once a cluster has started, and status then sho
     `localhost\t${cluster.ports[1]}\tstandby`,
   ]);
 
-  const { code, masters, leader: known } = await cluster.json();
+  const { code, masters, leader: known } = await statusJson(cluster);
   assert.equal(code, 0);
   assert.deepEqual(masters.map(({ role, pid }) => [role, pid === leader.pid]), [
     ["leader", true],
     ["standby", false],
   ]);
   assert.deepEqual([known?.port, known?.epoch], [cluster.ports[0], masters[0]?.epoch]);
-  const { out } = await cluster.status();
+  const { out } = await runStatus(cluster);
   assert.match(out.at(-1)!, /leads \(epoch \d+\); workers: 1 registered, 1 expected$/);
 
-  const other = await cluster.status("-z", "/cluster_two");
+  const other = await runStatus(cluster, "-z", "/cluster_two");
   assert.equal(other.code, 1);
   assert.match(other.errors[1]!, /is not there \(a master of the cluster \/cluster_one answers/);
 });
 
 Deno.test("status reports a frozen leader, and the new one after the old one resumes", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const { leader } = await cluster.start();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   leader.signal("SIGSTOP");
   // Its node may already have expired; in both cases it does not answer.
-  const frozen = await cluster.json("--wait", "0.1");
+  const frozen = await statusJson(cluster, "--wait", "0.1");
   assert.equal(frozen.code, 75);
   assert.equal(frozen.masters[0]?.role, "unreachable");
   const silence = frozen.problems.filter(({ message }) => message.includes("no answer in time"));
   assert.ok(silence.length > 0);
   leader.signal("SIGCONT");
-  const { code, masters } = await cluster.json("--wait", "60");
+  const { code, masters } = await statusJson(cluster, "--wait", "60");
   assert.equal(code, 0);
   assert.deepEqual(masters.map(({ role }) => role).sort(), ["leader", "standby"]);
 });
 
 Deno.test("status finds masters without a fixed port, and masters missing from conf/masters", async () => {
-  await using cluster = await StatusCluster.create({ masters: () => "localhost:0\nlocalhost:0\n" });
+  await using cluster = await workerCluster({ masters: () => "localhost:0\nlocalhost:0\n" });
   for (const _ of [1, 2]) cluster.master(0);
   cluster.worker();
-  const { code, masters, problems } = await cluster.json("--wait", "60");
+  const { code, masters, problems } = await statusJson(cluster, "--wait", "60");
   assert.deepEqual([code, problems], [0, []]);
   assert.deepEqual(masters.map(({ isListed, isRegistered }) => [isListed, isRegistered]), [
     [true, true],
     [true, true],
   ]);
   assert.ok(masters.every(({ port }) => port !== 0) && masters[0]?.port !== masters[1]?.port);
-  const roles = await cluster.status("--roles");
+  const roles = await runStatus(cluster, "--roles");
   assert.deepEqual(roles.out.map((line) => line.replace(/leader|standby/, "role")), [
     "localhost\t0\trole",
     "localhost\t0\trole",
   ]);
 
   cluster.master(cluster.ports[0]);
-  const third = await until(() => cluster.json(), ({ masters }) => masters.length === 3);
+  const third = await until(() => statusJson(cluster), ({ masters }) => masters.length === 3);
   assert.equal(third.code, 1);
   assert.equal(third.masters.find(({ isListed }) => !isListed)?.remark, "not in conf/masters");
 });
@@ -84,7 +84,7 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
   const liar = PlainHttpServer.start(() => Promise.resolve({ status: 200, body: claim() }));
   await using _ = liar;
   await using silent = SilentServer.start();
-  await using cluster = await StatusCluster.create({
+  await using cluster = await workerCluster({
     masters: ([port]) => `localhost:${port}\n127.0.0.1:${liar.port}\n127.0.0.1:${silent.port}\n`,
   });
   function claim(): string {
@@ -104,7 +104,7 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
     });
   }
 
-  const { code, out, errors } = await cluster.status("--wait", "0.1");
+  const { code, out, errors } = await runStatus(cluster, "--wait", "0.1");
   assert.equal(code, 75);
   assert.equal(out.findIndex((line) => line === ""), 4, out.join("\n"));
   const text = errors.join("\n");
@@ -113,20 +113,20 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
 });
 
 Deno.test("status reports masters without ZooKeeper, and exits immediately when interrupted", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const { leader, standby } = await cluster.start();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   cluster.server.freeze();
-  const frozen = await cluster.json("--wait", "0.1");
+  const frozen = await statusJson(cluster, "--wait", "0.1");
   assert.equal(frozen.code, 75);
   assert.ok(frozen.problems.some(({ kind }) => kind === "election-unreachable"));
   assert.ok(frozen.masters.every(({ role }) => role !== "unreachable"));
   for (const master of [leader, standby]) await master.kill();
-  const dark = await cluster.status();
+  const dark = await runStatus(cluster);
   assert.equal(dark.code, 69, dark.errors.join("\n"));
   assert.match(dark.errors[0]!, /^masterd: critical: ZooKeeper has no quorum: /);
 
-  const waiting = cluster.begin("--wait", "600");
+  const waiting = cluster.home.start("status", "--wait", "600");
   // Before that, Deno would exit without any output.
   await until(() => hasReached(waiting.pid, cluster.server.port), (itHas) => itHas);
   waiting.signal("SIGINT");
@@ -147,11 +147,11 @@ async function hasReached(pid: number, port: number): Promise<boolean> {
 }
 
 Deno.test("status --watch prints a line for each change until it is interrupted", async () => {
-  await using cluster = await StatusCluster.create();
+  await using cluster = await workerCluster();
   const [first, second] = cluster.names;
   await cluster.start();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
-  const watching = cluster.begin("--watch");
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
+  const watching = cluster.home.start("status", "--watch");
   await watching.waitForLine(`${first} leads`);
   assert.equal((await cluster.home.run("switchover")).code, 0);
   await watching.waitForLine(`${second} leads`);

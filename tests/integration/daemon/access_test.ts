@@ -2,12 +2,18 @@ import assert from "node:assert/strict";
 import { connect } from "zookeeper";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { bearer, logged, secretOf, TokenCluster, TOKENS } from "../../support/daemons/tokens.ts";
+import {
+  bearer,
+  secretOf,
+  tokenCluster,
+  TOKENS,
+  writeTokens,
+} from "../../support/daemons/tokens.ts";
 
 const AUDIT = "/flink/cluster_one/masterd/audit";
 
 Deno.test("a cluster that requires tokens for everything", async (test) => {
-  await using cluster = await TokenCluster.create(
+  await using cluster = await tokenCluster(
     "masterd.anonymous-read: false\nheartbeat.interval: 200 ms\n",
   );
   const { home, ports: [first, second] } = cluster;
@@ -18,7 +24,7 @@ Deno.test("a cluster that requires tokens for everything", async (test) => {
   };
   const masters = [await cluster.leader(first), cluster.master(second)];
   const worker = home.start("taskmanager");
-  await logged(worker, /registered with leader/);
+  await worker.waitForLine(/registered with leader/);
   const read = async (port: number, path: string) =>
     await (await cluster.fetch(port, path, bearer("operate"))).json();
 
@@ -40,16 +46,16 @@ Deno.test("a cluster that requires tokens for everything", async (test) => {
       [`${added}ann operate ${secretOf("operate")}`, /tokens reloaded names=new,ann$/],
     ];
     for (const [text, line] of steps) {
-      await cluster.writeTokens(text);
-      for (const daemon of [...masters, worker]) await logged(daemon, line);
+      await writeTokens(cluster, text);
+      for (const daemon of [...masters, worker]) await daemon.waitForLine(line);
     }
     // The stream ends, and its reader is not admitted again.
     await stream.text();
     assert.equal(await cluster.statusOf(first, "/api/v1/events", bearer("read")), 401);
-    await cluster.writeTokens("typo");
-    await logged(masters[0]!, /previous tokens remain valid.*line 1 is invalid/);
+    await writeTokens(cluster, "typo");
+    await masters[0]!.waitForLine(/previous tokens remain valid.*line 1 is invalid/);
     assert.equal((await read(first, "/api/v1/status")).workers.length, 1);
-    await cluster.writeTokens(steps[2]![0]);
+    await writeTokens(cluster, steps[2]![0]);
     assert.doesNotMatch(worker.text, /answered 40/);
   });
 
@@ -57,15 +63,16 @@ Deno.test("a cluster that requires tokens for everything", async (test) => {
     await Deno.writeTextFile(`${home.homeDir}/own`, secretOf("read"), { mode: 0o600 });
     const { code, text } = await home.run("status", "-D", "masterd.token-file=own");
     assert.equal(code, 77, text);
-    await logged(
-      masters[0]!,
+    await masters[0]!.waitForLine(
       /WARN +audit - token rejected by="an unknown client" from=\S+ route=/,
     );
   });
 
   await test.step("records who has changed what, on all masters", async () => {
     await run("state", "put", "job", "conf/masters");
-    await logged(masters[0]!, /audit - state put requested by=ann from=\S+ entry=job status=201/);
+    await masters[0]!.waitForLine(
+      /audit - state put requested by=ann from=\S+ entry=job status=201/,
+    );
     await run("pause", "--reason", "new disk");
     await run("resume");
     await run("switchover");
@@ -73,7 +80,7 @@ Deno.test("a cluster that requires tokens for everything", async (test) => {
     const request = { method: "POST", ...bearer("operate") };
     assert.equal(await cluster.statusOf(second, "/api/v1/switchover", request), 200);
     for (const master of masters) {
-      await logged(master, /audit - switchover requested by=ann from=(127.0.0.1|::1) /);
+      await master.waitForLine(/audit - switchover requested by=ann from=(127.0.0.1|::1) /);
       const local = new RegExp(
         `(?<=audit - )\\w+(?= requested by=.* from=${Deno.hostname()} )`,
         "g",
@@ -96,7 +103,7 @@ Deno.test("a cluster that requires tokens for everything", async (test) => {
     }
     await run("state", "move", "elsewhere");
     const master = cluster.master(first);
-    await logged(master, /audit - state move requested .*elsewhere/);
+    await master.waitForLine(/audit - state move requested .*elsewhere/);
     assert.deepEqual(master.text.match(/(?<=audit - ).*/g)!.slice(0, -1), [
       'pause requested by=ann from=host1 requestedAt=2026-01-02T03:04:05.678Z detail="new disk"',
     ]);

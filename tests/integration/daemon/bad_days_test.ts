@@ -3,7 +3,7 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
-import { StateCluster } from "../../support/daemons/state_api.ts";
+import { stateCluster } from "../../support/daemons/state_api.ts";
 
 /** A second command at the same time cannot get the lock. */
 const CONF = `masterd.failsafe: true
@@ -15,7 +15,7 @@ const isIn = (kind: string) => ({ failsafe }: NodeStatus) => failsafe?.kind === 
 async function twoMembers(sessionMs = 5000) {
   const conf = `${CONF}high-availability.zookeeper.client.session-timeout: ${sessionMs} ms\n`;
   await using stack = new AsyncDisposableStack();
-  const cluster = stack.use(await StateCluster.create(conf, { "conf/workers": "" }));
+  const cluster = stack.use(await stateCluster(conf, { "conf/workers": "" }));
   const { home, server, ports: [first, second] } = cluster;
   const leader = await cluster.leader(first);
   const standby = cluster.master(second);
@@ -34,7 +34,7 @@ async function twoMembers(sessionMs = 5000) {
 }
 
 Deno.test("the only master leads again after a crash, but its replacement needs an operator", async () => {
-  await using cluster = await StateCluster.create(CONF, { "conf/workers": "" });
+  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
   const { home, ports: [port] } = cluster;
   await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${port}\n`);
   for (let start = 0; start < 2; start++) {

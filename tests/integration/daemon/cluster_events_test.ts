@@ -6,11 +6,11 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import { EventReader } from "../../support/event_reader.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { workerCluster } from "../../support/daemons/status.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 
 const CONF = "masterd.zookeeper.tick-time: 500 ms\n";
-/** Of StatusCluster. */
+/** Of LocalCluster. */
 const SESSION_TIMEOUT_MS = 5000;
 const HISTORY = "/flink/cluster_one/masterd/history";
 const BOUND = (line: string) => line.includes("master bound");
@@ -35,7 +35,7 @@ function shared({ answeredBy: _, now: _now, lease: _lease, masters, ...rest }: C
 }
 
 /** Waits until both masters report the same cluster. */
-async function sameOnBoth(ports: readonly [number, number]): Promise<void> {
+async function sameOnBoth(ports: readonly number[]): Promise<void> {
   const both = () => Promise.all(ports.map(documentOf)) as Promise<ClusterDocument[]>;
   const texts = (documents: ClusterDocument[]) =>
     documents.map((one) => JSON.stringify(shared(one)));
@@ -49,7 +49,7 @@ const causes = ({ history }: ClusterDocument) => history.map(({ cause }) => caus
 
 /** Starts two masters and waits until both know that the first one leads. */
 async function start(conf = CONF) {
-  const cluster = await StatusCluster.create({ conf });
+  const cluster = await workerCluster({ conf });
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   const standby = cluster.master(second);
@@ -73,7 +73,7 @@ Deno.test("the history contains the whole outage if the session of a frozen lead
 });
 
 Deno.test("the history has no gap, instead of a short one, after a power failure of all hosts", async () => {
-  await using cluster = await StatusCluster.create({ conf: CONF });
+  await using cluster = await workerCluster({ conf: CONF });
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   await untilDocument(first, ({ history }) => history.length === 1);
@@ -162,7 +162,7 @@ masterd.jobmanager.cool-down: 1 h
 });
 
 Deno.test("an unreadable history is replaced, and one of another version is kept", async () => {
-  await using cluster = await StatusCluster.create({ conf: CONF });
+  await using cluster = await workerCluster({ conf: CONF });
   const [first, second] = cluster.ports;
   await using zk: ZooKeeper = await connect(cluster.server.address, { signal });
   await zk.createPath(HISTORY, { signal });

@@ -3,7 +3,7 @@ import { text as textOf } from "node:stream/consumers";
 import { findUser, requirePrivileges } from "../../../src/supervisor/launch/command_user.ts";
 import { GuardedCommand } from "../../../src/supervisor/guard/guarded_command.ts";
 import { until } from "../../support/until.ts";
-import { logged, TokenCluster } from "../../support/daemons/tokens.ts";
+import { tokenCluster } from "../../support/daemons/tokens.ts";
 
 const user = await findUser("nobody").catch(() => undefined);
 const ignore = !user || await requirePrivileges(user).then(() => false, () => true);
@@ -23,7 +23,7 @@ exec sleep 600
 `;
 
 async function setUp(conf: string) {
-  const cluster = await TokenCluster.create(`masterd.jobmanager.user: nobody
+  const cluster = await tokenCluster(`masterd.jobmanager.user: nobody
 masterd.jobmanager.command: sh command.sh
 masterd.jobmanager.stop-grace: 100 ms
 masterd.jobmanager.ready: "exec: sh ready.sh"
@@ -65,7 +65,7 @@ Deno.test("a command of another user has no privileges, and dies with its guard 
   const { cluster, nextRun } = await setUp("masterd.jobmanager.standby: hot\n");
   await using _ = cluster;
   const master = cluster.home.startBy(["env", "AWS_SECRET_ACCESS_KEY=x", "PLAIN=x"], "jobmanager");
-  await logged(master, /leader address published/);
+  await master.waitForLine(/leader address published/);
   const first = await nextRun();
   assert.match(
     await proc(first.command, "status"),
@@ -102,7 +102,7 @@ Deno.test("saved files belong to the user of the command, who gets no others thr
   assert.equal(await Deno.readTextFile(path("own/data/starts")), "start\nstart\n");
 
   await Deno.writeTextFile(path("own/data/foreign"), "");
-  await logged(second, /cannot save the files.*foreign does not belong to/);
+  await second.waitForLine(/cannot save the files.*foreign does not belong to/);
   await Deno.remove(path("own/data"), { recursive: true });
   await new Deno.Command("ln", { args: ["-s", path("conf"), path("own/data")], uid: user!.uid })
     .output();
@@ -143,7 +143,7 @@ Deno.test("the parent death signal outlasts the change of the user", { ignore },
 });
 
 Deno.test("commands of leaders and workers inherit all secrets, or only the listed ones", async () => {
-  await using cluster = await TokenCluster.create(
+  await using cluster = await tokenCluster(
     "masterd.jobmanager.command: sh command.sh\nmasterd.taskmanager.command: sh command.sh\n",
   );
   const { home } = cluster;

@@ -3,8 +3,9 @@ import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { StateCluster } from "../../support/daemons/state_api.ts";
+import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const CONF = `masterd.failsafe: true
 masterd.jobmanager.command: ["sh", "-c", "echo $MASTERD_EPOCH >>starts; exec sleep 600"]
@@ -12,7 +13,7 @@ masterd.jobmanager.stop-grace: 100 ms
 `;
 const isIn = (kind: string) => ({ failsafe }: NodeStatus) => failsafe?.kind === kind;
 
-async function startMasters(cluster: StateCluster) {
+async function startMasters(cluster: LocalCluster) {
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
   await cluster.untilStatus(first, isIn("off"));
@@ -21,10 +22,10 @@ async function startMasters(cluster: StateCluster) {
 }
 
 Deno.test("in failsafe mode, the same command outlasts ZooKeeper and the leader's session", async () => {
-  await using cluster = await StateCluster.create(CONF, { "conf/workers": "" });
+  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
   const { server, home, ports: [first, second] } = cluster;
   const { status: before } = await startMasters(cluster);
-  const state = await cluster.caller(first);
+  const state = await stateClient(cluster, first);
   assert.equal((await state.put("entry", "before")).status, 201);
 
   server.freeze();
@@ -47,11 +48,11 @@ Deno.test("in failsafe mode, the same command outlasts ZooKeeper and the leader'
 
   const switched = await home.run("switchover");
   assert.equal(switched.code, 0, switched.text);
-  assert.equal((await (await cluster.caller(second)).get("entry")).text, "after");
+  assert.equal((await (await stateClient(cluster, second)).get("entry")).text, "after");
 });
 
 Deno.test("a master that the dead leader did not know leads only after reset-failsafe --force", async () => {
-  await using cluster = await StateCluster.create(CONF, { "conf/workers": "" });
+  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
   const { home, ports: [first, second] } = cluster;
   await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${first}\n`);
   const leader = cluster.master(first);

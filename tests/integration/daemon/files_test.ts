@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { filesCluster } from "../../support/daemons/files_cluster.ts";
-import { StateCluster } from "../../support/daemons/state_api.ts";
+import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 
 const COMMAND = `cp data seen
 trap 'echo ended >data; exit' TERM
@@ -11,14 +11,17 @@ while :; do sleep 1 & wait; done
 
 Deno.test("files are saved after the command has stopped, and restored before it starts", async () => {
   const conf = "masterd.jobmanager.command: sh command\nmasterd.jobmanager.files: data\n";
-  await using cluster = await StateCluster.create(conf, { "command": COMMAND, "conf/workers": "" });
+  await using cluster = await stateCluster(conf, { "command": COMMAND, "conf/workers": "" });
   const { home, ports: [port] } = cluster;
   const untilSaved = () =>
     cluster.untilStatus(port, ({ state }) => state?.files?.bytes === "running\n".length);
   const first = cluster.master(port);
   await untilSaved();
   assert.match((await home.run("status")).text, /1 file \(8 B\) saved \d+\.\d s ago/);
-  assert.equal((await (await cluster.caller(port)).call("DELETE", "/masterd.files")).status, 400);
+  assert.equal(
+    (await (await stateClient(cluster, port)).call("DELETE", "/masterd.files")).status,
+    400,
+  );
   await Deno.truncate(`${home.homeDir}/data`, 65 * 2 ** 20);
   const { state } = await cluster.untilStatus(port, ({ state }) => state?.kind === "degraded");
   assert.match(state!.lastError!, /^Cannot save the files: /);

@@ -10,7 +10,7 @@ import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import {
   SESSION_TIMEOUT_MS,
   StateApiClient,
-  StateCluster,
+  stateCluster,
 } from "../../support/daemons/state_api.ts";
 
 const FILES = ["rest", "internal"].map((port) =>
@@ -34,7 +34,7 @@ function get(port: number, path: string, tls?: TlsClientSettings) {
 }
 
 Deno.test("masters, workers, the command and the command line work with client certificates on both ports", async () => {
-  await using cluster = await StateCluster.create(
+  await using cluster = await stateCluster(
     `${MUTUAL}masterd.jobmanager.command: sh command`,
     {
       "conf/workers": "localhost\n",
@@ -107,7 +107,7 @@ Deno.test("check-config names unusable and expired certificates, and a port that
 
 for (const isSecure of [false, true]) {
   Deno.test(`a leader keeps its lease beside slow clients and 5,000 idle connections on each port, TLS: ${isSecure}`, async () => {
-    await using cluster = await StateCluster.create(isSecure ? MUTUAL : "");
+    await using cluster = await stateCluster(isSecure ? MUTUAL : "");
     const tls = isSecure ? await issue(cluster.home) : undefined;
     const [web] = cluster.ports;
     const master = cluster.home.startWithOpenFiles(

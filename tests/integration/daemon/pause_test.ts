@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { doctor } from "../../support/daemons/doctor.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { runStatus, workerCluster } from "../../support/daemons/status.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const CONF = `masterd.zookeeper.tick-time: 500 ms
 masterd.jobmanager.command: ["sh", "-c", "while :; do echo beat >>beats; sleep 0.02; done"]
@@ -15,23 +16,23 @@ const WAITS = (line: string) => line.includes("not taking over because failovers
 /** Two masters; the first one leads. */
 async function start() {
   // The lease must be longer than a restart of ZooKeeper, even on a busy machine.
-  const cluster = await StatusCluster.create({ conf: CONF, sessionTimeout: "10 s" });
+  const cluster = await workerCluster({ conf: CONF, sessionTimeout: "10 s" });
   const leader = await cluster.leader(cluster.ports[0]);
   const standby = cluster.master(cluster.ports[1]);
   await until(
-    () => cluster.status("--roles"),
+    () => runStatus(cluster, "--roles"),
     ({ out }) => out.at(-1)?.endsWith("standby") ?? false,
   );
   return { cluster, leader, standby };
 }
 
 /** Returns how often the leader's command has written its output. */
-async function outputCount({ home: { homeDir } }: StatusCluster): Promise<number> {
+async function outputCount({ home: { homeDir } }: LocalCluster): Promise<number> {
   const file = await Deno.stat(`${homeDir}/beats`).catch(() => ({ size: 0 }));
   return file.size;
 }
 
-async function pause({ home }: StatusCluster, ...args: string[]) {
+async function pause({ home }: LocalCluster, ...args: string[]) {
   const { code, text } = await home.run("pause", "--json", ...args);
   return { code, ...JSON.parse(text) };
 }
@@ -65,7 +66,7 @@ Deno.test("masterd pause prevents failovers, and masterd resume allows them agai
   const stopped = await outputCount(cluster);
   await untilNoLeader(cluster);
   await cluster.server.restart();
-  const { code, out } = await cluster.status("--json");
+  const { code, out } = await runStatus(cluster, "--json");
   const status = JSON.parse(out[0]!);
   assert.deepEqual([code, status.paused, status.problems[0].kind], [1, paused.paused, "no-leader"]);
   assert.equal(await outputCount(cluster), stopped);
@@ -81,7 +82,7 @@ Deno.test("masterd pause prevents failovers, and masterd resume allows them agai
   assert.equal((await cluster.home.run("resume")).text, "failovers are not paused");
 });
 
-async function untilNoLeader(cluster: StatusCluster): Promise<void> {
+async function untilNoLeader(cluster: LocalCluster): Promise<void> {
   const { verdict, prospect } = await doctor(cluster, cluster.names[1]);
   assert.deepEqual([verdict.name, prospect?.name], ["paused-without-leader", "paused"]);
   assert.match(
@@ -119,7 +120,7 @@ function published({ lines }: TestProcess, from: number): boolean {
 }
 
 Deno.test("masterd pause waits for a leader, and does nothing without one unless forced", async () => {
-  await using cluster = await StatusCluster.create({ conf: CONF });
+  await using cluster = await workerCluster({ conf: CONF });
   const none = await pause(cluster, "--timeout", "3");
   assert.deepEqual([none.code, none.outcome], [75, "no-leader"]);
   assert.equal((await cluster.home.run("resume")).text, "failovers are not paused");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { isAlive } from "../../support/process_tree.ts";
-import { secretOf, TokenCluster } from "../../support/daemons/tokens.ts";
+import { secretOf, tokenCluster } from "../../support/daemons/tokens.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** Records its starts and reloads. A reload obeys the files `fatal` and `sickening`. */
@@ -173,7 +173,7 @@ masterd.jobmanager.standby: hot`);
 });
 
 Deno.test("a token controls the program over HTTP, under its name", async () => {
-  await using cluster = await TokenCluster.create("masterd.jobmanager.command: sleep 1000\n");
+  await using cluster = await tokenCluster("masterd.jobmanager.command: sleep 1000\n");
   const [port] = cluster.ports;
   const master = await cluster.leader(port);
   const post = async (action: string, body?: unknown) => {

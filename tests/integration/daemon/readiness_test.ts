@@ -3,11 +3,17 @@ import { connect, digestAuthentication, OPEN_ACL } from "zookeeper";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { checkAnswer } from "../../support/http/openapi.ts";
-import { TokenCluster } from "../../support/daemons/tokens.ts";
+import { tokenCluster } from "../../support/daemons/tokens.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import type { EmbeddedServer } from "../../support/embedded_server.ts";
 
 const LOGIN = "high-availability.zookeeper.client.authorization";
 
-async function untilUnready(cluster: TokenCluster, port: number, reason: RegExp): Promise<void> {
+async function untilUnready(
+  cluster: LocalCluster<EmbeddedServer>,
+  port: number,
+  reason: RegExp,
+): Promise<void> {
   await until(
     async () => await (await cluster.fetch(port, "/ready")).text(),
     (text) => reason.test(text),
@@ -21,7 +27,7 @@ async function untilUnready(cluster: TokenCluster, port: number, reason: RegExp)
 }
 
 Deno.test("a master with a wrong ZooKeeper password is not ready until it may join the election", async () => {
-  await using cluster = await TokenCluster.create(
+  await using cluster = await tokenCluster(
     `high-availability.zookeeper.client.acl: creator\n${LOGIN}: digest:ann:right\n`,
   );
   const [first, second] = cluster.ports;
@@ -43,7 +49,7 @@ Deno.test("a master with a wrong ZooKeeper password is not ready until it may jo
 });
 
 Deno.test("a standby without the program of its command is not ready", async () => {
-  await using cluster = await TokenCluster.create();
+  await using cluster = await tokenCluster();
   const [first, second] = cluster.ports;
   await cluster.leader(first);
   cluster.master(second, "-D", "masterd.jobmanager.command=/no/program");
@@ -51,7 +57,7 @@ Deno.test("a standby without the program of its command is not ready", async () 
 });
 
 Deno.test("a standby is ready only while the user of its command can read the script", async () => {
-  await using cluster = await TokenCluster.create();
+  await using cluster = await tokenCluster();
   const [first, second] = cluster.ports;
   await using stack = new AsyncDisposableStack();
   const directory = await Deno.makeTempDir();

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { workerCluster } from "../../support/daemons/status.ts";
 
 const STUBBORN = JSON.stringify(["sh", "-c", "trap '' TERM; echo $$ >>pids; exec sleep 1000"]);
 
 Deno.test("masterd reload and SIGHUP", async ({ step }) => {
-  await using cluster = await StatusCluster.create({
+  await using cluster = await workerCluster({
     conf: `masterd.failsafe: true
 masterd.jobmanager.command: ${STUBBORN}
 masterd.jobmanager.ready: "exec: true"

@@ -6,7 +6,7 @@ import { freePort } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { StateCluster } from "../../support/daemons/state_api.ts";
+import { stateCluster } from "../../support/daemons/state_api.ts";
 
 function proxyConfiguration(port: number, masterPorts: readonly number[]): string {
   return `global
@@ -36,7 +36,7 @@ ${
 Deno.test("masters on loopback have the right status and links behind a proxy with a password", async () => {
   const port = freePort();
   const origin = `https://localhost:${port}`;
-  await using cluster = await StateCluster.create(
+  await using cluster = await stateCluster(
     `masterd.rest.public-url: ${origin}/{host}/
 masterd.rest.proxy.ca-file: ca.pem
 masterd.rest.proxy.password-file: login

@@ -6,7 +6,7 @@ import { type RpcCalls, rpcRoutes, type WebCalls, webRoutes } from "../../../src
 import { tokenPath } from "../../../src/master/state/open_state.ts";
 import { testConfiguration } from "../../support/examples/configuration.ts";
 import { firstOrAll } from "../../support/full_run.ts";
-import { secretOf, TokenCluster } from "../../support/daemons/tokens.ts";
+import { secretOf, tokenCluster } from "../../support/daemons/tokens.ts";
 
 const CLIENTS = ["none", "wrong", "read", "operate", "worker", "cluster", "command"];
 const STATE = "/rpc/v1/leaderships/:leaderSessionId/state";
@@ -89,7 +89,7 @@ const CASES = ["HTTP", "HTTPS"].flatMap((protocol) =>
 
 for (const { protocol, name, setup } of CASES) {
   Deno.test(`each route admits exactly its roles over ${protocol}, ${name}`, async () => {
-    await using cluster = await TokenCluster.create(setup.conf);
+    await using cluster = await tokenCluster(setup.conf);
     if (protocol === "HTTPS") await cluster.enableTls();
     const [port] = cluster.ports;
     const master = await cluster.leader(port);

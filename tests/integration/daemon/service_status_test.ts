@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { runStatus, workerCluster } from "../../support/daemons/status.ts";
 
 Deno.test("a leader survives a hang-up, names its program, and the history includes its slow stop", async () => {
   const script = "trap 'sleep 1; exit' TERM; while :; do sleep 0.1; done # secret";
-  await using cluster = await StatusCluster.create({
+  await using cluster = await workerCluster({
     conf: `masterd.jobmanager.command: ${JSON.stringify(["/bin/sh", "-c", script])}\n`,
     sessionTimeout: "10 s",
   });
@@ -14,7 +14,7 @@ Deno.test("a leader survives a hang-up, names its program, and the history inclu
     leader.signal(signal);
     await leader.waitForLine(`signal=${signal}`);
   }
-  const { out } = await cluster.status("--wait", "60");
+  const { out } = await runStatus(cluster, "--wait", "60");
   assert.ok(out.at(-1)!.includes(`${cluster.names[0]} leads`));
   assert.ok(
     out.some((line) => line.startsWith("program: sh (PID ")) &&

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { StateCluster } from "../../support/daemons/state_api.ts";
+import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 
 Deno.test("a standby that cannot read the storage of the leader says so, also before the first entry", async () => {
-  await using cluster = await StateCluster.create("", { "conf/workers": "" });
+  await using cluster = await stateCluster("", { "conf/workers": "" });
   const [first, second] = cluster.ports;
   await cluster.master(first).waitForLine("leader address published");
   const place = ["--host", "localhost", "--webui-port", String(second)];
@@ -14,7 +14,7 @@ Deno.test("a standby that cannot read the storage of the leader says so, also be
   const status = await cluster.home.run("status");
   assert.match(status.text, /cannot read the high-availability\.storageDir of the leader/);
 
-  const state = await cluster.caller(first);
+  const state = await stateClient(cluster, first);
   assert.equal((await state.put("checkpoint", "one")).status, 201);
   await cluster.untilStatus(second, ({ stateAccess }) => stateAccess?.isNeeded === true);
   const { text } = await cluster.home.run("doctor");
@@ -30,7 +30,7 @@ Deno.test("a standby that cannot read the storage of the leader says so, also be
 });
 
 Deno.test("a standby with the storage of the leader reports that it can read the state", async () => {
-  await using cluster = await StateCluster.create();
+  await using cluster = await stateCluster();
   const [first, second] = cluster.ports;
   await cluster.master(first).waitForLine("leader address published");
   cluster.master(second);

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { memoryOf } from "../../support/process_tree.ts";
-import { leading, StateCluster, TOKEN } from "../../support/daemons/state_api.ts";
+import { leading, stateClient, TOKEN, unfinishedBlobs } from "../../support/daemons/state_api.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -115,16 +116,8 @@ Deno.test("an incomplete upload is discarded and the old content kept", async ()
   assert.equal((await cluster.status(own.port)).state?.kind, "healthy");
 });
 
-async function unfinished(cluster: StateCluster): Promise<number> {
-  const pattern = /^\.unfinished/;
-  let count = 0;
-  for await (const directory of Deno.readDir(cluster.storageDir)) {
-    if (!directory.isDirectory) continue;
-    for await (const { name } of Deno.readDir(`${cluster.storageDir}/${directory.name}`)) {
-      if (pattern.test(name)) count++;
-    }
-  }
-  return count;
+async function unfinished(cluster: LocalCluster): Promise<number> {
+  return (await unfinishedBlobs(cluster)).length;
 }
 
 Deno.test("a leader that loses leadership during a put does not apply it, and reports this", async () => {
@@ -169,7 +162,7 @@ Deno.test("a leader that is frozen during a put until another leads does not app
   await begun.promise;
   master.signal("SIGSTOP");
   await cluster.untilStatus(second, ({ role }) => role === "leader");
-  const next = await cluster.caller(second);
+  const next = await stateClient(cluster, second);
   assert.equal((await next.put("checkpoint", "new")).status, 200);
   finish.resolve();
   master.signal("SIGCONT");

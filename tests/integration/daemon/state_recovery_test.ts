@@ -1,16 +1,17 @@
 import assert from "node:assert/strict";
 import type { StateStatus } from "../../../src/state/status.ts";
-import { StateCluster } from "../../support/daemons/state_api.ts";
+import { blobsOf, stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const REQUIRED = "masterd.state.required: checkpoint, later\n";
 
 /** A cluster with an entry written by a former leader. */
-async function clusterWithState(conf = ""): Promise<StateCluster> {
-  const cluster = await StateCluster.create(conf);
+async function clusterWithState(conf = ""): Promise<LocalCluster> {
+  const cluster = await stateCluster(conf);
   const [port] = cluster.ports;
   const master = await cluster.leader(port);
-  const state = await cluster.caller(port);
+  const state = await stateClient(cluster, port);
   assert.equal((await state.put("checkpoint", "content")).status, 201);
   assert.equal((await state.put("other", "content")).status, 201);
   await master.stop();
@@ -24,7 +25,7 @@ async function flipOneBit(path: string): Promise<void> {
 }
 
 Deno.test("a leader reports a required entry that was never written, and leads", async () => {
-  await using cluster = await StateCluster.create(REQUIRED);
+  await using cluster = await stateCluster(REQUIRED);
   const [port] = cluster.ports;
   const master = await cluster.leader(port);
   const warnings = master.lines.filter(({ text }) => text.includes("does not exist yet"));
@@ -39,7 +40,7 @@ Deno.test("a master that cannot recover required entries hands leadership to one
   const { homeDir } = cluster.home;
   const copying = new Deno.Command("cp", { args: ["-r", "storage", "intact"], cwd: homeDir });
   assert.equal((await copying.output()).code, 0);
-  const [blob] = await cluster.blobsOf("checkpoint");
+  const [blob] = await blobsOf(cluster, "checkpoint");
   await flipOneBit(blob!);
   const [first, second] = cluster.ports;
   const blind = cluster.master(first);
@@ -56,14 +57,14 @@ Deno.test("a master that cannot recover required entries hands leadership to one
 
 Deno.test("a damaged optional entry is reported and does not affect the others", async () => {
   await using cluster = await clusterWithState("masterd.state.required: other\n");
-  const [blob] = await cluster.blobsOf("checkpoint");
+  const [blob] = await blobsOf(cluster, "checkpoint");
   await Deno.truncate(blob!, 3);
   const [port] = cluster.ports;
   await cluster.leader(port);
   const { state: status } = await cluster.status(port);
   assert.deepEqual([status!.kind, status!.entries, status!.brokenCount], ["degraded", 2, 1]);
   assert.match(JSON.stringify(status!.broken), /checkpoint.*3 of 7 bytes/);
-  const state = await cluster.caller(port);
+  const state = await stateClient(cluster, port);
   const reply = await state.get("checkpoint");
   assert.deepEqual([reply.status, reply.json.kind], [500, "broken"]);
   assert.equal((await state.get("other")).text, "content");
@@ -73,7 +74,7 @@ Deno.test("a damaged optional entry is reported and does not affect the others",
 
 Deno.test("a blob that is damaged on disk is reported before anyone reads it", async () => {
   await using cluster = await clusterWithState();
-  const [blob] = await cluster.blobsOf("other");
+  const [blob] = await blobsOf(cluster, "other");
   await flipOneBit(blob!);
   const [port] = cluster.ports;
   cluster.master(port);
@@ -82,7 +83,7 @@ Deno.test("a blob that is damaged on disk is reported before anyone reads it", a
 });
 
 /** Makes the storage unavailable, and returns a function that restores it. */
-async function hideStorage(cluster: StateCluster): Promise<() => Promise<void>> {
+async function hideStorage(cluster: LocalCluster): Promise<() => Promise<void>> {
   const path = `${cluster.home.homeDir}/storage`;
   await Deno.rename(path, `${path}.away`);
   // A missing directory would be created again; a file in its place also stops root.
@@ -101,7 +102,7 @@ Deno.test("a leader without storage keeps leading, reports this, and recovers wh
   const degraded = (await cluster.status(port)).state as StateStatus;
   assert.deepEqual([degraded.kind, degraded.entries], ["degraded", null]);
   assert.match(degraded.lastError!, /storage\/cluster_one/);
-  const state = await cluster.caller(port);
+  const state = await stateClient(cluster, port);
   const refused = await state.put("checkpoint", "two");
   assert.equal(refused.status, 503);
   assert.match(refused.json.kind, /^(?:wrong-)?storage$/);
@@ -129,7 +130,7 @@ Deno.test("a master with a different storage directory than its cluster writes n
     ...["-D", "high-availability.storageDir=elsewhere"],
   );
   await master.waitForLine(PUBLISHED);
-  const state = await cluster.caller(port);
+  const state = await stateClient(cluster, port);
   const refused = await state.put("checkpoint", "two");
   assert.deepEqual([refused.status, refused.json.kind], [503, "wrong-storage"]);
   assert.match(refused.json.error, /storage\/cluster_one.*elsewhere\/cluster_one/);

@@ -1,6 +1,11 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
-import { leading, StateApiClient, StateCluster } from "../../support/daemons/state_api.ts";
+import {
+  leading,
+  StateApiClient,
+  stateClient,
+  stateCluster,
+} from "../../support/daemons/state_api.ts";
 
 Deno.test("the state API writes, reads, lists and deletes", async () => {
   await using own = await leading();
@@ -83,7 +88,7 @@ Deno.test("a standby answers reads, and redirects writers to the leader", async 
   cluster.master(second);
   await cluster.untilStatus(second, ({ role, leader }) => role === "standby" && leader !== null);
   await state.put("checkpoint", "one");
-  const standby = await cluster.caller(second);
+  const standby = await stateClient(cluster, second);
   assert.equal((await until(() => standby.get("checkpoint"), (r) => r.status === 200)).text, "one");
   assert.equal((await standby.get("")).json.entries.length, 1);
   const { leader } = await cluster.status(port);
@@ -141,7 +146,7 @@ Deno.test("a worker sends the cluster token", async () => {
 });
 
 Deno.test("a daemon does not start if its token file is writable by all users", async () => {
-  await using cluster = await StateCluster.create();
+  await using cluster = await stateCluster();
   await Deno.chmod(`${cluster.home.homeDir}/token`, 0o666);
   for (
     const args of [["jobmanager", "--host", "localhost", "--webui-port", "0"], ["taskmanager"]]
@@ -177,7 +182,7 @@ for (let value = start + 1;; value++) {
 `;
 
 Deno.test("a value acknowledged to one leader's command is available to the next leader's", async () => {
-  await using cluster = await StateCluster.create();
+  await using cluster = await stateCluster();
   const { homeDir } = cluster.home;
   await Deno.writeTextFile(`${homeDir}/count.js`, COUNTING);
   const command = JSON.stringify([

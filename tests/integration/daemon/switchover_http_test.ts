@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { checkAnswer } from "../../support/http/openapi.ts";
-import { StateCluster, TOKEN } from "../../support/daemons/state_api.ts";
+import { stateCluster, TOKEN } from "../../support/daemons/state_api.ts";
 
 const PATH = "/api/v1/switchover";
 
@@ -22,7 +22,7 @@ async function clusterOf(port: number): Promise<ClusterDocument> {
 }
 
 Deno.test("any master accepts a switchover request over HTTP, but only with the token", async () => {
-  await using cluster = await StateCluster.create();
+  await using cluster = await stateCluster();
   const [first, second] = cluster.ports;
   cluster.master(first);
   await cluster.untilStatus(first, ({ role }) => role === "leader");

@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { joinPath } from "zookeeper";
 import { call } from "../../../src/api/client/call.ts";
-import { freePort, freePorts } from "../../support/ports.ts";
+import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { shortOrFull } from "../../support/full_run.ts";
-import { clusterConf, MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const SESSION_TIMEOUT_MS = 2000;
@@ -15,17 +14,9 @@ const SLACK_MS = 3000;
 const NAMESPACE = "/flink/cluster_one";
 const signal = new AbortController().signal;
 
-/** A ZooKeeper server and a cluster of two masters. */
-class Cluster extends LocalCluster {
-  static async create(conf = ""): Promise<Cluster> {
-    const server = await ZooKeeperServer.start({ tickTimeMs: TICK_MS });
-    const [first, second] = freePorts(2) as [number, number];
-    const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": clusterConf(server.address, `${SESSION_TIMEOUT_MS} ms`, conf),
-      "conf/masters": `localhost:${first}\nlocalhost:${second}\n`,
-    });
-    return new Cluster(server, home, [first, second]);
-  }
+function shortSessionCluster(conf = ""): Promise<LocalCluster> {
+  const sessionTimeout = `${SESSION_TIMEOUT_MS} ms`;
+  return LocalCluster.create({ server: { tickTimeMs: TICK_MS }, sessionTimeout, conf });
 }
 
 async function statusOf(port: number, path: string): Promise<number> {
@@ -38,7 +29,7 @@ function untilStatus(port: number, path: string, status: number): Promise<number
 }
 
 Deno.test("a killed leader is replaced, the worker follows, and the old leader returns as standby", async () => {
-  await using cluster = await Cluster.create();
+  await using cluster = await shortSessionCluster();
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
   await leader.waitForLine(PUBLISHED);
@@ -61,7 +52,7 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
 });
 
 Deno.test("a stopped leader is replaced before its session could expire", async () => {
-  await using cluster = await Cluster.create(
+  await using cluster = await shortSessionCluster(
     // Long enough that no failover of this test can be caused by an expired session.
     "high-availability.zookeeper.client.session-timeout: 10 s\n",
   );
@@ -84,7 +75,7 @@ Deno.test("a stopped leader is replaced before its session could expire", async 
 });
 
 Deno.test("masters survive a restart of ZooKeeper, and one leads again", async () => {
-  await using cluster = await Cluster.create();
+  await using cluster = await shortSessionCluster();
   const [port] = cluster.ports;
   const master = cluster.master(port);
   await master.waitForLine(PUBLISHED);
@@ -99,7 +90,7 @@ Deno.test("masters survive a restart of ZooKeeper, and one leads again", async (
 
 Deno.test("a master that fails to start leaves nothing behind in ZooKeeper", async () => {
   const port = freePort();
-  await using cluster = await Cluster.create(`high-availability.jobmanager.port: ${port}\n`);
+  await using cluster = await shortSessionCluster(`high-availability.jobmanager.port: ${port}\n`);
   await using zk = await cluster.connect();
   {
     using _taken = Deno.listen({ hostname: "localhost", port: cluster.ports[0] });
@@ -117,7 +108,7 @@ Deno.test("a master that fails to start leaves nothing behind in ZooKeeper", asy
 });
 
 Deno.test("other nodes in the latch path are reported once and do not block the election", async () => {
-  await using cluster = await Cluster.create();
+  await using cluster = await shortSessionCluster();
   await using zk = await cluster.connect();
   const latch = `${NAMESPACE}/leader/latch`;
   for (const name of ["0config", "latch-", "_c_x-lock-0000000000"]) {

@@ -2,7 +2,8 @@ import assert from "node:assert/strict";
 import { checkAnswer, OPENAPI } from "../../support/http/openapi.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { StatusCluster } from "../../support/daemons/status.ts";
+import { statusJson, workerCluster } from "../../support/daemons/status.ts";
+import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
 const ROUTES = [
   "/",
@@ -41,12 +42,12 @@ async function rpcOf(web: string): Promise<string> {
 }
 
 /** Two masters with a cluster token; their state is kept when they stop. */
-async function startedCluster(): Promise<StatusCluster> {
-  const cluster = await StatusCluster.create({ conf: "masterd.token-file: token\n" });
+async function startedCluster(): Promise<LocalCluster> {
+  const cluster = await workerCluster({ conf: "masterd.token-file: token\n" });
   const path = `${cluster.home.homeDir}/token`;
   await Deno.writeTextFile(path, TOKEN, { mode: 0o600 });
   await cluster.start();
-  const isWell = async () => (await cluster.json()).isWell;
+  const isWell = async () => (await statusJson(cluster)).isWell;
   await until(isWell, (well) => well);
   return cluster;
 }

@@ -4,7 +4,7 @@ import { abandonAfter } from "../../../src/base/async/abortable.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { until } from "../../support/until.ts";
 import { shortOrFull } from "../../support/full_run.ts";
-import { BalancedCluster } from "./balanced_cluster.ts";
+import { type Balanced, leaderStatus, startBalanced, startMaster } from "./balanced_cluster.ts";
 import { type PersistentAnswer, PersistentConnection } from "./persistent_connection.ts";
 import { checkFile, SHIPPED_FILE, withCommand } from "./load_balancer.ts";
 import { epochOf, LeaderHistory, outdatedAnswers } from "./leader_history.ts";
@@ -21,7 +21,7 @@ class Clients implements AsyncDisposable {
   readonly masters: readonly PollingClient[];
   readonly all: readonly PollingClient[];
 
-  constructor({ balancer: { mastersPort, commandPort } }: BalancedCluster) {
+  constructor({ balancer: { mastersPort, commandPort } }: Balanced) {
     const status = { port: mastersPort, path: STATUS };
     this.masters = [false, true].map((isKept) => new PollingClient({ ...status, isKept }));
     const command = new PollingClient({ port: commandPort, path: "/", isKept: true });
@@ -44,15 +44,19 @@ class Clients implements AsyncDisposable {
 }
 
 /** Causes a failover in one of three ways, and waits until all clients reach the next leader. */
-async function failOver(balanced: BalancedCluster, clients: Clients, round: number) {
-  const { leader, node: { webuiPort } } = await balanced.leader();
+async function failOver({ cluster }: Balanced, clients: Clients, round: number) {
+  const { leader, node: { webuiPort } } = await leaderStatus(cluster);
+  const master = cluster.masters.get(webuiPort)!;
   const way = round % 10 === 4 ? "frozen" : round % 2 === 1 ? "killed" : "switchover";
-  if (way === "killed") await balanced.killMaster(webuiPort);
-  if (way === "frozen") balanced.freezeMaster(webuiPort);
-  if (way === "switchover") await balanced.switchOver();
+  if (way === "killed") await master.kill();
+  if (way === "frozen") master.signal("SIGSTOP");
+  if (way === "switchover") await cluster.operate("switchover");
   await clients.servedAfter(BigInt(leader!.epoch!));
-  if (way === "killed") await balanced.startMaster(webuiPort);
-  if (way === "frozen") await balanced.resumeMaster(webuiPort);
+  if (way === "killed") await startMaster(cluster, webuiPort);
+  if (way === "frozen") {
+    master.signal("SIGCONT");
+    await cluster.untilStatus(webuiPort, ({ role }) => role === "standby");
+  }
 }
 
 function assertAnswersOfLeader({ answers }: PollingClient): void {
@@ -121,7 +125,7 @@ Deno.test("HAProxy accepts the shipped configuration, with and without its comma
 });
 
 Deno.test("HAProxy with the shipped configuration routes only to the leader during failovers", async () => {
-  await using balanced = await BalancedCluster.start();
+  await using balanced = await startBalanced();
   const { cluster: { server }, balancer: { mastersPort } } = balanced;
   await using leaderHistory = await LeaderHistory.follow(server.address, "/flink/cluster_one");
   await using clients = new Clients(balanced);
@@ -130,7 +134,7 @@ Deno.test("HAProxy with the shipped configuration routes only to the leader duri
   await clients[Symbol.asyncDispose]();
   await assertStandbyIsLeftOut(mastersPort);
   const stream = await streamOfEvents(mastersPort);
-  await balanced.switchOver();
+  await balanced.cluster.operate("switchover");
   await abandonAfter(() => stream.ended, { act: "Cutting the stream off", timeoutMs: 10_000 });
   assertNoOutdatedAnswer(clients, leaderHistory);
 });
@@ -176,11 +180,11 @@ async function epochOfCommand(port: number): Promise<bigint | undefined> {
 Deno.test("HAProxy returns only the leader's answers, even if it considers every master healthy", async () => {
   // Without health checks, HAProxy stays in the state before it notices a failover for the whole
   // test.
-  await using balanced = await BalancedCluster.start({ checkInterval: "1h" });
+  await using balanced = await startBalanced({ checkInterval: "1h" });
   const { balancer: { mastersPort, commandPort } } = balanced;
   const epoch = assertOnlyLeaderAnswers(await askBoth(mastersPort));
   assert.equal(await epochOfCommand(commandPort), epoch);
-  await balanced.switchOver();
+  await balanced.cluster.operate("switchover");
   const next = assertOnlyLeaderAnswers(await askBoth(mastersPort));
   assert.ok(next > epoch);
   assert.equal(await epochOfCommand(commandPort), next);

@@ -5,7 +5,7 @@ import { freePort } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { SESSION_TIMEOUT_MS, StateCluster } from "../../support/daemons/state_api.ts";
+import { SESSION_TIMEOUT_MS, stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 import { PersistentConnection } from "./persistent_connection.ts";
 import { PrometheusServer } from "./prometheus_server.ts";
 import { promtool } from "../../support/promtool.ts";
@@ -63,7 +63,7 @@ rest.bind-address: localhost
 
 Deno.test("metrics describe a leadership, its command and the failover to the next leader", async () => {
   // A master that sees both changes of the leader at once measures no gap. The hook separates them.
-  await using cluster = await StateCluster.create(`masterd.jobmanager.command: sleep 1000
+  await using cluster = await stateCluster(`masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.before-start: sleep 1
 masterd.jobmanager.restart-delay: 100 ms
 `);
@@ -108,11 +108,11 @@ masterd.jobmanager.restart-delay: 100 ms
 
 Deno.test("metrics count storage failures and lost connections", async () => {
   // A file in place of the directory also stops root.
-  await using cluster = await StateCluster.create("", { storage: "" });
+  await using cluster = await stateCluster("", { storage: "" });
   const [port] = cluster.ports;
   cluster.master(port);
   await untilMeasured(port, (now) => now.get('masterd_state_health{state="healthy"}') === 1);
-  const state = await cluster.caller(port);
+  const state = await stateClient(cluster, port);
   assert.equal((await state.put("entry", "content")).status, 503);
   const failed = (await scrape(port)).values;
   assert.equal(failed.get('masterd_state_health{state="degraded"}'), 1);
@@ -129,14 +129,14 @@ Deno.test("metrics count storage failures and lost connections", async () => {
 });
 
 Deno.test("Prometheus with the shipped files shows the leader, and alerts when there is none", async () => {
-  await using cluster = await StateCluster.create();
+  await using cluster = await stateCluster();
   const [first, second] = cluster.ports;
   const masters: TestProcess[] = [];
   for (const port of cluster.ports) {
     masters.push(cluster.master(port));
     await untilMeasured(port, (now) => now.get("masterd_ready") === 1);
   }
-  await using prometheus = await PrometheusServer.start(cluster.ports);
+  await using prometheus = await PrometheusServer.start([cluster.ports[0], cluster.ports[1]]);
   const leading =
     'max by (instance) (masterd_role{state="leader",job="masterd",cluster="cluster_one"})';
   const instances = [`localhost:${first}`, `localhost:${second}`] as const;

@@ -1,7 +1,7 @@
 import type { Finding } from "../../../src/diagnosis/rules/finding.ts";
 import type { HostCheck, Refusal } from "../../../src/diagnosis/snapshot.ts";
 import { until } from "../until.ts";
-import { StatusCluster } from "./status.ts";
+import type { LocalCluster } from "./local_cluster.ts";
 
 /** The output of `masterd doctor --json`. */
 export interface DoctorJson {
@@ -15,7 +15,7 @@ export interface DoctorJson {
 
 /** Runs `masterd doctor` in an installation. */
 export async function doctor(
-  { home }: Pick<StatusCluster, "home">,
+  { home }: Pick<LocalCluster, "home">,
   ...args: string[]
 ): Promise<DoctorJson> {
   const process = home.start("doctor", "--json", ...args);
@@ -27,7 +27,7 @@ export async function doctor(
 
 /** Repeats `masterd doctor` until it reports this finding. */
 export async function doctorFinds(
-  cluster: Pick<StatusCluster, "home">,
+  cluster: Pick<LocalCluster, "home">,
   name: string,
   ...args: string[]
 ): Promise<DoctorJson> {

@@ -7,6 +7,7 @@ import type { TestProcess } from "../process.ts";
 import { testTimeout } from "../test_timeout.ts";
 import { until } from "../until.ts";
 import { MasterdHome } from "./masterd_home.ts";
+import { mastersFile } from "./local_cluster.ts";
 
 /** A master with its own installation, and so with its own files. */
 export class FilesHost {
@@ -76,7 +77,7 @@ high-availability.zookeeper.quorum: ${server.address}`.split("\n");
       ...new Map(lines.map((line) => [line.split(":")[0], line])).values(),
       "",
     ].join("\n"),
-    "conf/masters": ports.map((port) => `localhost:${port}\n`).join(""),
+    "conf/masters": mastersFile(ports),
     "conf/workers": "",
   };
   return {

@@ -1,13 +1,9 @@
-import { call } from "../../../src/api/client/call.ts";
-import type { NodeStatus } from "../../../src/api/status.ts";
+import { readdir } from "node:fs/promises";
+import { basename, join } from "node:path";
 import { exchange, type HttpAnswer } from "../../../src/net/http/client/client.ts";
 import type { Bytes } from "../../../src/state/storage/storage.ts";
-import { freePorts } from "../ports.ts";
-import { until } from "../until.ts";
-import { ZooKeeperServer } from "../zookeeper_server.ts";
 import { parseJson } from "../../../src/base/json_document.ts";
 import { quickKind } from "../zookeeper_kind.ts";
-import { clusterConf, MasterdHome } from "./masterd_home.ts";
 import { LocalCluster } from "./local_cluster.ts";
 
 /** With it a leader keeps its lease on a busy machine. */
@@ -16,69 +12,55 @@ export const TOKEN = "a-token-of-the-whole-cluster";
 const TICK_MS = 500;
 const signal = new AbortController().signal;
 
-/** A ZooKeeper server, and masters that keep their state in a local directory. */
-export class StateCluster extends LocalCluster {
-  static async create(conf = "", files: Record<string, string> = {}): Promise<StateCluster> {
-    const server = await ZooKeeperServer.start({
-      kind: quickKind,
-      tickTimeMs: TICK_MS,
-      maxSessionTimeoutMs: 20_000,
-    });
-    const ports = freePorts(2) as [number, number];
-    const settings = `high-availability.storageDir: storage
+/** A cluster with a token, whose masters keep their state in a local directory. */
+export async function stateCluster(
+  conf = "",
+  files: Record<string, string> = {},
+): Promise<LocalCluster> {
+  const cluster = await LocalCluster.create({
+    server: { kind: quickKind, tickTimeMs: TICK_MS, maxSessionTimeoutMs: 20_000 },
+    conf: `high-availability.storageDir: storage
 masterd.zookeeper.tick-time: ${TICK_MS} ms
 masterd.token-file: token
-${conf}`;
-    const home = await MasterdHome.create({
-      "conf/flink-conf.yaml": clusterConf(server.address, `${SESSION_TIMEOUT_MS} ms`, settings),
-      "conf/masters": ports.map((port) => `localhost:${port}\n`).join(""),
-      "token": `${TOKEN}\n`,
-      ...files,
-    });
-    await Deno.chmod(`${home.homeDir}/token`, 0o600);
-    return new StateCluster(server, home, ports);
-  }
+${conf}`,
+    files: { token: `${TOKEN}\n`, ...files },
+    sessionTimeout: `${SESSION_TIMEOUT_MS} ms`,
+  });
+  await Deno.chmod(cluster.path("token"), 0o600);
+  return cluster;
+}
 
-  /** The directory of the blobs. */
-  get storageDir(): string {
-    return `${this.home.homeDir}/storage/cluster_one`;
-  }
+/** Returns a client of the state API of a master, leader or standby. */
+export async function stateClient(
+  cluster: LocalCluster,
+  port: number,
+  token: string | undefined = TOKEN,
+): Promise<StateApiClient> {
+  const { node } = await cluster.untilStatus(port, ({ node }) => node.rpcPort !== null);
+  const base = `http://localhost:${node.rpcPort}/rpc/v1/leaderships/current/state`;
+  return new StateApiClient(base, token);
+}
 
-  async status(port: number): Promise<NodeStatus> {
-    const { body } = await call(`http://localhost:${port}/api/v1/status`, {
-      method: "GET",
-      signal,
-    });
-    return body as NodeStatus;
-  }
+/** Returns the paths of an entry's blobs, oldest first. */
+export async function blobsOf(cluster: LocalCluster, entry: string): Promise<string[]> {
+  const blobs = (await storedFiles(cluster)).flatMap((path) => {
+    const match = /\/([^/]+)\.\d+\.(\d+)\.[0-9a-f]{16}$/.exec(path);
+    return match?.[1] === entry ? [{ path, sequence: Number(match[2]) }] : [];
+  });
+  return blobs.sort((one, other) => one.sequence - other.sequence).map(({ path }) => path);
+}
 
-  /** Waits until the status of a master satisfies the condition. */
-  untilStatus(port: number, holds: (status: NodeStatus) => boolean): Promise<NodeStatus> {
-    return until(() => this.status(port), holds);
-  }
+/** Returns the blobs that the leader has not finished. */
+export async function unfinishedBlobs(cluster: LocalCluster): Promise<string[]> {
+  return (await storedFiles(cluster)).filter((path) => basename(path).startsWith("."));
+}
 
-  /** Returns a client of the state API of a master, leader or standby. */
-  async caller(port: number, token: string | undefined = TOKEN): Promise<StateApiClient> {
-    const { node } = await this.untilStatus(port, ({ node }) => node.rpcPort !== null);
-    return new StateApiClient(
-      `http://localhost:${node.rpcPort}/rpc/v1/leaderships/current/state`,
-      token,
-    );
-  }
-
-  /** Returns the paths of an entry's blobs. */
-  async blobsOf(name: string): Promise<string[]> {
-    const paths: string[] = [];
-    for await (const directory of Deno.readDir(this.storageDir)) {
-      if (!directory.name.startsWith("state-")) continue;
-      for await (const blob of Deno.readDir(`${this.storageDir}/${directory.name}`)) {
-        if (blob.name.startsWith(`${name}.`)) {
-          paths.push(`${this.storageDir}/${directory.name}/${blob.name}`);
-        }
-      }
-    }
-    return paths;
-  }
+/** The files of a storage in the installation. */
+async function storedFiles(cluster: LocalCluster): Promise<string[]> {
+  const entries = await readdir(cluster.home.homeDir, { recursive: true, withFileTypes: true });
+  return entries
+    .filter((entry) => entry.isFile() && basename(entry.parentPath).startsWith("state-"))
+    .map(({ parentPath, name }) => join(parentPath, name));
 }
 
 /** A response of the state API. */
@@ -167,14 +149,14 @@ export class StateApiClient {
 
 /** Starts a cluster and returns a client of its leader. */
 export async function leading(conf = "") {
-  const cluster = await StateCluster.create(conf);
+  const cluster = await stateCluster(conf);
   const [port] = cluster.ports;
   const master = await cluster.leader(port);
   return {
     cluster,
     master,
     port,
-    state: await cluster.caller(port),
+    state: await stateClient(cluster, port),
     [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
   };
 }

@@ -5,6 +5,7 @@ import {
   encodeLeaderInformation,
 } from "../../../src/election/leader_format.ts";
 import { randomSource } from "../../support/random_source.ts";
+import { bytesOf } from "../../support/wire/bytes.ts";
 
 const SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
 
@@ -15,10 +16,6 @@ const SAMPLE = bytesOf(
     "000b6d6f737453696742697473" + "7870" + "8899aabbccddeeff" + "0011223344556677",
 );
 const UUID_BYTES = 76;
-
-function bytesOf(hex: string): Uint8Array {
-  return Uint8Array.from(hex.match(/../g)!, (pair) => parseInt(pair, 16));
-}
 
 function encode(address: string): Uint8Array {
   return encodeLeaderInformation({ address, leaderSessionId: SESSION_ID });

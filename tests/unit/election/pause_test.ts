@@ -11,15 +11,9 @@ const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "dis
 const OPTIONS = { layout, acl: CREATOR_ACL, isForced: true, timeoutMs: 10_000 };
 const { signal } = new AbortController();
 
-class Session extends FakeZooKeeper {
-  delete(path: string, options: { signal?: AbortSignal } = {}): Promise<unknown> {
-    return this.multi([{ kind: "delete", path }], options);
-  }
-}
-
 function start() {
   const ensemble = new FakeEnsemble();
-  const session = new Session(ensemble, 1n);
+  const session = new FakeZooKeeper(ensemble, 1n);
   return { ensemble, session, zk: session.asZooKeeper };
 }
 
@@ -93,7 +87,7 @@ Deno.test("resumeFailovers() retries after an unknown outcome", async () => {
   for (const kind of ["lost-before", "lost-after"] as const) {
     const { ensemble, session, zk } = start();
     ensemble.make(layout.pause, { data: encodePause({ ...PAUSE, id: "x" }) });
-    session.faults.push({ operation: "multi", kind });
+    session.faults.push({ operation: "delete", kind });
     assert.equal((await resumeFailovers(zk, { layout, signal }))?.by, "root@host");
     assert.equal(ensemble.tree.has(layout.pause), false);
     assert.equal(await resumeFailovers(zk, { layout, signal }), undefined);

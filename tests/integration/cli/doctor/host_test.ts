@@ -6,7 +6,7 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { freePort, freePorts } from "../../../support/ports.ts";
 import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
-import { StatusCluster } from "../../../support/daemons/status.ts";
+import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
@@ -24,7 +24,7 @@ Deno.test("doctor reports a web UI port in use and a full range of RPC ports", a
     hostname: "localhost",
   });
   const masters = ([, port]: readonly number[]) => `localhost:${other.port}\nlocalhost:${port}\n`;
-  await using cluster = await StatusCluster.create({ conf, masters });
+  await using cluster = await workerCluster({ conf, masters });
   const [first, second] = [`localhost:${other.port}`, cluster.names[1]];
   const taken = await doctor(cluster, first);
   assert.equal(taken.verdict.name, "web-ui-port-taken");
@@ -54,7 +54,7 @@ Deno.test("doctor reports a web UI port in use and a full range of RPC ports", a
 });
 
 Deno.test("doctor reports storage that is unreachable or belongs to another cluster", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   const away = `high-availability.storageDir=webhdfs://127.0.0.1:${freePort()}/flink`;
   const unreachable = await doctor(cluster, "-D", away);
   assert.ok(namesOf(unreachable).includes("storage-unreachable"));

@@ -7,18 +7,19 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { until } from "../../../support/until.ts";
 import { MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
-import { StatusCluster } from "../../../support/daemons/status.ts";
+import { runStatus, workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
+import type { LocalCluster } from "../../../support/daemons/local_cluster.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 const LAYOUT = electionLayout("/flink/cluster_one");
 
-function session({ server }: StatusCluster) {
+function session({ server }: LocalCluster) {
   return connect(server.address, { signal: testTimeout() });
 }
 
 Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that does not answer", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   const [first, second] = cluster.names;
   const nobody = await doctor(cluster);
   assert.deepEqual([nobody.code, namesOf(nobody)], [1, ["no-masters"]]);
@@ -28,7 +29,7 @@ Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that 
   await leader.waitForLine(PUBLISHED);
   cluster.master(cluster.ports[1]);
   cluster.worker();
-  assert.equal((await cluster.status("--wait", "60")).code, 0);
+  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   const well = await doctor(cluster, second);
   assert.deepEqual([well.code, well.isWell, namesOf(well)], [0, true, ["well"]]);
   assert.match(
@@ -56,7 +57,7 @@ Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that 
 });
 
 Deno.test("doctor reports a candidate other than masterd that blocks the queue or leads", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   const [name] = cluster.names;
   await using zk = await session(cluster);
   await zk.createPath(LAYOUT.latch);
@@ -95,7 +96,7 @@ Deno.test("doctor reports a candidate other than masterd that blocks the queue o
 });
 
 Deno.test("doctor, status, check-config and the log report Flink in the queue, and what to do", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   await cluster.leader(cluster.ports[0]);
   await using zk = await session(cluster);
   // Like Flink's candidate: a node of Curator's LeaderLatch without data.
@@ -118,7 +119,7 @@ Deno.test("doctor, status, check-config and the log report Flink in the queue, a
 });
 
 Deno.test("doctor reports two clusters with the same ID", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   await using other = await MasterdHome.create({
     "conf/flink-conf.yaml": await Deno.readTextFile(`${cluster.home.homeDir}/conf/flink-conf.yaml`),
     "conf/masters": `localhost:${cluster.ports[1]}\n`,
@@ -146,7 +147,7 @@ masterd.jobmanager.restart-delay: 50 ms
 masterd.jobmanager.restart-attempts: 3
 masterd.jobmanager.cool-down: 60 s
 `;
-  await using cluster = await StatusCluster.create({ conf });
+  await using cluster = await workerCluster({ conf });
   const [first] = cluster.names;
   const port = String(cluster.ports[0]);
   const failing = ["-D", 'masterd.jobmanager.command=["sh", "-c", "exit 3"]'];
@@ -162,7 +163,7 @@ masterd.jobmanager.cool-down: 60 s
 Deno.test("doctor reports masters of different versions", async () => {
   const peer = PlainHttpServer.start(() => Promise.resolve({ status: 200, body: standby() }));
   await using _ = peer;
-  await using cluster = await StatusCluster.create({
+  await using cluster = await workerCluster({
     conf: TICK,
     masters: ([port]) => `localhost:${port}\n127.0.0.1:${peer.port}\n`,
   });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, type ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "zookeeper";
 import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
 import { candidatePrefix } from "../../../../src/election/latch_order.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
@@ -11,71 +11,53 @@ import { TcpProxy } from "../../../support/tcp_proxy.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
-import { clusterConf, MasterdHome } from "../../../support/daemons/masterd_home.ts";
 import { doctor } from "../../../support/daemons/doctor.ts";
+import { LocalCluster, mastersFile } from "../../../support/daemons/local_cluster.ts";
 
-/** Three ZooKeeper servers, a leader and a standby. What its methods change is undone after each state. */
-class Cluster {
-  readonly ports = [freePort(), freePort()] as const;
-  readonly masters = new Map<number, TestProcess>();
-  undo = new AsyncDisposableStack();
+/** Three ZooKeeper servers, a leader and a standby. */
+type Cluster = LocalCluster<ZooKeeperEnsemble>;
 
-  constructor(readonly ensemble: ZooKeeperEnsemble, readonly home: MasterdHome) {}
-
-  start(port: number, ...args: string[]): TestProcess {
-    const master = this.home.start("jobmanager", "-h", "localhost", "-r", `${port}`, ...args);
-    this.masters.set(port, master);
-    return master;
+/** Changes of the cluster that disposal undoes. */
+class Changes extends AsyncDisposableStack {
+  constructor(readonly cluster: Cluster) {
+    super();
   }
 
-  async stop(port: number): Promise<void> {
-    await this.masters.get(port)!.stop();
-    this.masters.delete(port);
-  }
-
-  /** The daemon is stopped after the state. */
   borrow(daemon: TestProcess): TestProcess {
-    this.undo.defer(async () => void await daemon.stop());
-    return daemon;
-  }
-
-  /** Runs masterd with the arguments in a text. */
-  async run(command: string): Promise<void> {
-    const { code, text } = await this.home.run(...command.split(" "));
-    assert.equal(code, 0, text);
-  }
-
-  async startServers(): Promise<void> {
-    const stopped = this.ensemble.servers.filter(({ pid }) => pid === undefined);
-    await Promise.all(stopped.map((server) => server.restart()));
+    return this.adopt(daemon, async () => void await daemon.stop());
   }
 
   async write(file: string, text: string): Promise<void> {
-    const path = `${this.home.homeDir}/conf/${file}`;
+    const path = this.cluster.path(`conf/${file}`);
     const before = await Deno.readTextFile(path);
-    this.undo.defer(() => Deno.writeTextFile(path, before));
+    this.defer(() => Deno.writeTextFile(path, before));
     await Deno.writeTextFile(path, text);
   }
 
   list(...ports: number[]): Promise<void> {
-    return this.write("masters", ports.map((port) => `localhost:${port}\n`).join(""));
+    return this.write("masters", mastersFile(ports));
   }
 
   /** As in the manual: the other masters are not restarted. */
   async addMaster(...args: string[]): Promise<TestProcess> {
     const port = freePort();
-    await this.list(...this.ports, port);
-    const master = this.borrow(this.start(port, ...args));
+    await this.list(...this.cluster.ports, port);
+    const master = this.borrow(this.cluster.master(port, ...args));
     await until(() => get(port, "/live"), Boolean);
     return master;
   }
 
   async enqueue(mode: "ephemeralSequential" | "persistentSequential"): Promise<ZooKeeper> {
-    const zk = this.undo.use(await connect(this.ensemble.address, { signal: testTimeout() }));
+    const zk = this.use(await this.cluster.connect());
     const prefix = `${electionLayout("/flink/one").latch}/${candidatePrefix(crypto.randomUUID())}`;
     await zk.create(prefix, new Uint8Array(), { mode });
     return zk;
   }
+}
+
+async function startServers({ server }: Cluster): Promise<void> {
+  const stopped = server.servers.filter(({ pid }) => pid === undefined);
+  await Promise.all(stopped.map((one) => one.restart()));
 }
 
 /** The first advice of doctor, and how to carry it out; `follow` gets the group of the pattern. */
@@ -90,107 +72,117 @@ type State = [
   name: string,
   severity: Severity,
   operations: "continue" | "refused",
-  cause: (cluster: Cluster) => Promise<Remedy | void>,
+  cause: (cluster: Cluster, changes: Changes) => Promise<Remedy | void>,
 ];
 
-async function listsOnly(cluster: Cluster, port: number): Promise<Remedy> {
-  await cluster.list(port);
-  return { advice: /^Make conf\/masters the same/, follow: () => cluster.list(...cluster.ports) };
+async function listsOnly({ ports }: Cluster, changes: Changes, port: number): Promise<Remedy> {
+  await changes.list(port);
+  return { advice: /^Make conf\/masters the same/, follow: () => changes.list(...ports) };
 }
 
 const STATES: readonly State[] = [
-  ["well", "ok", "continue", async (cluster) => void await cluster.addMaster()],
-  ["masters-missing", "warning", "refused", async (cluster) => {
+  ["well", "ok", "continue", async (_, changes) => void await changes.addMaster()],
+  ["masters-missing", "warning", "refused", async (cluster, changes) => {
     const port = freePort();
-    await cluster.list(...cluster.ports, port);
+    await changes.list(...cluster.ports, port);
     return {
       advice: /^Start the missing masters/,
-      follow: () => cluster.borrow(cluster.start(port)),
+      follow: () => changes.borrow(cluster.master(port)),
     };
   }],
-  ["unlisted-masters", "warning", "continue", (cluster) => listsOnly(cluster, cluster.ports[0])],
-  ["merged-clusters", "critical", "refused", (cluster) => listsOnly(cluster, cluster.ports[1])],
-  ["remarks", "warning", "refused", async (cluster) => {
-    await cluster.write("workers", "localhost\n");
-    const follow = () => cluster.borrow(cluster.home.start("taskmanager"));
+  [
+    "unlisted-masters",
+    "warning",
+    "continue",
+    (cluster, changes) => listsOnly(cluster, changes, cluster.ports[0]),
+  ],
+  [
+    "merged-clusters",
+    "critical",
+    "refused",
+    (cluster, changes) => listsOnly(cluster, changes, cluster.ports[1]),
+  ],
+  ["remarks", "warning", "refused", async (cluster, changes) => {
+    await changes.write("workers", "localhost\n");
+    const follow = () => changes.borrow(cluster.home.start("taskmanager"));
     return { advice: /^Start the missing workers/, follow };
   }],
-  ["web-ui-port-taken", "warning", "refused", async (cluster) => {
-    const program = cluster.undo.use(new AsyncDisposableStack());
+  ["web-ui-port-taken", "warning", "refused", async (cluster, changes) => {
+    const program = changes.use(new AsyncDisposableStack());
     const { port } = program.use(
       PlainHttpServer.start(() => Promise.resolve({ status: 404, body: "" })),
     );
-    await cluster.list(...cluster.ports, port);
+    await changes.list(...cluster.ports, port);
     const follow = async () => {
       await program.disposeAsync();
-      cluster.borrow(cluster.start(port));
+      changes.borrow(cluster.master(port));
     };
     return { advice: /^Stop that program .*; then start the master$/, follow };
   }],
   ["paused", "warning", "continue", async (cluster) => {
-    await cluster.run("pause");
-    return { advice: /^Run `masterd ([^`]+)`/, follow: (command) => cluster.run(command) };
+    await cluster.operate("pause");
+    return { advice: /^Run `masterd ([^`]+)`/, follow: (command) => cluster.operate(command) };
   }],
   ["maintenance-without-reserve", "warning", "continue", async (cluster) => {
     const [, port] = cluster.ports;
-    await cluster.run(`maintenance on localhost:${port}`);
+    await cluster.operate(`maintenance on localhost:${port}`);
     await cluster.stop(port);
     const follow = async (command: string) => {
-      await cluster.run(command);
-      cluster.start(port);
+      await cluster.operate(command);
+      cluster.master(port);
     };
     return { advice: /run `masterd ([^`]+)` and `masterd start-cluster`$/, follow };
   }],
-  ["foreign-candidates", "warning", "continue", async (cluster) => {
-    const zk = await cluster.enqueue("ephemeralSequential");
+  ["foreign-candidates", "warning", "continue", async (_, changes) => {
+    const zk = await changes.enqueue("ephemeralSequential");
     return { advice: /otherwise, stop it$/, follow: () => zk[Symbol.asyncDispose]() };
   }],
-  ["zombie-in-queue", "warning", "refused", async (cluster) => {
-    const zk = await cluster.enqueue("persistentSequential");
+  ["zombie-in-queue", "warning", "refused", async (_, changes) => {
+    const zk = await changes.enqueue("persistentSequential");
     return {
       advice: /^Delete the node: zkCli.sh delete (\S+)$/,
       follow: (path) => zk.delete(path),
     };
   }],
-  ["cannot-lead", "warning", "refused", async (cluster) => {
+  ["cannot-lead", "warning", "refused", async (cluster, changes) => {
     const program = `${cluster.home.homeDir}/program`;
-    await cluster.addMaster("-D", `masterd.jobmanager.command=${program}`);
+    await changes.addMaster("-D", `masterd.jobmanager.command=${program}`);
     return {
       advice: /^Install (\S+) on that host/,
       follow: (path) => Deno.symlink("/bin/true", path),
     };
   }],
-  ["masters-disconnected", "warning", "refused", async (cluster) => {
-    const network = cluster.undo.use(
-      TcpProxy.start({ target: cluster.ensemble.servers[0]!.address }),
+  ["masters-disconnected", "warning", "refused", async (cluster, changes) => {
+    const network = changes.use(
+      TcpProxy.start({ target: cluster.server.servers[0]!.address }),
     );
     await network.setMode("refuse");
-    await cluster.addMaster("-D", `high-availability.zookeeper.quorum=${network.address}`);
+    await changes.addMaster("-D", `high-availability.zookeeper.quorum=${network.address}`);
     return { advice: /^Check the network/, follow: () => network.setMode("pass") };
   }],
-  ["rivals", "critical", "refused", async (cluster) => {
-    const rival = await cluster.addMaster("-D", "high-availability.zookeeper.path.root=/other");
+  ["rivals", "critical", "refused", async (_, changes) => {
+    const rival = await changes.addMaster("-D", "high-availability.zookeeper.path.root=/other");
     const advice = /stop the one that ZooKeeper does not name/;
     return { advice, follow: () => rival.stop(), leaves: "masters-missing" };
   }],
   ["servers-missing", "warning", "refused", async (cluster) => {
-    await (await cluster.ensemble.followers())[0]!.kill();
-    return { advice: /^Start the missing servers/, follow: () => cluster.startServers() };
+    await (await cluster.server.followers())[0]!.kill();
+    return { advice: /^Start the missing servers/, follow: () => startServers(cluster) };
   }],
   ["no-quorum", "critical", "refused", async (cluster) => {
-    for (const server of await cluster.ensemble.followers()) await server.kill();
-    return { advice: /^Start them/, follow: () => cluster.startServers() };
+    for (const server of await cluster.server.followers()) await server.kill();
+    return { advice: /^Start them/, follow: () => startServers(cluster) };
   }],
   ["zookeeper-lost-data", "critical", "refused", async (cluster) => {
-    for (const server of cluster.ensemble.servers) await server.kill();
-    for (const { directory } of cluster.ensemble.servers) {
+    for (const server of cluster.server.servers) await server.kill();
+    for (const { directory } of cluster.server.servers) {
       await Deno.remove(`${directory}/data/version-2`, { recursive: true });
     }
-    await cluster.startServers();
+    await startServers(cluster);
     // Without a backup, those steps are a stop and a start of the masters.
     const follow = async () => {
       await Promise.all(cluster.ports.map((port) => cluster.stop(port)));
-      for (const port of cluster.ports) cluster.start(port);
+      for (const port of cluster.ports) cluster.master(port);
     };
     return { advice: /follow "ZooKeeper has lost all data"/, follow };
   }],
@@ -250,25 +242,21 @@ async function assertAdviceHelps(
 }
 
 Deno.test("all views and operations give the same verdict, and its advice ends the state", async (t) => {
-  await using ensemble = await ZooKeeperEnsemble.start({ tickTimeMs: 2000 });
-  const settings = `high-availability.cluster-id: /one
+  await using cluster = await LocalCluster.on(await ZooKeeperEnsemble.start({ tickTimeMs: 2000 }), {
+    conf: `high-availability.cluster-id: /one
 high-availability.storageDir: "zookeeper:"
 masterd.drill.allowed: true
-`;
-  await using home = await MasterdHome.create({
-    "conf/flink-conf.yaml": clusterConf(ensemble.address, "30 s", settings),
-    "conf/masters": "",
-    "conf/workers": "",
+`,
+    files: { "conf/workers": "" },
+    sessionTimeout: "30 s",
   });
-  const cluster = new Cluster(ensemble, home);
-  await cluster.list(...cluster.ports);
-  await cluster.start(cluster.ports[0]).waitForLine("address published");
-  cluster.start(cluster.ports[1]);
+  await cluster.leader();
+  cluster.master(cluster.ports[1]);
   for (const state of STATES) {
     const [name, , , cause] = state;
     const hasPassed = await t.step(name, async () => {
-      await using _ = cluster.undo = new AsyncDisposableStack();
-      const remedy = await cause(cluster);
+      await using changes = new Changes(cluster);
+      const remedy = await cause(cluster, changes);
       await assertAllViews(cluster, state);
       assert.equal(remedy === undefined, name === "well");
       if (remedy) await assertAdviceHelps(cluster, name, remedy);

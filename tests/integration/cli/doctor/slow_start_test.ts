@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
 import { until } from "../../../support/until.ts";
 import { PUBLISHED } from "../../../support/daemons/masterd_home.ts";
-import { StatusCluster } from "../../../support/daemons/status.ts";
+import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 
 const CHECK = "exec: sh -c 'test -e recovered || { echo still recovering >&2; exit 1; }'";
 
 Deno.test("doctor explains a slow start, and a reload extends it", async () => {
-  await using cluster = await StatusCluster.create({
+  await using cluster = await workerCluster({
     conf: `masterd.zookeeper.tick-time: 500 ms
 masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.ready: "${CHECK}"

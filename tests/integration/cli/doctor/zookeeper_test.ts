@@ -6,7 +6,7 @@ import { freePorts } from "../../../support/ports.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
 import { clusterConf, MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
-import { StatusCluster } from "../../../support/daemons/status.ts";
+import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
@@ -37,7 +37,7 @@ Deno.test("doctor reports a missing server, and then a lost quorum", async () =>
 });
 
 Deno.test("doctor reports missing ZooKeeper permissions for the election", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   await using zk = await connect(cluster.server.address, { signal: testTimeout() });
   const { latch, masters } = electionLayout("/flink/cluster_one");
   const nobody = [{ permissions: Permission.all, id: { scheme: "digest", id: "admin:none" } }];
@@ -60,7 +60,7 @@ Deno.test("doctor reports missing ZooKeeper permissions for the election", async
 });
 
 Deno.test("doctor reports a clock change on a running master", async () => {
-  await using cluster = await StatusCluster.create({ conf: TICK });
+  await using cluster = await workerCluster({ conf: TICK });
   const [name] = cluster.names;
   const offset = `${cluster.home.homeDir}/offset`;
   await Deno.writeTextFile(offset, "+0");
