@@ -79,6 +79,21 @@ Deno.test("process-edge ignores other members", () => {
   assert.deepEqual(messages("src/cli/run.ts", source), []);
 });
 
+Deno.test("test-imports forbids helpers of another test directory", () => {
+  const problems = (file: string, path: string) => messages(`tests/${file}`, `import "${path}";`);
+  for (
+    const path of ["./a.ts", "./b/a.ts", "../a.ts", "../../support/b/a.ts", "../../../main.ts"]
+  ) {
+    assert.deepEqual(problems("unit/api/a_test.ts", path), [], path);
+  }
+  for (const path of ["../cli/a.ts", "../api2/a.ts", "../../faults/a.ts", "../../support2/a.ts"]) {
+    assert.match(problems("unit/api/a_test.ts", path).join(), /unit.api may not import/, path);
+  }
+  assert.deepEqual(problems("support/a.ts", "../unit/a.ts"), [
+    "masterd/test-imports: tests/support may not import tests/unit",
+  ]);
+});
+
 Deno.test("wall-clock forbids the wall clock where sessions and leadership are timed", () => {
   const forms = [`Date.now();`, `const now = Date.now;`, `new Date();`, `Date();`];
   for (const form of forms) {
