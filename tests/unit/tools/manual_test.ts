@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import * as exitCodes from "../../../src/cli/exit_code.ts";
+import * as exitCodes from "../../../src/base/exit_codes.ts";
 import { flatCommands } from "../../../src/cli/command.ts";
 import { LISTED_COMMANDS } from "../../../src/cli/commands.ts";
 import { manual } from "../../../tools/docs/manual.ts";
@@ -13,8 +13,9 @@ Deno.test("the generated pages of docs are up to date", async () => {
 });
 
 Deno.test("EXIT_CODES contains every exit code used in the code", () => {
-  const used = Object.values(exitCodes).filter((value) => typeof value === "number");
-  const named = EXIT_CODES.map(([code]) => code).filter((code) => code < 128);
+  const used = Object.values(exitCodes);
+  const ofSignals = [130, 143];
+  const named = EXIT_CODES.map(([code]) => code).filter((code) => !ofSignals.includes(code));
   assert.deepEqual([...new Set(used)].sort(), named.sort());
 });
 

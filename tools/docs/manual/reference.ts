@@ -14,8 +14,11 @@ export const EXIT_CODES: readonly (readonly [code: number, meaning: string])[] =
   [75, "Temporary failure, for example a timeout or no leader. Check the result and try again."],
   [77, "A token is missing or invalid."],
   [78, "Invalid configuration. Each error is reported with file and line."],
+  [124, "A host did not respond in time."],
+  [127, "A program is missing, for example masterd on another host."],
   [130, "Interrupted by SIGINT (Ctrl-C)."],
   [143, "Terminated by SIGTERM."],
+  [255, "SSH failed."],
 ];
 
 const AMAZON = "Used if the corresponding s3 key is not configured.";
