@@ -66,21 +66,24 @@ export async function planAndSwitchOver(
   const checked = checkSwitchover(zk, configuration, options).finally(() => recorded);
   const [planning] = await Promise.all([checked, recorded]);
   if (planning.kind !== "plan") return planning;
-  const { plan } = planning;
+  let { plan } = planning;
   await onPlan(plan);
   if (isAutomatic) await record();
   const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
   const failureTimeouts = failureTimeoutsOf(configuration);
   try {
     const acl = nodeAcl(zookeeper);
-    const outcome = await switchOver(zk, plan, {
-      layout,
-      acl,
-      timeoutMs,
-      isForced,
-      failureTimeouts,
-      signal,
-    });
+    const request = { layout, acl, timeoutMs, isForced, failureTimeouts, signal };
+    let outcome = await switchOver(zk, plan, request);
+    // Standbys change their places soon after their start. A leader repeats its own requests.
+    if (outcome.kind === "refused" && outcome.refusal.kind === "changing" && !isAutomatic) {
+      const target = plan.target.participant;
+      const again = await checkSwitchover(zk, configuration, { ...options, to: target });
+      if (again.kind === "plan" && again.plan.from.name === plan.from.name) {
+        plan = again.plan;
+        outcome = await switchOver(zk, plan, request);
+      }
+    }
     if (outcome.kind === "failed") {
       return {
         plan,

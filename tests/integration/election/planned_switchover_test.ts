@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import { createLogger } from "../../../src/base/log/logger.ts";
+import { readConfiguration } from "../../../src/config/read_configuration.ts";
+import { planAndSwitchOver } from "../../../src/switchover/planned_switchover.ts";
+import { withConfDir } from "../../support/conf_dir.ts";
+import { until } from "../../support/until.ts";
+import { LeadershipLog } from "./leadership_log.ts";
+import { Master } from "./switchover_master.ts";
+import { LIMIT_MS, TestElection } from "./test_election.ts";
+
+const [LEADER, TARGET] = ["localhost:8081", "localhost:8082"];
+
+/** Replaces the place of a master in the queue between the plan and the request. */
+async function switchOverWhileMoving(moving: string) {
+  await using election = await TestElection.start();
+  const leaderships = new LeadershipLog();
+  await using leader = await Master.start(election, 8081, leaderships);
+  await until(() => leaderships.all[0]?.isPublished, Boolean);
+  await using target = await Master.start(election, 8082, leaderships);
+  await election.queued(leader.participant, target.participant);
+  const conf = `high-availability: zookeeper
+high-availability.zookeeper.quorum: ${election.server.address}
+high-availability.cluster-id: /cluster_one
+high-availability.storageDir: /unused`;
+  const { configuration } = await withConfDir(
+    { "flink-conf.yaml": conf },
+    (confDir) =>
+      readConfiguration({ confDir, homeDir: confDir, environment: {}, dynamicProperties: [] }),
+  );
+  await using replacement = new AsyncDisposableStack();
+  return await planAndSwitchOver(configuration, {
+    to: undefined,
+    timeoutMs: LIMIT_MS,
+    // Otherwise it would ask whoever has these ports.
+    isForced: true,
+    actor: { by: "ann", from: "localhost" },
+    logger: createLogger("test", { write: () => {} }),
+    signal: AbortSignal.timeout(LIMIT_MS),
+    async onPlan() {
+      const [old, port, other] = moving === LEADER
+        ? [leader, 8081, TARGET]
+        : [target, 8082, LEADER];
+      await old.die();
+      await election.queued(other);
+      replacement.use(await Master.start(election, port, leaderships));
+      await election.queued(other, moving);
+    },
+  });
+}
+
+Deno.test("planAndSwitchOver() follows a target that changes its place in the queue", async () => {
+  const result = await switchOverWhileMoving(TARGET);
+  assert.equal(result.kind, "switched");
+  assert.equal(result.plan.target.participant, TARGET);
+});
+
+Deno.test("planAndSwitchOver() refuses if the leader has changed since the plan", async () => {
+  assert.deepEqual(await switchOverWhileMoving(LEADER), {
+    kind: "refused",
+    refusal: { kind: "changing" },
+  });
+});
