@@ -39,10 +39,10 @@ main() {
   add_keepalived 2 100
   boot 1 2 3
   wait_for 180 is_served_by 1
-  cat "${packages}"/masterd-*-linux-x86_64.tar.gz | on 1 "mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1"
+  cat "${packages}"/masterd-*-linux-x86_64.tar.gz | on 1 "cat >masterd-0.tar.gz"
 
-  in_home "$(block 2)"
-  wait_for 10 is_served_by 2
+  on 1 "set -e; $(block 2)"
+  wait_for 10 is_served_by 1
   started="${SECONDS}"
   in_home "$(block 3)"
   echo "the interruption lasted at most $((SECONDS - started)) s"

@@ -34,6 +34,8 @@ export interface PreflightOptions {
   readonly zookeeperHome: string | undefined;
   /** Whether the main file has errors, so that its values may be defaults. */
   readonly isIncomplete?: boolean;
+  /** Whether this host may still have the virtual IP address, as before a migration from keepalived. */
+  readonly acceptsTakenAddress?: boolean;
   readonly signal?: AbortSignal;
 }
 
@@ -58,7 +60,7 @@ export async function runPreflight(
     { warnings: checkHosts(installation, isLocal) },
     { warnings: checkWitnesses(installation) },
     checkHttps(installation, isLocal),
-    await checkService(installation, isLocal),
+    await checkService(installation, isLocal, options),
     await checkZooCfg(installation, options),
   ]);
   return { ...findings, zooCfg: installation.zooCfg };

@@ -4,6 +4,7 @@ import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../net/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
+import { AddressTakenError } from "../../supervisor/virtual_ip/placement.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, problemAt } from "./installation.ts";
 
@@ -11,10 +12,11 @@ import { type Findings, type Installation, problemAt } from "./installation.ts";
 export async function checkService(
   installation: Installation,
   isLocal: LocalHostTest,
+  { acceptsTakenAddress = false } = {},
 ): Promise<Findings> {
   const at = (key: Key<unknown>, messages: Iterable<string>): Problem[] =>
     [...messages].map((message) => problemAt(installation.loaded, key, { message }));
-  const ips = await checkVirtualIps(installation, isLocal);
+  const ips = await checkVirtualIps(installation, { isLocal, acceptsTakenAddress });
   return {
     problems: [
       ...at(KEYS.serviceAddress, addressProblems(installation)),
@@ -77,7 +79,7 @@ function* forwardProblems(installation: Installation, isLocal: LocalHostTest): G
 
 async function checkVirtualIps(
   installation: Installation,
-  isLocal: LocalHostTest,
+  { isLocal, acceptsTakenAddress }: { isLocal: LocalHostTest; acceptsTakenAddress: boolean },
 ): Promise<{ problems: Iterable<string>; warnings: string[] }> {
   const { virtualIps = [] } = installation.loaded.configuration.service;
   const hosts = masterHosts(installation);
@@ -90,7 +92,9 @@ async function checkVirtualIps(
   );
   if (virtualIps.length === 0 || !hosts.some(isLocal)) return { problems, warnings: [] };
   for (const ip of virtualIps) {
-    await placeAddresses([ip]).catch((error: Error) => problems.add(error.message));
+    await placeAddresses([ip]).catch((error: Error) => {
+      if (!(acceptsTakenAddress && error instanceof AddressTakenError)) problems.add(error.message);
+    });
   }
   // Only a warning, because the daemon may run as another user than this check.
   const missing = problems.size > 0 ? [] : missingCapabilities();

@@ -39,21 +39,24 @@ export interface HostAddress extends Omit<VirtualIp, "device"> {
   readonly isPrimary: boolean;
 }
 
+/** The host could have the address, if something else had not added it. */
+export class AddressTakenError extends Error {}
+
 /** Throws if there is no interface with a link, or if the host has the address for another purpose: it would lose it. */
 export function placeAddress(
   ip: VirtualIp,
   { addresses, links }: { addresses: readonly HostAddress[]; links: readonly Link[] },
 ): PlacedIp {
   const own = addresses.filter(({ isVirtual }) => !isVirtual);
-  if (own.some((one) => isSameAddress(one, ip))) {
-    throw new Error(
-      `This host already has ${ip.address}; remove it there, or write an unused address`,
-    );
-  }
   const name = ip.device ?? findDevice(ip, own, links);
   const link = links.find(({ names }) => names.includes(name));
   if (link === undefined) throw new Error(`This host has no interface ${name}`);
   if (!link.isUp) throw new Error(`The link of ${name} is down`);
+  if (own.some((one) => isSameAddress(one, ip))) {
+    throw new AddressTakenError(
+      `This host already has ${ip.address}; remove it there, or write an unused address`,
+    );
+  }
   const device = link.names[0]!;
   const isOwnHere = (one: HostAddress) => one.index === link.index && !one.isVirtual;
   const hasRoute = addresses.filter(isOwnHere).some((one) =>

@@ -225,6 +225,8 @@ async function validate(
       homeDir,
       zookeeperHome: environment.ZOOKEEPER_HOME,
       isIncomplete: loaded.problems.length > 0,
+      // checkHosts() warns of it.
+      acceptsTakenAddress: true,
     });
     const withoutPlace = ({ key, message }: Problem) => ({ key, message });
     printWarnings([...loaded.warnings, ...preflight.warnings].map(withoutPlace), { printError });

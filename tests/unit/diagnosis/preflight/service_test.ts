@@ -82,3 +82,20 @@ Deno.test("a virtual IP address must be unused, and needs a long enough lease", 
   });
   assert.match(checkLease(loaded).problems[0]!.message, /at least 6 s$/);
 });
+
+Deno.test("checkService() can accept an address that the host still has, but no wrong interface", async () => {
+  const messages = async (device: string, acceptsTakenAddress: boolean) => {
+    const conf = `masterd.jobmanager.virtual-ip: 10.0.0.9/24 on lo`;
+    const { loaded, ...rest } = await installationOf({ conf, masters: "localhost:8081\n" });
+    const { configuration } = loaded;
+    // Every host has this address, which the parser rejects.
+    const virtualIps = [{ address: "127.0.0.1", prefixLength: 8, device }];
+    const changed = { ...configuration, service: { ...configuration.service, virtualIps } };
+    const installation = { ...rest, loaded: { ...loaded, configuration: changed } };
+    const { problems } = await checkService(installation, isLoopback, { acceptsTakenAddress });
+    return problems.map(({ message }) => message).join("\n");
+  };
+  assert.match(await messages("lo", false), /already has/);
+  assert.doesNotMatch(await messages("lo", true), /already has/);
+  assert.match(await messages("missing0", true), /no interface/);
+});
