@@ -11,11 +11,14 @@ export interface ProcessStatus {
   readonly startTime: number;
   /** False for a zombie. */
   readonly isAlive: boolean;
+  /** The first thread can exit before the others. */
+  readonly hasFirstThread: boolean;
   readonly isKernelThread: boolean;
 }
 
 const PF_KTHREAD = 0x200000;
-const PR_SET_CHILD_SUBREAPER = 36;
+const [PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER] = [1, 36];
+const SIGURG = 23n;
 const RLIMIT_NOFILE = 7;
 const RLIMIT_LOCKS = 10;
 const WNOHANG = 1;
@@ -46,6 +49,7 @@ export function readProcess(pid: number): ProcessStatus | undefined {
   // The name may contain any character.
   const nameEnd = stat.lastIndexOf(")");
   const fields = stat.slice(nameEnd + 2).split(" ", 20);
+  const hasFirstThread = !"ZX".includes(fields[0]!);
   return {
     pid,
     name: stat.slice(stat.indexOf("(") + 1, nameEnd),
@@ -53,8 +57,8 @@ export function readProcess(pid: number): ProcessStatus | undefined {
     group: Number(fields[2]),
     session: Number(fields[3]),
     startTime: Number(fields[19]),
-    // The state is that of the first thread, which can exit before the others.
-    isAlive: !"ZX".includes(fields[0]!) || Number(fields[17]) > 1,
+    isAlive: hasFirstThread || Number(fields[17]) > 1,
+    hasFirstThread,
     isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,
   };
 }
@@ -129,6 +133,27 @@ function fromLimit(limit: bigint): number {
 export function becomeSubreaper(): void {
   if (libc().prctl(PR_SET_CHILD_SUBREAPER, 1n) === 0) return;
   throw new Error(`Cannot become a child subreaper (os error ${libc().errno()})`);
+}
+
+/**
+ * Calls the listener when the first thread of the parent has exited. The pipes of a killed process close only after
+ * the kernel has freed its memory, which takes about 8 ms for a daemon. The call can be missing, so it only saves time.
+ */
+export function onParentExiting(listener: () => void): Disposable {
+  const parent = Deno.ppid;
+  const check = (): void => {
+    try {
+      if (readProcess(parent)?.hasFirstThread !== false) return;
+    } catch {
+      // The caller also learns of the exit in another way.
+      return;
+    }
+    listener();
+  };
+  // This signal does nothing once the listener is removed.
+  Deno.addSignalListener("SIGURG", check);
+  libc().prctl(PR_SET_PDEATHSIG, SIGURG);
+  return { [Symbol.dispose]: () => Deno.removeSignalListener("SIGURG", check) };
 }
 
 /** Removes a child if it has exited. Never use it for a child that Deno has started, which would lose its exit code. */

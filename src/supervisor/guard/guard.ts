@@ -5,6 +5,7 @@ import { invariant, onViolation } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { Alarm } from "../../os/alarm.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import { onParentExiting } from "../../os/processes.ts";
 import { RelayLease } from "../../zookeeper/relay/relay_lease.ts";
 import { formatSession } from "../../zookeeper/relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../../zookeeper/relay/zookeeper_relay.ts";
@@ -109,6 +110,8 @@ class Guard implements AsyncDisposable {
     const { input, output, tree } = this.#options;
     const { workload } = tree;
     output.broken.addEventListener("abort", () => this.#daemonGone());
+    // The command is killed meanwhile. The release still waits for the lock of the session file.
+    using _ = onParentExiting(() => this.#daemonGone());
     this.#inBackground(this.#watchHelpers());
     this.#report({ kind: "ready", workloadId: workload.id, cgroup: workload.cgroup });
     this.#inBackground(this.#readOrders(input));

@@ -25,6 +25,8 @@ export class SessionFile implements AsyncDisposable {
   readonly #info: Deno.FileInfo;
   readonly #updates: FileUpdates;
   #isClosed = false;
+  /** The file is no longer than this. */
+  #maxLength = Infinity;
 
   private constructor(path: string, { file, info }: OpenedFile) {
     this.#path = path;
@@ -78,10 +80,14 @@ export class SessionFile implements AsyncDisposable {
     }
   }
 
+  /** A new leader waits for this, so a record that grows needs only one call on another thread. */
   async #overwrite(bytes: Uint8Array): Promise<void> {
-    await this.#file.seek(0, Deno.SeekMode.Start);
+    // This does not access the disk.
+    this.#file.seekSync(0, Deno.SeekMode.Start);
+    this.#maxLength = Math.max(this.#maxLength, bytes.length);
     await writeAll(this.#file, bytes);
-    await this.#file.truncate(bytes.length);
+    if (this.#maxLength > bytes.length) await this.#file.truncate(bytes.length);
+    this.#maxLength = bytes.length;
   }
 }
 
