@@ -11,6 +11,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
+import { DeadlineTimer } from "../base/async/deadline_timer.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { ElectionLayout } from "./layout.ts";
@@ -72,6 +73,7 @@ export class Heartbeat implements AsyncDisposable {
   readonly #changes: ChangeListener;
   readonly #unsubscribe: () => void;
   readonly #renewals = new Set<() => void>();
+  readonly #answerTimer = new DeadlineTimer(() => this.#reconnect());
   readonly #running: Promise<void>;
   #lease: Lease;
   #encoded: { leaseMs: number; data: Uint8Array } | undefined;
@@ -166,6 +168,7 @@ export class Heartbeat implements AsyncDisposable {
       }
     }
     this.#unsubscribe();
+    this.#answerTimer[Symbol.dispose]();
     this.#changes[Symbol.dispose]();
     this.#rejectAsked(await this.#zk.connected({ signal }).catch((error) => error));
   }
@@ -236,16 +239,17 @@ export class Heartbeat implements AsyncDisposable {
    * server without a quorum or a frozen one, or too late for the lease.
    */
   async #answered(write: () => Promise<unknown>): Promise<void> {
-    const { answerLimitMs } = leaseBudget(this.#lease);
-    const timer = setTimeout(() => {
-      const reason = new Error(`No heartbeat was acknowledged for ${Math.round(answerLimitMs)} ms`);
-      this.#zk.reconnect(reason);
-    }, answerLimitMs);
+    this.#answerTimer.set(monotonicNow() + leaseBudget(this.#lease).answerLimitMs);
     try {
       await write();
     } finally {
-      clearTimeout(timer);
+      this.#answerTimer.set(Infinity);
     }
+  }
+
+  #reconnect(): void {
+    const limitMs = Math.round(leaseBudget(this.#lease).answerLimitMs);
+    this.#zk.reconnect(new Error(`No heartbeat was acknowledged for ${limitMs} ms`));
   }
 
   async #refused(error: unknown, latch: HeldLatch | undefined, signal: AbortSignal): Promise<void> {

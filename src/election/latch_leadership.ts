@@ -9,6 +9,7 @@ import {
 } from "zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
+import { DeadlineTimer } from "../base/async/deadline_timer.ts";
 import { delay } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
@@ -67,9 +68,9 @@ export class LatchLeadership implements Leadership {
   readonly #lost = new AbortController();
   readonly #renewals = new Set<() => void>();
   readonly #subscriptions: (() => void)[] = [];
+  readonly #timer = new DeadlineTimer(() => this.#awaitDeadline(), () => this.#now());
   #deadline = Infinity;
   #promisedUntil = -Infinity;
-  #timer: ReturnType<typeof setTimeout> | undefined;
   #publication: Publication | undefined;
   #correction: Promise<void> | undefined;
   #released: Promise<void> | undefined;
@@ -265,11 +266,9 @@ export class LatchLeadership implements Leadership {
   }
 
   #awaitDeadline(): void {
-    clearTimeout(this.#timer);
     if (this.#hasExpired()) return;
     invariant(Number.isFinite(this.#deadline), "a confirmed leadership has a deadline");
-    const leftMs = Math.ceil(this.#deadline - this.#now());
-    this.#timer = setTimeout(() => this.#awaitDeadline(), leftMs);
+    this.#timer.set(this.#deadline);
   }
 
   readonly #onNodeEvent: Watcher = ({ kind }) => {
@@ -305,7 +304,7 @@ export class LatchLeadership implements Leadership {
 
   #lose(why: string): void {
     if (this.#lost.signal.aborted) return;
-    clearTimeout(this.#timer);
+    this.#timer[Symbol.dispose]();
     for (const unsubscribe of this.#subscriptions.splice(0)) unsubscribe();
     this.#deadline = Math.min(this.#deadline, this.#now());
     this.#lost.abort(new LeadershipLostError(`Leadership ended: ${why}`));

@@ -1,5 +1,6 @@
 import { abortable, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
+import { DeadlineTimer } from "../../base/async/deadline_timer.ts";
 import { delay, sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
@@ -210,20 +211,13 @@ export class FailsafeLeadership implements Leadership {
     }
   }
 
-  /** Each renewal postpones the timer, so that it does not wake an idle leader. */
   async #untilOverdue(signal: AbortSignal): Promise<void> {
     const overdue = Promise.withResolvers<void>();
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const postpone = (): void => {
-      clearTimeout(timer);
-      timer = setTimeout(overdue.resolve, Math.max(0, Math.ceil(this.#spareMs(this.deadline()))));
-    };
+    using timer = new DeadlineTimer(overdue.resolve);
+    const postpone = (): void => timer.set(monotonicNow() + this.#spareMs(this.deadline()));
     const unsubscribe = this.onRenewal(postpone);
     postpone();
-    await abortable(overdue.promise, signal).finally(() => {
-      unsubscribe();
-      clearTimeout(timer);
-    });
+    await abortable(overdue.promise, signal).finally(unsubscribe);
   }
 
   /** Operators should learn of a firewall or a wrong token before ZooKeeper fails. */
