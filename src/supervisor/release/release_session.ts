@@ -1,6 +1,5 @@
-import { type CloseOptions, closeSession, parseConnectString } from "zookeeper";
+import { parseConnectString } from "zookeeper";
 import { abortable } from "../../base/async/abortable.ts";
-import { AnySignal } from "../../base/async/any_signal.ts";
 import { sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -9,15 +8,12 @@ import { cleanUpWorkload } from "../workload/hooks.ts";
 import type { Unfinished } from "../supervisor.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import { killWorkload, type Remains, type Workload } from "../workload/workload.ts";
-import {
-  accessOptions,
-  PREFETCH_INTERVAL_MS,
-  prefetchTickets,
-} from "../../zookeeper/access/options.ts";
+import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../../zookeeper/access/options.ts";
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
 import { KILL_WAIT_MS, removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
+import { type CloseOutcome, type CloserOptions, SessionCloser } from "./session_closer.ts";
 import { SessionFile } from "./session_file.ts";
 import { StartError } from "../../base/start_error.ts";
 import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_record.ts";
@@ -26,13 +22,10 @@ const RECORD_WAIT_MS = 1000;
 /** Longer than a release by the guard or the watch of a dead daemon waits for ZooKeeper. */
 const TAKEOVER_LOCK_MS = 7000;
 
-export interface ReleaseOptions {
+export interface ReleaseOptions extends CloserOptions {
   logger: Logger;
-  signal: AbortSignal;
   /** How long to wait for the lock, because the process may not have exited completely. Can be Infinity. */
   lockLimitMs?: number;
-  /** Timeout for closing the session. */
-  closeLimitMs?: number;
   /** Kills the processes of a command. */
   kill?: (workload: Workload, options: { signal: AbortSignal }) => Promise<{ left: number }>;
   /** A guard cleans up its own workload, and only its result is awaited. */
@@ -41,16 +34,14 @@ export interface ReleaseOptions {
   isOutsideUnit?: boolean;
 }
 
-/** The outcome of a release. After the first three, no session exists any more. */
+/** The outcome of a release. After "released", "already-over" and "no-file", no session exists any more. */
 export type ReleaseOutcome =
-  | { kind: "released" }
-  | { kind: "already-over" }
+  | CloseOutcome
   | { kind: "no-file" }
   | { kind: "still-held" }
   | { kind: "left-to-unit"; reason: string }
   | Remains & { workload: Workload }
   | { kind: "address-left"; error: Error }
-  | { kind: "unreachable"; error: Error }
   | { kind: "unusable"; reason: string };
 
 /**
@@ -148,7 +139,7 @@ async function peekRecord(path: string): Promise<SessionRecord | undefined> {
     const found = await openPrivateFile(path);
     if (found.kind !== "opened") return undefined;
     using file = found.file;
-    return decodeRecord(await readAtMost(file, MAX_RECORD_BYTES + 1));
+    return decodeRecord(await readContent(file));
   } catch {
     return undefined;
   }
@@ -161,10 +152,13 @@ async function release(path: string, options: ReleaseOptions): Promise<ReleaseOu
   if (found.kind === "missing") return { kind: "no-file" };
   if (found.kind === "refused") return { kind: "unusable", reason: found.reason };
   using file = found.file;
+  // A guard learns of the death of its daemon before the kernel releases the lock.
+  const early = options.guarded && await connectEarly(file, options);
+  using _ = early?.closer;
   if (!await lockWithin(file, lockLimitMs, signal)) return { kind: "still-held" };
   // The file was deleted before the lock was released, by a graceful shutdown or another release.
   if (!await isAt(path, found.info)) return { kind: "no-file" };
-  const outcome = await releaseLocked(file, options);
+  const outcome = await releaseLocked(await readContent(file), { ...options, early });
   if (outcome.kind !== "released" && outcome.kind !== "already-over") return outcome;
   await file.truncate();
   // If it cannot be deleted, it is at least empty.
@@ -172,14 +166,36 @@ async function release(path: string, options: ReleaseOptions): Promise<ReleaseOu
   return outcome;
 }
 
-async function releaseLocked(
+/** The connections for a record that was read without the lock, and may therefore be out of date. */
+interface EarlyConnection {
+  content: Uint8Array;
+  closer: SessionCloser;
+}
+
+async function connectEarly(
   file: Deno.FsFile,
-  options: ReleaseOptions,
+  options: CloserOptions,
+): Promise<EarlyConnection | undefined> {
+  try {
+    const content = await readContent(file);
+    const record = decodeRecord(content);
+    return record && { content, closer: new SessionCloser(record, options) };
+  } catch {
+    // The file is read again under the lock.
+    return undefined;
+  }
+}
+
+async function releaseLocked(
+  content: Uint8Array,
+  { early, ...options }: ReleaseOptions & { early?: EarlyConnection },
 ): Promise<ReleaseOutcome> {
-  const { logger } = options;
+  const isUnchanged = early?.content.length === content.length &&
+    early.content.every((byte, index) => byte === content[index]);
+  if (isUnchanged) return await cleanUpAndClose(early.closer, options);
   let record: SessionRecord | undefined;
   try {
-    record = decodeRecord(await readAtMost(file, MAX_RECORD_BYTES + 1));
+    record = decodeRecord(content);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return { kind: "unusable", reason: error.message };
@@ -187,50 +203,35 @@ async function releaseLocked(
   if (record === undefined) return { kind: "already-over" };
   const reason = options.isOutsideUnit ? await whyUnitIsNeeded(record, options.signal) : undefined;
   if (reason !== undefined) return { kind: "left-to-unit", reason };
+  using closer = new SessionCloser(record, options);
+  return await cleanUpAndClose(closer, options);
+}
+
+async function cleanUpAndClose(
+  closer: SessionCloser,
+  options: ReleaseOptions,
+): Promise<ReleaseOutcome> {
+  const { logger } = options;
+  const { sessions, quorum, workloads, virtualIps = [] } = closer.record;
   logger.info("releasing session", {
-    session: record.sessions.map(({ id }) => formatSessionId(id)).join(","),
-    quorum: record.quorum,
+    session: sessions.map(({ id }) => formatSessionId(id)).join(","),
+    quorum,
   });
-  const dead = Promise.withResolvers<void>();
-  const abandoned = new AbortController();
-  using either = new AnySignal([options.signal, abandoned.signal]);
-  let isDead = false;
-  const close = async () => {
-    const closing = { ...options, after: dead.promise, signal: either.signal };
-    const outcome = await closeSessions(record, closing);
-    invariant(
-      isDead || outcome.kind !== "released",
-      "a session is closed only after its command and its address are gone",
-    );
-    return outcome;
-  };
-  // Connects while the commands are being killed, because failover waits for this. A hook can take too long for that.
-  const closed = record.workloads.some(({ afterStop }) => afterStop) ? undefined : close();
-  closed?.catch(() => {});
-  try {
-    const cleaned = cleanUpAll(record.workloads, options);
-    // After the kill, so that clients still receive the end of their connections. But the addresses may outlast the
-    // lease, so a hook or a surviving process must not keep them.
-    const removal = Promise.race([
-      Promise.allSettled([cleaned]),
-      sleep(KILL_WAIT_MS, either.signal),
-    ])
-      .then(() => removeOrphanedAddresses(record.virtualIps ?? []));
-    const [left, removed] = await Promise.allSettled([cleaned, removal]);
-    if (left.status === "rejected") throw left.reason;
-    if (left.value !== undefined) {
-      if (removed.status === "rejected") {
-        logger.error("cannot remove the virtual IP address", { error: removed.reason });
-      }
-      return left.value;
+  const cleaned = cleanUpAll(workloads, options);
+  // After the kill, so that clients still receive the end of their connections. But the addresses may outlast the
+  // lease, so a hook or a surviving process must not keep them.
+  const removal = Promise.race([Promise.allSettled([cleaned]), sleep(KILL_WAIT_MS, closer.ended)])
+    .then(() => removeOrphanedAddresses(virtualIps));
+  const [left, removed] = await Promise.allSettled([cleaned, removal]);
+  if (left.status === "rejected") throw left.reason;
+  if (left.value !== undefined) {
+    if (removed.status === "rejected") {
+      logger.error("cannot remove the virtual IP address", { error: removed.reason });
     }
-    if (removed.status === "rejected") return { kind: "address-left", error: removed.reason };
-    isDead = true;
-    dead.resolve();
-    return await (closed ?? close());
-  } finally {
-    abandoned.abort();
+    return left.value;
   }
+  if (removed.status === "rejected") return { kind: "address-left", error: removed.reason };
+  return await closer.close();
 }
 
 async function cleanUpAll(
@@ -255,27 +256,10 @@ async function cleanUp(
   return remains;
 }
 
-/** Closes all sessions in parallel. */
-async function closeSessions(
-  { quorum, access, sessions }: SessionRecord,
-  { after, signal, closeLimitMs: timeoutMs = 5000 }:
-    & ReleaseOptions
-    & Pick<CloseOptions, "after">,
-): Promise<ReleaseOutcome> {
-  const { servers } = parseConnectString(quorum);
-  try {
-    const options = { ...accessOptions(access), after, timeoutMs, signal };
-    const outcomes = await Promise.all(
-      sessions.map((session) => closeSession(servers, session, options)),
-    );
-    return { kind: outcomes.includes("closed") ? "released" : "already-over" };
-  } catch (error) {
-    signal.throwIfAborted();
-    return { kind: "unreachable", error: error as Error };
-  }
-}
-
-async function readAtMost(file: Deno.FsFile, limit: number): Promise<Uint8Array> {
+/** Reads one byte more than a record may have, so that a longer one is noticed. */
+async function readContent(file: Deno.FsFile): Promise<Uint8Array> {
+  const limit = MAX_RECORD_BYTES + 1;
+  file.seekSync(0, Deno.SeekMode.Start);
   const bytes = new Uint8Array(limit);
   let length = 0;
   for (let count: number | null = 0; count !== null && length < limit; length += count ?? 0) {

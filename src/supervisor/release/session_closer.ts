@@ -1,0 +1,72 @@
+import { closeSession, parseConnectString } from "zookeeper";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { invariant } from "../../base/invariant.ts";
+import { accessOptions } from "../../zookeeper/access/options.ts";
+import type { SessionRecord } from "./session_record.ts";
+
+export type CloseOutcome =
+  | { kind: "released" }
+  | { kind: "already-over" }
+  | { kind: "unreachable"; error: Error };
+
+export interface CloserOptions {
+  signal: AbortSignal;
+  /** Timeout for closing the session. */
+  closeLimitMs?: number;
+}
+
+/** Closes the sessions of a record. A failover waits for this, so it connects in advance, but sends nothing. */
+export class SessionCloser implements Disposable {
+  readonly record: SessionRecord;
+  readonly #dead = Promise.withResolvers<void>();
+  readonly #abandoned = new AbortController();
+  readonly #ended: AnySignal;
+  readonly #timeoutMs: number;
+  readonly #closed: Promise<CloseOutcome> | undefined;
+  #isDead = false;
+
+  constructor(record: SessionRecord, { signal, closeLimitMs = 5000 }: CloserOptions) {
+    this.record = record;
+    this.#timeoutMs = closeLimitMs;
+    this.#ended = new AnySignal([signal, this.#abandoned.signal]);
+    // A hook can take too long for a connection to wait.
+    if (record.workloads.some(({ afterStop }) => afterStop)) return;
+    this.#closed = this.#closeAll();
+    // It rejects if it is abandoned, and `close` returns it otherwise.
+    this.#closed.catch(() => {});
+  }
+
+  /** Aborts when this is disposed of, or with the signal of the options. */
+  get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  /** Call this only when the daemon, its command and its addresses are gone. */
+  close(): Promise<CloseOutcome> {
+    this.#isDead = true;
+    this.#dead.resolve();
+    return this.#closed ?? this.#closeAll();
+  }
+
+  [Symbol.dispose](): void {
+    this.#abandoned.abort();
+    this.#ended[Symbol.dispose]();
+  }
+
+  async #closeAll(): Promise<CloseOutcome> {
+    const { quorum, access, sessions } = this.record;
+    const { servers } = parseConnectString(quorum);
+    const limits = { after: this.#dead.promise, timeoutMs: this.#timeoutMs, signal: this.ended };
+    let outcomes: string[];
+    try {
+      const options = { ...accessOptions(access), ...limits };
+      outcomes = await Promise.all(sessions.map((one) => closeSession(servers, one, options)));
+    } catch (error) {
+      this.ended.throwIfAborted();
+      return { kind: "unreachable", error: error as Error };
+    }
+    if (!outcomes.includes("closed")) return { kind: "already-over" };
+    invariant(this.#isDead, "a session is closed only after its command and its address are gone");
+    return { kind: "released" };
+  }
+}
