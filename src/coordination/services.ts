@@ -25,7 +25,7 @@ export interface SessionSource {
   connected(signal: AbortSignal): Promise<ZooKeeper>;
 }
 
-export type Candidacy = Pick<CampaignOptions, "participant" | "onQueued" | "signal">;
+export type Candidacy = Pick<CampaignOptions, "participant" | "onQueued" | "onTurn" | "signal">;
 
 /** Elects and finds the leader, with ZooKeeper, without high availability, or with a module. */
 export interface HighAvailabilityServices extends AsyncDisposable {

@@ -114,6 +114,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       layout: electionLayout(namespace),
       participant: options.participant,
       onQueued: options.onQueued,
+      onTurn: options.onTurn,
       member: this.#member,
       memberId: this.#member?.memberId,
       eligibility: this.#options.eligibility,

@@ -46,6 +46,8 @@ export interface CampaignOptions {
   continued?: Leadership;
   /** Called whenever this candidate has joined the queue. */
   onQueued?: () => void;
+  /** Called when this candidate will lead unless the confirmation fails; not for a leadership that continues. */
+  onTurn?: () => void;
   logger: Logger;
   /**
    * Ends the campaign and leaves the queue. A leadership that was won continues, but after this
@@ -119,6 +121,7 @@ async function lead(
   const { signal } = either;
   if (continued === undefined) {
     await waitForTakeover(zk, node, { ...options, ...latchOptions, signal });
+    options.onTurn?.();
   } else {
     await waitForTurn(zk, node, { ...latchOptions, readNext: () => Promise.resolve(), signal });
   }

@@ -26,7 +26,7 @@ export interface Candidate {
   role: Pick<MasterRole, "change">;
   workers: Pick<WorkerRegistry, "open" | "close">;
   /** Absent where no state is kept. */
-  state?: Pick<StateService, "open">;
+  state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare">>;
   /** Absent where no command is configured. */
   command?: Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start" | "endCoolDown">;
   /** Absent without ZooKeeper. */
@@ -91,7 +91,7 @@ async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<Lead
 
 /** Waits for the election. A hot standby initializes itself meanwhile. */
 async function standBy(
-  { services, address, command, onProblem }: Candidate,
+  { services, address, state, command, onProblem }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
   await command?.untilClean(signal);
@@ -100,7 +100,12 @@ async function standBy(
   const onQueued = () => onProblem?.(undefined);
   // Only ZooKeeper has a queue.
   if (services.connection.value.kind === "none") onQueued();
-  return await services.campaign({ participant, onQueued, signal });
+  // These steps overlap with the write that confirms the leadership.
+  const onTurn = (): void => {
+    command?.prepare();
+    state?.prepare?.();
+  };
+  return await services.campaign({ participant, onQueued, onTurn, signal });
 }
 
 /**
@@ -113,7 +118,6 @@ async function lead(
   signal: AbortSignal,
 ): Promise<LeadershipEnd> {
   const { services, address, role, observer } = candidate;
-  candidate.command?.prepare();
   await using state = isFenced(leadership) ? candidate.state?.open(leadership) : undefined;
   const recovery = await state?.recover({ address, signal });
   if (recovery !== undefined && recovery.kind !== "recovered") return recovery;

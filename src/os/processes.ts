@@ -143,7 +143,7 @@ export function onParentExiting(listener: () => void): Disposable {
   const parent = Deno.ppid;
   const check = (): void => {
     try {
-      if (readProcess(parent)?.hasFirstThread !== false) return;
+      if (readProcess(parent)?.hasFirstThread !== false && Deno.ppid === parent) return;
     } catch {
       // The caller also learns of the exit in another way.
       return;

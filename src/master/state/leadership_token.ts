@@ -13,6 +13,7 @@ export class LeadershipToken implements AsyncDisposable {
   readonly #token = randomBytes(32).toString("hex");
   readonly #digest = digestOf(this.#token);
   readonly #updates: FileUpdates;
+  #prepared: Promise<void> | undefined;
 
   /** Only creates the token, so that this can be done before the leadership begins. */
   constructor(path: string, updates = new FileUpdates(path)) {
@@ -29,8 +30,23 @@ export class LeadershipToken implements AsyncDisposable {
     return digestOf(candidate) === this.#digest;
   }
 
+  get isPrepared(): boolean {
+    return this.#prepared !== undefined;
+  }
+
+  /** Starts `write` in advance. The token is not accepted before its leadership. */
+  prepare(ownerId?: number): void {
+    this.#prepared = this.#replace(ownerId);
+    // `write` reports the error.
+    this.#prepared.catch(() => {});
+  }
+
   /** Replaces the file, which only its owner may read. */
   write(ownerId?: number): Promise<void> {
+    return this.#prepared ?? this.#replace(ownerId);
+  }
+
+  #replace(ownerId?: number): Promise<void> {
     return this.#updates.run(() =>
       replaceInBackground(this.path, `${this.#token}\n`, { mode: 0o600, ownerId })
     );

@@ -146,6 +146,11 @@ export class StateService implements AsyncDisposable {
     throw notLeading(placeOf(this.#options));
   }
 
+  /** Call this when a leadership is imminent, to make its start faster. */
+  prepare(): void {
+    this.#nextToken.prepare(this.#options.commandUser?.uid);
+  }
+
   /** Opens the state for this leadership; disposing of the result saves the files and closes it. */
   open(leadership: FencedLeadership): OpenedState {
     const leaderState = this.#openLeaderState(leadership);
@@ -234,6 +239,7 @@ export class StateService implements AsyncDisposable {
     if (unsaved.length > 0) {
       this.#options.logger.error(UNSAVED_MESSAGES.exposed, { paths: unsaved.join() });
     }
+    if (this.#nextToken.isPrepared) await this.#nextToken[Symbol.asyncDispose]();
     await writeRecords(this.#paths);
     this.#disks[Symbol.dispose]();
   }

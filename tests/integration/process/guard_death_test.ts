@@ -128,6 +128,16 @@ Deno.test("a guard does not start a command for a dead daemon, even if its input
   assert.ok(guard.reports.every(({ kind }) => kind === "ready" || kind === "clock"));
 });
 
+Deno.test("a guard kills its command when the daemon is dead, even if its input is still open", async () => {
+  await using guard = await TestGuard.start({
+    prefix: ["sh", "-c", 'exec 3<&0; "$@" <&3 & wait', "sh"],
+  });
+  await guard.run("echo ready=$$; exec sleep 1000");
+  const pids = await guard.pids("ready");
+  guard.signal("SIGKILL");
+  await until(() => alive(pids), (left) => left.length === 0);
+});
+
 Deno.test("a guard whose command exited does not release the session", async () => {
   await using guard = await TestGuard.start({ args: ["--session-file=/no/such/file"] });
   await guard.run("exit 1");

@@ -9,6 +9,7 @@ import {
 import { MemoryStorage } from "../../../support/memory_storage.ts";
 import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts";
 import { testConfiguration } from "../../../support/examples/configuration.ts";
+import { until } from "../../../support/until.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 import { FakeStore, NEVER } from "../../../support/fakes/store.ts";
@@ -86,6 +87,23 @@ Deno.test("StateService rejects the token of another leadership", async () => {
     assert.equal(own.state.isCommandToken(tokens[0]!), round === 1);
   }
   assert.notEqual(tokens[0], tokens[1]);
+});
+
+Deno.test("StateService accepts a prepared token only in its leadership, and deletes an unused one", async () => {
+  await using own = await service();
+  const read = () => Deno.readTextFile(own.directory.path("m.token")).catch(() => "");
+  own.state.prepare();
+  const token = (await until(read, (text) => text !== "")).trim();
+  assert.equal(own.state.isCommandToken(token), false);
+  {
+    await using opened = own.state.open(own.leadership);
+    await opened.recover(OPTIONS);
+    assert.equal(own.state.isCommandToken(token), true);
+  }
+  own.state.prepare();
+  assert.notEqual((await until(read, (text) => text !== "")).trim(), token);
+  await own.state[Symbol.asyncDispose]();
+  await until(read, (text) => text === "");
 });
 
 Deno.test("StateService answers other clients than the command on standbys, too", async () => {

@@ -297,6 +297,41 @@ Deno.test("releaseSession() without a limit for the lock uses the last record of
   assert.deepEqual([await outcome, crash.killed], [{ kind: "released" }, ["first"]]);
 });
 
+const GUARDED = {
+  guarded: { id: "first", remains: Promise.resolve(undefined) },
+  lockLimitMs: 60_000,
+};
+
+Deno.test("releaseSession() in a guard connects while the daemon holds the lock, and closes only after it", async () => {
+  await using crash = await Crash.create();
+  const daemon = await Deno.open(crash.path, { write: true });
+  await daemon.lock(true);
+  const outcome = crash.release(GUARDED);
+  const connection = await crash.server.accept();
+  assert.deepEqual(crash.killed, []);
+  daemon.close();
+  await connection.connectRequest;
+  assert.deepEqual(crash.killed, ["second"]);
+  await connection.send(connectResponseFrame(GRANTED));
+  await connection.answer("closeSession");
+  assert.deepEqual([await outcome, crash.server.acceptedCount], [{ kind: "released" }, 1]);
+});
+
+Deno.test("releaseSession() in a guard uses the record that it finds under the lock", async () => {
+  await using crash = await Crash.create();
+  const daemon = await Deno.open(crash.path, { write: true });
+  await daemon.lock(true);
+  const outcome = crash.release(GUARDED);
+  await crash.server.accept();
+  const sessions = [{ ...SESSION, id: ID + 1n }];
+  const record = { quorum: crash.server.address, sessions, workloads: [{ id: "last" }] };
+  await Deno.writeFile(crash.path, encodeRecord(record));
+  daemon.close();
+  const connection = await crash.server.establish({ ...GRANTED, sessionId: ID + 1n });
+  await connection.answer("closeSession");
+  assert.deepEqual([await outcome, crash.killed], [{ kind: "released" }, ["last"]]);
+});
+
 function containedRecord({ server: { address: quorum }, path }: Crash) {
   const place = { namespaces: ownNamespaces(), cgroup: dirname(path) };
   return { quorum, sessions: [SESSION], workloads: [CONTAINED], place };
