@@ -1,4 +1,4 @@
-import { sleep } from "../../../base/async/delay.ts";
+import { delay, sleep } from "../../../base/async/delay.ts";
 import { LatestValue } from "../../../base/async/latest_value.ts";
 import { runTogether } from "../../../base/async/run_together.ts";
 import { AnySignal } from "../../../base/async/any_signal.ts";
@@ -21,6 +21,8 @@ export interface ConfirmOptions {
 }
 
 const INTERVAL_MS = 500;
+/** The pause between attempts to reach a leader that has never answered. */
+const RETRY_INTERVALS = 4;
 
 /**
  * Yields the published leader and each change. While ZooKeeper is away, the last leader counts for as long as it says
@@ -54,8 +56,12 @@ export async function* confirmedChanges(
     return reachable.has(leader.address) ? answer : "leads";
   };
   const tryEachLeader = async (signal: AbortSignal) => {
+    const { intervalMs = INTERVAL_MS } = options;
     for await (const leader of published.changes({ signal })) {
-      if (leader) await probe(leader, signal);
+      while (leader && published.value === leader && !reachable.has(leader.address)) {
+        await probe(leader, signal);
+        if (!reachable.has(leader.address)) await delay(RETRY_INTERVALS * intervalMs, { signal });
+      }
     }
   };
   const stop = new AbortController();

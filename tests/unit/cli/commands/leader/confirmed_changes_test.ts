@@ -61,3 +61,21 @@ Deno.test("without ZooKeeper, a leader is lost only when it no longer says that 
   assert.equal((await afterB).value, A);
   await changes.return();
 });
+
+Deno.test("a leader that misses the first request is asked again, so that its loss is noticed", async () => {
+  const published = new LatestValue<LeaderInformation | undefined>(A);
+  const connection = new LatestValue<ConnectionState>(CONNECTED);
+  const answers: LeaderProbe[] = ["silent", "leads"];
+  const changes = confirmedChanges({
+    published: (signal) => published.changes({ signal }),
+    connection,
+    probe: () => Promise.resolve(answers.shift() ?? "silent"),
+    intervalMs: 1,
+    signal: testTimeout(),
+  });
+  assert.equal((await changes.next()).value, A);
+  await until(() => answers.length, (left) => left === 0);
+  connection.set({ kind: "connecting" });
+  assert.equal((await changes.next()).value, undefined);
+  await changes.return();
+});
