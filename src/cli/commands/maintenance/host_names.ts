@@ -1,5 +1,6 @@
 import { resolveHost } from "zookeeper";
 import { abandonAfter } from "../../../base/async/abortable.ts";
+import { isLoopback } from "../../../net/locality.ts";
 
 const LOOKUP_LIMIT_MS = 3000;
 
@@ -18,9 +19,12 @@ export async function findHostName(
   const hosts = [...new Set(names.map((name) => hostOf(name).toLowerCase()))];
   if (hosts.includes(wanted)) return host;
   const [own, ...others] = await Promise.all([wanted, ...hosts].map((one) => lookUp(one, signal)));
+  // On Debian, the short name of a host resolves to a loopback address there, which says nothing.
+  const isUnknown = (addresses: readonly string[]): boolean => addresses.every(isLoopback);
+  const hasShortName = (other: string): boolean =>
+    other.split(".")[0] === wanted || wanted.split(".")[0] === other;
   return hosts.find((_, index) => others[index]!.some((address) => own!.includes(address))) ??
-    // On Debian, the short name of a host resolves to a loopback address there.
-    hosts.find((other) => other.split(".")[0] === wanted || wanted.split(".")[0] === other);
+    hosts.find((other, index) => hasShortName(other) && [own!, others[index]!].some(isUnknown));
 }
 
 async function lookUp(host: string, signal: AbortSignal): Promise<readonly string[]> {
