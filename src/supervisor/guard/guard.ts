@@ -47,9 +47,12 @@ export interface GuardOptions {
   logger: Logger;
   /**
    * Called when the daemon is dead, while the command is being killed. `remains` resolves when that is over, and
-   * the after-stop hook has run.
+   * the after-stop hook has run. `inputEnded` aborts when the kernel has closed the files of the daemon.
    */
-  afterDaemonDeath: (workload: Workload, remains: Promise<Remains | undefined>) => Promise<void>;
+  afterDaemonDeath: (
+    workload: Workload,
+    progress: { remains: Promise<Remains | undefined>; inputEnded: AbortSignal },
+  ) => Promise<void>;
   /** Does the same if this guard is killed together with the daemon. */
   release: ReleaseCall;
   confinement?: Confinement;
@@ -87,6 +90,7 @@ class Guard implements AsyncDisposable {
   /** Aborts when the workload is killed. */
   readonly #killing = new AbortController();
   readonly #closing = new AbortController();
+  readonly #inputEnded = new AbortController();
   readonly #relayLease = new RelayLease();
   readonly #daemonPid = Deno.ppid;
   readonly #alarm = new Alarm(() => this.#handle({ kind: "time-passed" }));
@@ -144,6 +148,7 @@ class Guard implements AsyncDisposable {
       this.#options.logger.error("cannot read the daemon's orders", { error: error as Error });
     }
     this.#daemonGone();
+    this.#inputEnded.abort();
   }
 
   #handleLine(line: string): void {
@@ -239,7 +244,10 @@ class Guard implements AsyncDisposable {
   #daemonGone(): void {
     this.#handle({ kind: "daemon-gone" });
     const { tree, afterDaemonDeath } = this.#options;
-    this.#release ??= afterDaemonDeath(tree.workload, this.#finished.promise);
+    this.#release ??= afterDaemonDeath(tree.workload, {
+      remains: this.#finished.promise,
+      inputEnded: this.#inputEnded.signal,
+    });
   }
 
   /** The only function that changes the state. It immediately takes the actions that a new state requires. */

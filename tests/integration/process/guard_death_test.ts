@@ -138,6 +138,27 @@ Deno.test("a guard kills its command when the daemon is dead, even if its input 
   await until(() => alive(pids), (left) => left.length === 0);
 });
 
+Deno.test("a guard releases the session of a daemon whose files close long after its death", async () => {
+  const path = await Deno.makeTempFile({ prefix: "masterd_guard_" });
+  await using guard = await TestGuard.start({
+    prefix: ["sh", "-c", `exec 3<&0; "$@" <&3 2>${path}.log & wait`, "sh"],
+    args: [`--session-file=${path}`],
+  });
+  const logged = (text: string) =>
+    until(() => Deno.readTextFile(`${path}.log`), (log) => log.includes(text));
+  try {
+    using lock = await Deno.open(path);
+    await lock.lock(true);
+    guard.signal("SIGKILL");
+    await logged("reason=still-held");
+  } finally {
+    await guard.closeInput();
+  }
+  await logged("reason=already-over");
+  await guard.errors;
+  await Deno.remove(`${path}.log`);
+});
+
 Deno.test("a guard whose command exited does not release the session", async () => {
   await using guard = await TestGuard.start({ args: ["--session-file=/no/such/file"] });
   await guard.run("exit 1");

@@ -1,5 +1,6 @@
 import { ownProgram } from "../../../os/own_program.ts";
 import { prepareRelease, releaseSession } from "../../../supervisor/release/release_session.ts";
+import { aborted } from "../../../base/async/abortable.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { runGuard } from "../../../supervisor/guard/guard.ts";
 import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts";
@@ -36,11 +37,16 @@ export async function guard(context: CommandContext): Promise<number> {
       user: options.parsed("user", JSON.parse),
       withheld: options.list("unset"),
     },
-    afterDaemonDeath: async ({ id }, remains) => {
+    afterDaemonDeath: async ({ id }, { remains, inputEnded }) => {
       if (sessionFile === undefined) return;
       // Each step of the release has a timeout of its own.
       const { signal } = new AbortController();
-      await releaseSession(sessionFile, { logger, signal, guarded: { id, remains } });
+      const release = () =>
+        releaseSession(sessionFile, { logger, signal, guarded: { id, remains } });
+      if ((await release()).kind !== "still-held" || inputEnded.aborted) return;
+      // A thread of the dead daemon waits for a disk, and keeps the lock meanwhile.
+      await aborted(inputEnded);
+      await release();
     },
     release: { program: ownProgram(), sessionFile },
   });
