@@ -244,7 +244,8 @@ class ZooKeeperServices implements HighAvailabilityServices {
     let isKnown = false;
     const zk = new ZooKeeper(this.#configuration.quorum, {
       ...clientOptions(this.#configuration),
-      ...(openSocket && { openSocket }),
+      // `explainClose` would open real sockets to the addresses of a simulated network.
+      ...(openSocket && { openSocket, explainClose: undefined }),
       onEvent: (event) => {
         const isConnected = event.kind === "state" && event.state.kind === "connected";
         if (isConnected) this.#member?.search.connected();
