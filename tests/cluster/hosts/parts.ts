@@ -9,10 +9,10 @@ import type { ClusterOptions, InitCluster, Observation } from "./cluster.ts";
 
 export interface Part extends ClusterOptions {
   /**
-   * The time that ZooKeeper's timers need to expire the session, with an election if it loses its own leader.
+   * The time until a standby evicts the leader, with room for an election if ZooKeeper loses its own leader.
    * Without it, the command must not be interrupted.
    */
-  expiryMs?: number;
+  evictionMs?: number;
   /** A part with a duration runs once. */
   minutes?: number;
   run(cluster: InitCluster, durationMs: number): Promise<Observation>;
@@ -26,8 +26,8 @@ const LOADS = [
 ];
 
 const ROWS: Record<string, Part> = {
-  "leader": { expiryMs: 4250, run: (cluster) => loseHost(cluster, "leader", "follower") },
-  "leader+zk": { expiryMs: 5750, run: (cluster) => loseHost(cluster, "leader", "leader") },
+  "leader": { evictionMs: 3500, run: (cluster) => loseHost(cluster, "leader", "follower") },
+  "leader+zk": { evictionMs: 4250, run: (cluster) => loseHost(cluster, "leader", "leader") },
   "standby+zk": { run: (cluster) => loseHost(cluster, "standby", "leader") },
   "quorum": { run: (cluster) => loseQuorum(cluster, 25_000) },
   "long-quorum": { minutes: 10, run: loseQuorum },
@@ -38,10 +38,10 @@ export const PARTS: Readonly<Record<string, Part>> = {
   ...Object.fromEntries(
     Object.entries(ROWS).map(([name, row]) => [
       `vip-${name}`,
-      { ...row, hasVirtualIp: true, expiryMs: row.expiryMs && row.expiryMs + 2000 },
+      { ...row, hasVirtualIp: true },
     ]),
   ),
-  "fast": { ...ROWS.leader!, failoverTime: "2s", expiryMs: 2250 },
+  "fast": { ...ROWS.leader!, failoverTime: "2s", evictionMs: 2250 },
   "load": { minutes: 30, run: runUnderLoad },
 };
 

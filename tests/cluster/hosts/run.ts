@@ -31,7 +31,7 @@ Each part has its own three hosts, which are network namespaces, with dist/maste
   --parallel N              Parts at the same time (1)
   --logs DIRECTORY          Where the logs of the hosts are kept (dist/host-loss)`;
 
-/** The median failover may exceed the expiry of the session by this many baselines. */
+/** The median failover may exceed the time of the eviction by this many baselines. */
 const TAKEOVER_RATIO = 5;
 /** Simultaneous starts would starve the clusters that already run. */
 const starts = new Semaphore(1);
@@ -120,10 +120,10 @@ async function runPart(name: string, options: Options): Promise<string[][]> {
     if (rival) rivals.push(rival);
     console.log(new Date().toISOString(), name, own.length, JSON.stringify(seen));
   }
-  const isInTime = part.expiryMs === undefined
+  const isInTime = part.evictionMs === undefined
     ? !own.some(({ isInterrupted }) => isInterrupted)
     : median(own.map(({ failoverMs }) => failoverMs)) <=
-      part.expiryMs + TAKEOVER_RATIO * median(baselines);
+      part.evictionMs + TAKEOVER_RATIO * median(baselines);
   const isPassed = isInTime && !own.some(({ hasOverlap }) => hasOverlap);
   return [
     [name, isPassed ? "ok" : "FAILED", ...figures(own), median(baselines).toFixed()],
