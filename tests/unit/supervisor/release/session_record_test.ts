@@ -145,3 +145,11 @@ Deno.test("a stored record with access settings is read and written unchanged", 
   assert.equal(record.access?.sasl?.jaasFile, "/jaas.conf");
   assert.deepEqual(encodeRecord(record), stored);
 });
+
+Deno.test("a stored record with the place of its daemon is read and written unchanged", () => {
+  const stored = '{"format":1,"quorum":"zk1:2181","workloads":[],"place":{"namespaces":' +
+    '"net:[4026531840] pid:[4026531836] cgroup:[4026531835]","cgroup":"/sys/fs/cgroup/a.service"}}\n';
+  const record = decodeRecord(bytesOf(stored))!;
+  assert.equal(record.place?.cgroup, "/sys/fs/cgroup/a.service");
+  assert.deepEqual(encodeRecord(record), bytesOf(stored));
+});
