@@ -277,6 +277,7 @@ export class Heartbeat implements AsyncDisposable {
       this.#logger.warn("ZooKeeper heartbeat failed", { path: this.#path, error: error as Error });
     }
     this.#lastProblem = message;
+    // It rejects only when the signal aborts, which the caller checks.
     await this.#pause(signal).catch(() => {});
   }
 

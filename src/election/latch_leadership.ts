@@ -10,7 +10,7 @@ import {
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { DeadlineTimer } from "../base/async/deadline_timer.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, sleep } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
@@ -199,7 +199,7 @@ export class LatchLeadership implements Leadership {
       } catch (error) {
         if (this.lost.aborted) return;
         logger.warn("cannot check the published leader information", { error: error as Error });
-        await delay(pauseMs, { signal: this.lost }).catch(() => {});
+        await sleep(pauseMs, this.lost);
       }
     }
   }

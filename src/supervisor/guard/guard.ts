@@ -1,6 +1,6 @@
 import { parseConnectString } from "zookeeper";
 import { abortable } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, sleep } from "../../base/async/delay.ts";
 import { invariant, onViolation } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { Alarm } from "../../os/alarm.ts";
@@ -135,6 +135,7 @@ class Guard implements AsyncDisposable {
     this.#closing.abort();
     this.#relayLease[Symbol.dispose]();
     await this.#relay?.[Symbol.asyncDispose]();
+    // A log that hangs must not prevent the exit.
     const signal = AbortSignal.timeout(OUTPUT_LIMIT_MS);
     await abortable(this.#output, signal).catch(() => {});
     await abortable(this.#options.output.flushed(), signal).catch(() => {});
@@ -382,7 +383,7 @@ class Guard implements AsyncDisposable {
       });
     // The process group has just got SIGKILL. While it exits, a release can connect, and one search is then enough.
     const { signal: closing } = this.#closing;
-    await Promise.race([command.status, delay(GROUP_EXIT_MS, { signal: closing }).catch(() => {})]);
+    await Promise.race([command.status, sleep(GROUP_EXIT_MS, closing)]);
     let { left, remains } = await cleanUp();
     // Before the report, because the next command may use the same port.
     await this.#relay?.[Symbol.asyncDispose]();
