@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SimulatedCluster } from "./simulated_cluster.ts";
+import { SimulatedCluster } from "./scripted_masters.ts";
 
 /**
  * Expected output of `status` and `doctor` for each cluster; updated by this test if
