@@ -18,7 +18,7 @@ const SERVERS = [1, 2, 3].map((id): ServerDaemon => ({
 }));
 
 /** Masters m1, m2 and so on with the given roles, a worker on w1, and three ZooKeeper servers. */
-class SimulatedCluster implements ClusterMonitor, Restarter {
+class FakeHosts implements ClusterMonitor, Restarter {
   readonly output = new RecordedOutput();
   readonly steps: string[] = [];
   readonly hostFailures = new Map<string, HostFailure>();
@@ -99,7 +99,7 @@ class SimulatedCluster implements ClusterMonitor, Restarter {
 }
 
 Deno.test("RollingRestart restarts standbys, then the leader after a switchover, then workers", async () => {
-  const cluster = new SimulatedCluster(["standby", "leader", "standby"]);
+  const cluster = new FakeHosts(["standby", "leader", "standby"]);
   await cluster.restartAll();
   assert.deepEqual(cluster.steps, ["m1", "m3", "switchover", "m2", "w1"]);
   assert.deepEqual(cluster.output.lines, [
@@ -114,7 +114,7 @@ Deno.test("RollingRestart restarts standbys, then the leader after a switchover,
 });
 
 Deno.test("RollingRestart leaves hosts in maintenance alone, and suspends failback", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   cluster.inMaintenance = ["M3", "w1"];
   cluster.hostFailures.set("m3", { reason: "is off", exitCode: 255, isUnreachable: true });
   cluster.onRestart = () => assert.ok(cluster.isFailbackSuspended);
@@ -128,7 +128,7 @@ Deno.test("RollingRestart leaves hosts in maintenance alone, and suspends failba
 });
 
 Deno.test("RollingRestart follows a failover that happens meanwhile", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   cluster.onRestart = (name) => {
     if (name === "master m2:8081") cluster.masterRoles = ["standby", "standby", "leader"];
   };
@@ -137,7 +137,7 @@ Deno.test("RollingRestart follows a failover that happens meanwhile", async () =
 });
 
 Deno.test("RollingRestart waits while the roles are unknown", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   let calls = 0;
   cluster.roles = () => Promise.resolve(++calls <= 2 ? [] : cluster.masterRoles);
   await cluster.restartAll({ timeoutMs: 120_000 });
@@ -145,7 +145,7 @@ Deno.test("RollingRestart waits while the roles are unknown", async () => {
 });
 
 Deno.test("RollingRestart skips an unreachable master only if it is forced", async () => {
-  const cluster = new SimulatedCluster(["leader", "standby", "unreachable"]);
+  const cluster = new FakeHosts(["leader", "standby", "unreachable"]);
   await assert.rejects(cluster.restartAll(), /The cluster is not healthy\. .* --force/);
   await cluster.restartAll({ isForced: true });
   assert.deepEqual(cluster.steps, ["m2", "switchover", "m1", "w1"]);
@@ -156,14 +156,14 @@ Deno.test("RollingRestart skips an unreachable master only if it is forced", asy
 });
 
 Deno.test("RollingRestart restarts a single master only if it is forced", async () => {
-  const cluster = new SimulatedCluster(["leader"]);
+  const cluster = new FakeHosts(["leader"]);
   await assert.rejects(cluster.restartAll(), /There is only one master/);
   await cluster.restartAll({ isForced: true });
   assert.deepEqual(cluster.steps, ["m1", "w1"]);
 });
 
 Deno.test("RollingRestart does not stop the leader if the restarted standby is gone again", async () => {
-  const cluster = new SimulatedCluster(["leader", "standby"]);
+  const cluster = new FakeHosts(["leader", "standby"]);
   cluster.problems = () => {
     if (cluster.steps.length > 0) cluster.masterRoles[1] = "unreachable";
     return Promise.resolve([]);
@@ -173,7 +173,7 @@ Deno.test("RollingRestart does not stop the leader if the restarted standby is g
 });
 
 Deno.test("RollingRestart stops when a master does not start, and reports its progress", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   cluster.onRestart = (name) =>
     name === "master m3:8081" ? { exitCode: 3, reason: "no port" } : undefined;
   const restart = cluster.rollingRestart();
@@ -189,7 +189,7 @@ Deno.test("RollingRestart stops when a master does not start, and reports its pr
 });
 
 Deno.test("RollingRestart stops no further daemon after an interruption", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   const interruption = new AbortController();
   cluster.onRestart = () => interruption.abort();
   await assert.rejects(cluster.restartAll({ signal: interruption.signal }), { name: "AbortError" });
@@ -197,7 +197,7 @@ Deno.test("RollingRestart stops no further daemon after an interruption", async 
 });
 
 Deno.test("RollingRestart can be forced past an unreachable host, but not past a wrong version", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   cluster.hostFailures.set("w1", { exitCode: 1, reason: "another version" });
   await assert.rejects(cluster.restartAll({ isForced: true }), /No daemon was restarted/);
   cluster.hostFailures.set("w1", { exitCode: 255, reason: "unreachable", isUnreachable: true });
@@ -208,14 +208,14 @@ Deno.test("RollingRestart can be forced past an unreachable host, but not past a
 });
 
 Deno.test("RollingRestart restarts ZooKeeper first, and its leader last", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   await cluster.restartAll({ servers: SERVERS });
   assert.deepEqual(cluster.steps.slice(0, 4), ["z1", "z3", "z2", "m2"]);
   assert.equal(cluster.output.lines[2], "Restarting ZooKeeper server 2 on z2 (leader).");
 });
 
 Deno.test("RollingRestart restarts a ZooKeeper server only while all others serve", async () => {
-  const cluster = new SimulatedCluster();
+  const cluster = new FakeHosts();
   cluster.onRestart = () => void (cluster.serverStates[0] = "not serving");
   await assert.rejects(
     cluster.restartAll({ servers: SERVERS }),
@@ -232,7 +232,7 @@ const MASTERS = ["m1", "m2"].map((name) => masterOn(name));
 const START_FAILED = { exitCode: 1, reason: "does not start" };
 
 Deno.test("recover() restarts only what a failed restart has touched", async () => {
-  const cluster = new SimulatedCluster(["leader", "standby"]);
+  const cluster = new FakeHosts(["leader", "standby"]);
   const failed = cluster.rollingRestart({ masters: MASTERS });
   cluster.onRestart = () => START_FAILED;
   await assert.rejects(failed.run());
@@ -242,7 +242,7 @@ Deno.test("recover() restarts only what a failed restart has touched", async () 
 });
 
 Deno.test("recover() starts a stopped master before it moves leadership", async () => {
-  const cluster = new SimulatedCluster(["unreachable", "leader"]);
+  const cluster = new FakeHosts(["unreachable", "leader"]);
   cluster.onRestart = (name) => {
     if (name === "master m1:8081") cluster.masterRoles[0] = "standby";
   };
@@ -251,7 +251,7 @@ Deno.test("recover() starts a stopped master before it moves leadership", async 
 });
 
 Deno.test("recover() stops neither the last master nor a server that the quorum needs", async () => {
-  const cluster = new SimulatedCluster(["unreachable", "leader"]);
+  const cluster = new FakeHosts(["unreachable", "leader"]);
   cluster.serverStates[2] = "not serving";
   cluster.onRestart = () => START_FAILED;
   const touched = [...SERVERS, ...MASTERS];

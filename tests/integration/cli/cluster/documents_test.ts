@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { SimulatedCluster } from "./scripted_masters.ts";
+import { ScriptedMasters } from "./scripted_masters.ts";
 
 /**
  * Expected output of `status` and `doctor` for each cluster; updated by this test if
@@ -16,7 +16,7 @@ const HISTORY = [
 });
 
 /** Clusters, from a healthy one to one without any answer. */
-const CLUSTERS: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<void>>> = {
+const CLUSTERS: Readonly<Record<string, (cluster: ScriptedMasters) => Promise<void>>> = {
   "a leader and a standby": async (cluster) => {
     await cluster.join("a");
     await cluster.join("b");
@@ -87,7 +87,7 @@ const CLUSTERS: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<v
 Deno.test("status and doctor print the recorded documents", async () => {
   const printed: string[] = [];
   for (const [name, write] of Object.entries(CLUSTERS)) {
-    await using cluster = await SimulatedCluster.create();
+    await using cluster = await ScriptedMasters.create();
     await write(cluster);
     const master = `localhost:${cluster.port("b")}`;
     const commands = ["status --json", "status", "status --roles", `doctor --json ${master}`];

@@ -13,20 +13,20 @@ export const LEADER_SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
 type Document = Record<string, unknown>;
 
 /**
- * A simulated cluster without daemons: the test writes its ZooKeeper nodes and the answers of its
+ * A cluster without daemons: the test writes its ZooKeeper nodes and the answers of its
  * masters in the formats of the first release. `a` and `b` are listed in conf/masters, `c` is not.
  */
-export class SimulatedCluster implements AsyncDisposable {
+export class ScriptedMasters implements AsyncDisposable {
   readonly #server: ZooKeeperServer;
   readonly #sessions: readonly ZooKeeper[];
   readonly #masters: readonly PlainHttpServer[];
   readonly #answers = new Map<string, Document>();
 
-  static async create(): Promise<SimulatedCluster> {
+  static async create(): Promise<ScriptedMasters> {
     const server = await ZooKeeperServer.start({ kind: "embedded" });
     const options = { sessionTimeoutMs: 10_000 };
     const sessions = [await open(server.address, options), await open(server.address, options)];
-    return new SimulatedCluster(server, sessions);
+    return new ScriptedMasters(server, sessions);
   }
 
   private constructor(server: ZooKeeperServer, sessions: readonly ZooKeeper[]) {
