@@ -2,6 +2,7 @@ import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { SOURCE_PROGRAM } from "../../support/daemons/program.ts";
 import { quickKind } from "../../support/zookeeper_kind.ts";
 import { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { STORAGE_DIR } from "../../support/daemons/state_api.ts";
 
 /** The result of a command. */
 export interface Run {
@@ -19,7 +20,11 @@ export interface RunningCommand {
 
 /** A cluster without a token. */
 export function plainCluster(conf = ""): Promise<LocalCluster> {
-  return LocalCluster.create({ server: { kind: quickKind }, sessionTimeout: "10 s", conf });
+  return LocalCluster.create({
+    server: { kind: quickKind },
+    sessionTimeout: "10 s",
+    conf: `high-availability.storageDir: ${STORAGE_DIR}\n${conf}`,
+  });
 }
 
 /** Runs `masterd state` with these arguments and this standard input. */

@@ -18,12 +18,12 @@ Deno.test("masterd state move takes the state into ZooKeeper and back", async ()
     /^Moved 1 entry \(1 version, 3 B/,
   );
   assert.deepEqual(await blobsOf(cluster, "jobs"), []);
-  await Deno.writeTextFile(conf, original.replace("storageDir: state", "storageDir: zookeeper:"));
+  await Deno.writeTextFile(conf, original.replace("storageDir: storage", "storageDir: zookeeper:"));
   const second = await cluster.leader(cluster.ports[1]);
   assert.equal((await state(cluster, ["put", "jobs"], "two")).code, 0);
   await second.stop();
 
-  assert.match((await state(cluster, ["move", "state"])).out, /^Moved 1 entry \(2 versions, 6 B/);
+  assert.match((await state(cluster, ["move", "storage"])).out, /^Moved 1 entry \(2 versions, 6 B/);
   await Deno.writeTextFile(conf, original);
   assert.equal((await state(cluster, ["get", "jobs"])).out, "two");
 });

@@ -9,6 +9,8 @@ import { LocalCluster } from "./local_cluster.ts";
 /** With it a leader keeps its lease on a busy machine. */
 export const SESSION_TIMEOUT_MS = 5000;
 export const TOKEN = "a-token-of-the-whole-cluster";
+/** Where `blobsOf()` and `unfinishedBlobs()` look, relative to the installation. */
+export const STORAGE_DIR = "storage";
 const TICK_MS = 500;
 const signal = new AbortController().signal;
 
@@ -19,7 +21,7 @@ export async function stateCluster(
 ): Promise<LocalCluster> {
   const cluster = await LocalCluster.create({
     server: { kind: quickKind, tickTimeMs: TICK_MS, maxSessionTimeoutMs: 20_000 },
-    conf: `high-availability.storageDir: storage
+    conf: `high-availability.storageDir: ${STORAGE_DIR}
 masterd.zookeeper.tick-time: ${TICK_MS} ms
 masterd.token-file: token
 ${conf}`,
@@ -55,11 +57,13 @@ export async function unfinishedBlobs(cluster: LocalCluster): Promise<string[]> 
   return (await storedFiles(cluster)).filter((path) => basename(path).startsWith("."));
 }
 
-/** The files of a storage in the installation. */
 async function storedFiles(cluster: LocalCluster): Promise<string[]> {
-  const entries = await readdir(cluster.home.homeDir, { recursive: true, withFileTypes: true });
+  const entries = await readdir(cluster.path(STORAGE_DIR), {
+    recursive: true,
+    withFileTypes: true,
+  });
   return entries
-    .filter((entry) => entry.isFile() && basename(entry.parentPath).startsWith("state-"))
+    .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name));
 }
 
