@@ -1,7 +1,11 @@
+import { gssapi } from "../../src/auth/kerberos/gssapi.ts";
 import type { KerberosLogin } from "../../src/auth/kerberos/login.ts";
 import { freePort } from "./ports.ts";
 import { TestProcess } from "./process.ts";
 import { until } from "./until.ts";
+
+// masterd keeps the library once it is loaded, so the first test that needs it would be reported for a leak.
+gssapi();
 
 export interface KdcOptions {
   /** Maximum lifetime of tickets. Default: one hour. */

@@ -3,7 +3,7 @@ import { testTimeout } from "./test_timeout.ts";
 import { ZooKeeperServer } from "./zookeeper_server.ts";
 
 /** For tests that share a server: its output is read across several tests. */
-export const shared = { sanitizeOps: false, sanitizeResources: false };
+export const shared = { sanitizeOps: false };
 
 /** Converts text to the data of a node. */
 export function bytes(text: string): Uint8Array {

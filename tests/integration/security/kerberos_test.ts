@@ -19,8 +19,7 @@ interface Realm {
 }
 
 function test(name: string, run: (realm: Realm) => Promise<void>): void {
-  // The library stays loaded.
-  Deno.test(name, { sanitizeResources: false }, async () => {
+  Deno.test(name, async () => {
     await using kdc = await Kdc.start();
     const user = await kdc.addPrincipal("masterd");
     await run({ kdc, user, server: await kdc.addPrincipal("zookeeper/localhost") });

@@ -4,7 +4,6 @@ import { connectTls, type TlsClientSettings } from "../../../src/net/tls/connect
 import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../../src/net/tls/files.ts";
 import { type Accepted, listen, type TlsServerSettings } from "../../../src/net/listen.ts";
-import { libc } from "../../../src/os/libc.ts";
 import {
   type Certificate,
   type CertificateOptions,
@@ -14,9 +13,6 @@ import {
 } from "../../support/certificates.ts";
 import { until } from "../../support/until.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
-
-// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
-libc();
 
 /** Returns what it receives. */
 function startEcho(tls?: Partial<TlsServerSettings>) {
@@ -69,8 +65,13 @@ interface Pki {
   issue(name: string, options?: CertificateOptions): Promise<Certificate>;
 }
 
+// Deno 2.6 cannot cancel a write, which keeps its socket open: see StuckWrites.
+const SANITIZERS = Deno.version.deno.startsWith("2.6.")
+  ? { sanitizeOps: false, sanitizeResources: false }
+  : {};
+
 function test(name: string, run: (pki: Pki) => Promise<void>): void {
-  Deno.test(name, { sanitizeOps: false, sanitizeResources: false }, async () => {
+  Deno.test(name, SANITIZERS, async () => {
     await using directory = await TestDirectory.create();
     const path = (name: string) => directory.path(name);
     const issuer = await createAuthority(path("ca"));

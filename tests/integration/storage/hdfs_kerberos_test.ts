@@ -78,8 +78,7 @@ function test(
   name: string,
   run: (hdfs: SecureHdfs, skip: (ms: number) => void) => Promise<void>,
 ): void {
-  // The Kerberos library stays loaded.
-  Deno.test(name, { sanitizeResources: false }, async () => {
+  Deno.test(name, async () => {
     await using stack = new AsyncDisposableStack();
     const kdc = stack.use(await Kdc.start());
     const user = await kdc.addPrincipal("masterd");

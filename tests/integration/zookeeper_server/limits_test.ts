@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { connect, isZkError } from "zookeeper";
-import { libc } from "../../../src/os/libc.ts";
 import { ErrorCode, OpCode, SpecialXid } from "../../../src/zookeeper/wire/constants.ts";
 import {
   addWatchRequest,
@@ -14,9 +13,6 @@ import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { RawZooKeeper, request } from "../../support/raw_zookeeper.ts";
 import { until } from "../../support/until.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
-
-// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
-libc();
 
 const OPEN_TO_ALL = [{ permissions: 31, id: { scheme: "world", id: "anyone" } }];
 const LIMIT = 0xfffff;

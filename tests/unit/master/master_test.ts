@@ -6,11 +6,6 @@ import { listenAgain } from "../../support/ports.ts";
 import { FakeServices } from "../../support/fakes/services.ts";
 import { testConfiguration } from "../../support/examples/configuration.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
-import { libc } from "../../../src/os/libc.ts";
-import { sanitized } from "../../support/sanitized.ts";
-
-// A master loads the library for the life of its process, which would count as a leak of the first test.
-libc();
 
 const signal = new AbortController().signal;
 
@@ -60,7 +55,7 @@ function register(rpc: string, leaderSessionId: string) {
   return call(rpc, { method: "POST", body, signal });
 }
 
-sanitized.test("runMaster() is a standby until it is elected", async () => {
+Deno.test("runMaster() is a standby until it is elected", async () => {
   await using master = await startMaster();
   assert.equal((await master.ask("/leader")).status, 503);
   assert.equal((await master.ask("/standby")).status, 200);
@@ -69,7 +64,7 @@ sanitized.test("runMaster() is a standby until it is elected", async () => {
   assert.equal((await master.ask("/standby")).status, 503);
 });
 
-sanitized.test("runMaster() publishes the ports that it listens on", async () => {
+Deno.test("runMaster() publishes the ports that it listens on", async () => {
   await using master = await startMaster();
   const { leadership } = await master.lead();
   const published = await leadership.published.promise;
@@ -82,7 +77,7 @@ sanitized.test("runMaster() publishes the ports that it listens on", async () =>
   });
 });
 
-sanitized.test("runMaster() reports its role and the leader in its status", async () => {
+Deno.test("runMaster() reports its role and the leader in its status", async () => {
   await using master = await startMaster();
   master.services.leader.set({ leaderSessionId: "s-9", address: "http://other.example:8081" });
   assert.deepEqual((await master.status()).leader, {
@@ -102,7 +97,7 @@ sanitized.test("runMaster() reports its role and the leader in its status", asyn
   });
 });
 
-sanitized.test("runMaster() accepts and lists workers only while it leads", async () => {
+Deno.test("runMaster() accepts and lists workers only while it leads", async () => {
   await using master = await startMaster();
   const { leadership, rpc } = await master.lead();
   const { leaderSessionId } = leadership;
@@ -118,7 +113,7 @@ sanitized.test("runMaster() accepts and lists workers only while it leads", asyn
   assert.equal((await master.ask("/leader")).status, 503);
 });
 
-sanitized.test("runMaster() answers 503 and releases leadership, services and ports when stopped", async () => {
+Deno.test("runMaster() answers 503 and releases leadership, services and ports when stopped", async () => {
   const master = await startMaster();
   const { leadership } = await master.lead();
   const whileReleasing = Promise.withResolvers<number>();
@@ -132,7 +127,7 @@ sanitized.test("runMaster() answers 503 and releases leadership, services and po
   (await listenAgain(Number(new URL(master.url).port))).close();
 });
 
-sanitized.test("runMaster() uses the first address with a free port", async () => {
+Deno.test("runMaster() uses the first address with a free port", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const addresses = [{ host: "a.example", webuiPort: taken.addr.port }, {
     host: "b.example",
@@ -142,7 +137,7 @@ sanitized.test("runMaster() uses the first address with a free port", async () =
   assert.match(master.url, /^http:\/\/b\.example:[1-9]/);
 });
 
-sanitized.test("runMaster() reports the address whose port is in use", async () => {
+Deno.test("runMaster() reports the address whose port is in use", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = taken.addr;
   await assert.rejects(startMaster({}, [{ host: "::1", webuiPort: port }]), {
@@ -155,7 +150,7 @@ sanitized.test("runMaster() reports the address whose port is in use", async () 
   );
 });
 
-sanitized.test("runMaster() reports the range when all its ports are in use", async () => {
+Deno.test("runMaster() reports the range when all its ports are in use", async () => {
   using first = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   using second = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const ports = `${first.addr.port},${second.addr.port}`;
@@ -166,7 +161,7 @@ sanitized.test("runMaster() reports the range when all its ports are in use", as
   });
 });
 
-sanitized.test("runMaster() prefers rest.bind-port to the masters file", async () => {
+Deno.test("runMaster() prefers rest.bind-port to the masters file", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const bindPort = { text: "x", ports: () => [taken.addr.port, 0] };
   await using master = await startMaster({ rest: { bindPort } }, [
@@ -179,7 +174,7 @@ sanitized.test("runMaster() prefers rest.bind-port to the masters file", async (
   });
 });
 
-sanitized.test("runMaster() uses jobmanager.rpc.port without high availability", async () => {
+Deno.test("runMaster() uses jobmanager.rpc.port without high availability", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = taken.addr;
   await assert.rejects(startMaster({ mode: { kind: "none" }, rpcPort: port }), {
@@ -187,7 +182,7 @@ sanitized.test("runMaster() uses jobmanager.rpc.port without high availability",
   });
 });
 
-sanitized.test("runMaster() frees its ports when the services cannot be opened", async () => {
+Deno.test("runMaster() frees its ports when the services cannot be opened", async () => {
   const log = recordedLog();
   await assert.rejects(
     runMaster({

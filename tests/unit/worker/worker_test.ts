@@ -8,7 +8,6 @@ import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { FakeServices } from "../../support/fakes/services.ts";
 import { testConfiguration } from "../../support/examples/configuration.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
-import { sanitized } from "../../support/sanitized.ts";
 import { localServer } from "../../support/http/local_server.ts";
 
 /** The worker API of a leader: a registry and its routes. */
@@ -74,7 +73,7 @@ function startWorker(changes: Parameters<typeof testConfiguration>[0] = {}) {
   };
 }
 
-sanitized.test("runWorker() registers with the leader, sends heartbeats, and unregisters", async () => {
+Deno.test("runWorker() registers with the leader, sends heartbeats, and unregisters", async () => {
   await using leader = startLeader("s-1");
   const worker = startWorker();
   worker.services.leader.set(leader.information);
@@ -89,7 +88,7 @@ sanitized.test("runWorker() registers with the leader, sends heartbeats, and unr
   assert.ok(worker.services.isDisposed);
 });
 
-sanitized.test("runWorker() registers with the next leader without contacting the old one", async () => {
+Deno.test("runWorker() registers with the next leader without contacting the old one", async () => {
   await using first = startLeader("s-1");
   await using second = startLeader("s-2");
   await using worker = startWorker();
@@ -101,7 +100,7 @@ sanitized.test("runWorker() registers with the next leader without contacting th
   assert.equal(first.registry.list().length, 1);
 });
 
-sanitized.test("runWorker() stays registered while no leader is known", async () => {
+Deno.test("runWorker() stays registered while no leader is known", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker();
   worker.services.leader.set(leader.information);
@@ -111,7 +110,7 @@ sanitized.test("runWorker() stays registered while no leader is known", async ()
   assert.deepEqual(calls.filter((call) => call !== "PUT 204"), ["POST 200"]);
 });
 
-sanitized.test("runWorker() registers again when the leader has forgotten it", async () => {
+Deno.test("runWorker() registers again when the leader has forgotten it", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker();
   worker.services.leader.set(leader.information);
@@ -121,7 +120,7 @@ sanitized.test("runWorker() registers again when the leader has forgotten it", a
   await leader.answered("POST 200", 2);
 });
 
-sanitized.test("runWorker() retries after it was rejected", async () => {
+Deno.test("runWorker() retries after it was rejected", async () => {
   await using leader = startLeader("s-2");
   await using worker = startWorker();
   worker.services.leader.set({ ...leader.information, leaderSessionId: "s-1" });
@@ -131,7 +130,7 @@ sanitized.test("runWorker() retries after it was rejected", async () => {
   await leader.answered("PUT 204");
 });
 
-sanitized.test("runWorker() retries after it could not connect", async () => {
+Deno.test("runWorker() retries after it could not connect", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker();
   const { details } = leader.information;
@@ -141,7 +140,7 @@ sanitized.test("runWorker() retries after it could not connect", async () => {
   await leader.answered("PUT 204");
 });
 
-sanitized.test("runWorker() waits for another leader if the leader is not masterd", async () => {
+Deno.test("runWorker() waits for another leader if the leader is not masterd", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker();
   worker.services.leader.set({ leaderSessionId: "s-0", address: "akka.tcp://flink@far:6123" });
@@ -150,7 +149,7 @@ sanitized.test("runWorker() waits for another leader if the leader is not master
   await leader.answered("PUT 204");
 });
 
-sanitized.test("runWorker() abandons a silent leader after heartbeat.timeout", async () => {
+Deno.test("runWorker() abandons a silent leader after heartbeat.timeout", async () => {
   await using leader = startLeader("s-1");
   await using worker = startWorker({ heartbeat: { intervalMs: 5, timeoutMs: 30 } });
   worker.services.leader.set(leader.information);
@@ -172,7 +171,7 @@ Deno.test("limitUnregistered() waits for a leader until it is aborted if there i
   await waiting;
 });
 
-sanitized.test("runWorker() fails after taskmanager.registration.timeout without a leader", async () => {
+Deno.test("runWorker() fails after taskmanager.registration.timeout without a leader", async () => {
   const worker = startWorker({ taskmanager: { registrationTimeoutMs: 5 } });
   await assert.rejects(worker.running, {
     name: "StartError",

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { call } from "../../../../src/api/client/call.ts";
 import { HttpServer } from "../../../../src/net/http/server/server.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { answering, FOREVER, HEAD_END } from "../../../support/http/exchanges.ts";
 import { localServer } from "../../../support/http/local_server.ts";
 import { RawServer } from "../../../support/raw_server.ts";
@@ -12,7 +11,7 @@ function serve(answer: (request: Request) => Response | Promise<Response>): Http
   return localServer({ hostname: undefined, answer });
 }
 
-sanitized.test("call() sends JSON and returns status and JSON", async () => {
+Deno.test("call() sends JSON and returns status and JSON", async () => {
   await using server = serve(async (request) =>
     Response.json({ method: request.method, url: request.url, body: await request.json() }, {
       status: 201,
@@ -25,13 +24,13 @@ sanitized.test("call() sends JSON and returns status and JSON", async () => {
   }
 });
 
-sanitized.test("call() returns no body if the answer is not JSON", async () => {
+Deno.test("call() returns no body if the answer is not JSON", async () => {
   await using server = serve(() => new Response("<html>", { status: 502 }));
   const url = `http://127.0.0.1:${server.port}/`;
   assert.deepEqual(await call(url, { method: "GET", signal }), { status: 502, body: undefined });
 });
 
-sanitized.test("call() rejects when its signal aborts while it waits", async () => {
+Deno.test("call() rejects when its signal aborts while it waits", async () => {
   const arrived = Promise.withResolvers<void>();
   await using server = RawServer.start(async (visit) => {
     await visit.readUntil(HEAD_END);
@@ -73,7 +72,7 @@ Deno.test("call() rejects immediately with an aborted signal", async () => {
   });
 });
 
-sanitized.test("call() rejects an answer longer than the limit", async () => {
+Deno.test("call() rejects an answer longer than the limit", async () => {
   await using server = serve(() => Response.json("x".repeat(2_000_000)));
   const ask = (maxBytes: number) =>
     call(`http://127.0.0.1:${server.port}/`, { method: "GET", maxBytes, signal });
@@ -81,7 +80,7 @@ sanitized.test("call() rejects an answer longer than the limit", async () => {
   await assert.rejects(ask(1000), /longer than 1000 bytes/);
 });
 
-sanitized.test("call() rejects an endless answer", async () => {
+Deno.test("call() rejects an endless answer", async () => {
   await using server = RawServer.start(async (visit) => {
     await visit.say("HTTP/1.1 200 OK\r\n\r\n");
     while (true) await visit.say(new Uint8Array(64 * 1024));
@@ -90,7 +89,7 @@ sanitized.test("call() rejects an endless answer", async () => {
   await assert.rejects(call(url, { method: "GET", signal }), /longer than 1048576 bytes/);
 });
 
-sanitized.test("call() rejects an answer that is not HTTP", async () => {
+Deno.test("call() rejects an answer that is not HTTP", async () => {
   const answers = [
     "",
     "SSH-2.0-OpenSSH\r\n",

@@ -55,7 +55,7 @@ Deno.test("abortAfter() aborts with its reason, and waits for the result", async
   assert.equal(await abortAfter({ ms: 1, reason }, act), reason);
 });
 
-Deno.test("abortAfter() leaves no timer, however it ends", { sanitizeOps: true }, async () => {
+Deno.test("abortAfter() leaves no timer, however it ends", async () => {
   const stop = new AbortController();
   const limit = { ms: 60_000, signal: stop.signal };
   assert.equal(await abortAfter(limit, () => Promise.resolve(5)), 5);

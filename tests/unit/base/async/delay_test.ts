@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { delay, sleep } from "../../../../src/base/async/delay.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 
 const never = new AbortController().signal;
 
@@ -16,7 +15,7 @@ Deno.test("delay() rejects with the reason of an aborted signal", async () => {
   await assert.rejects(delay(60_000, { signal: AbortSignal.abort(reason) }), reason);
 });
 
-sanitized.test("delay() rejects as soon as the signal aborts and leaves no timer", async () => {
+Deno.test("delay() rejects as soon as the signal aborts and leaves no timer", async () => {
   const controller = new AbortController();
   const waiting = delay(60_000, { signal: controller.signal });
   const reason = new Error("enough");

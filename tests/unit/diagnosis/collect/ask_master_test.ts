@@ -9,7 +9,6 @@ import { PlainHttpServer, type PlainReply } from "../../../support/plain_http_se
 import { freePort } from "../../../support/ports.ts";
 import { RawServer, type Visit } from "../../../support/raw_server.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { STATUS } from "../../../support/examples/node_status.ts";
 
 const OPTIONS: AskOptions = {
@@ -36,7 +35,7 @@ async function askRaw(say: (visit: Visit) => Promise<void>, options: Partial<Ask
   return await ask(server.port, options);
 }
 
-sanitized.test("askMaster() returns the status of a master of this cluster", async () => {
+Deno.test("askMaster() returns the status of a master of this cluster", async () => {
   for (const status of [200, 503]) {
     await using server = serve({ status, body: statusText() });
     const answer = await ask(server.port);
@@ -44,12 +43,12 @@ sanitized.test("askMaster() returns the status of a master of this cluster", asy
   }
 });
 
-sanitized.test("askMaster() asks an IPv6 host", async () => {
+Deno.test("askMaster() asks an IPv6 host", async () => {
   await using server = serve({ status: 200, body: statusText() }, "::1");
   assert.equal((await askMaster({ host: "::1", port: server.port }, OPTIONS)).kind, "master");
 });
 
-sanitized.test("askMaster() reports another server on that port", async () => {
+Deno.test("askMaster() reports another server on that port", async () => {
   await using other = serve({ status: 200, body: statusText("/cluster_two") });
   assert.deepEqual(await ask(other.port), {
     kind: "foreign",
@@ -62,19 +61,19 @@ sanitized.test("askMaster() reports another server on that port", async () => {
   }
 });
 
-sanitized.test("askMaster() recognizes a master of this cluster by any notation of the cluster ID", async () => {
+Deno.test("askMaster() recognizes a master of this cluster by any notation of the cluster ID", async () => {
   for (const clusterId of ["/soft\u00adhyphen", `/${"long".repeat(100)}`]) {
     await using server = serve({ status: 200, body: statusText(clusterId) });
     assert.equal((await ask(server.port, { clusterId })).kind, "master");
   }
 });
 
-sanitized.test("askMaster() treats an incomplete answer as none", async () => {
+Deno.test("askMaster() treats an incomplete answer as none", async () => {
   await using server = serve({ status: 200, body: statusText(), cutAfter: 40 });
   assert.equal((await ask(server.port)).kind, "foreign");
 });
 
-sanitized.test("askMaster() reports why there is no answer", async () => {
+Deno.test("askMaster() reports why there is no answer", async () => {
   const refused = await ask(freePort());
   assert.deepEqual(refused, { kind: "unreachable", cause: "Connection refused" });
   const resolve = () => Promise.reject(new Error("getaddrinfo ENOTFOUND a"));
@@ -87,7 +86,7 @@ sanitized.test("askMaster() reports why there is no answer", async () => {
   assert.deepEqual(nowhere, { kind: "unreachable", cause: "it has no address" });
 });
 
-sanitized.test("askMaster() rejects a server that sends nothing or something other than HTTP", async () => {
+Deno.test("askMaster() rejects a server that sends nothing or something other than HTTP", async () => {
   const hungUp = await askRaw(async (visit) => void await visit.readUntil("\r\n\r\n"));
   assert.deepEqual(hungUp, {
     kind: "unreachable",
@@ -98,7 +97,7 @@ sanitized.test("askMaster() rejects a server that sends nothing or something oth
   assert.equal(garbage.kind, "unreachable");
 });
 
-sanitized.test("askMaster() stops waiting for a silent or slow server at its timeout", async () => {
+Deno.test("askMaster() stops waiting for a silent or slow server at its timeout", async () => {
   await using silent = SilentServer.start();
   const late = { kind: "unreachable", cause: "no answer in time" };
   assert.deepEqual(await ask(silent.port, { limitMs: 100 }), late);
@@ -112,7 +111,7 @@ sanitized.test("askMaster() stops waiting for a silent or slow server at its tim
   assert.deepEqual(dripping, late);
 });
 
-sanitized.test("askMaster() limits the size of an answer", async () => {
+Deno.test("askMaster() limits the size of an answer", async () => {
   const endless = await askRaw(async (visit) => {
     await visit.readUntil("\r\n\r\n");
     await visit.say("HTTP/1.1 200 OK\r\n\r\n");
@@ -122,7 +121,7 @@ sanitized.test("askMaster() limits the size of an answer", async () => {
   assert.match(endless.kind === "unreachable" ? endless.cause : "", /longer than \d+ bytes/);
 });
 
-sanitized.test("askMaster() finds a master that listens on one of several addresses", async () => {
+Deno.test("askMaster() finds a master that listens on one of several addresses", async () => {
   await using server = serve({ status: 200, body: statusText() }, "127.0.0.2");
   // The kernel accepts connections, but no code reads them.
   using _silent = Deno.listen({ hostname: "127.0.0.1", port: server.port });
@@ -130,7 +129,7 @@ sanitized.test("askMaster() finds a master that listens on one of several addres
   assert.equal((await ask(server.port, { resolve })).kind, "master");
 });
 
-sanitized.test("askMaster() rejects when it is interrupted", async () => {
+Deno.test("askMaster() rejects when it is interrupted", async () => {
   await using silent = SilentServer.start();
   const stop = new AbortController();
   const asking = ask(silent.port, { signal: stop.signal });

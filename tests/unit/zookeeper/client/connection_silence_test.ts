@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { connectionTimeouts } from "../../../../src/zookeeper/client/timing.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { openConnection } from "./opened_connection.ts";
 
 /**
@@ -10,14 +9,14 @@ import { openConnection } from "./opened_connection.ts";
  */
 const SHORT_MS = 1500;
 
-sanitized.test("a connection pings only when it is idle", async () => {
+Deno.test("a connection pings only when it is idle", async () => {
   const startedAt = performance.now();
   await using opened = await openConnection(SHORT_MS);
   for (let count = 0; count < 3; count++) await opened.fake.pings.next();
   assert.ok(performance.now() - startedAt >= 2 * connectionTimeouts(SHORT_MS).pingAfterMs);
 });
 
-sanitized.test("a connection ends if the server is silent for its read timeout", async () => {
+Deno.test("a connection ends if the server is silent for its read timeout", async () => {
   const startedAt = performance.now();
   await using opened = await openConnection(SHORT_MS);
   opened.fake.answersPings = false;
@@ -28,7 +27,7 @@ sanitized.test("a connection ends if the server is silent for its read timeout",
   await opened.fake.ended;
 });
 
-sanitized.test("a connection pings even if the server keeps sending", async () => {
+Deno.test("a connection pings even if the server keeps sending", async () => {
   await using opened = await openConnection(SHORT_MS);
   opened.fake.answersPings = false;
   let hasPing = false;
@@ -63,7 +62,7 @@ Deno.test("a connection does not ping while requests are sent often enough", asy
   assert.ok(fake.pings.count <= gaps, `${fake.pings.count} pings, ${gaps} gaps`);
 });
 
-sanitized.test("a connection stays open beyond its read timeout while pings are answered", async () => {
+Deno.test("a connection stays open beyond its read timeout while pings are answered", async () => {
   await using opened = await openConnection(SHORT_MS);
   const startedAt = performance.now();
   let end: Error | undefined;

@@ -4,7 +4,6 @@ import { isZkError } from "../../../../src/zookeeper/client/errors.ts";
 import type { Call } from "../../../../src/zookeeper/client/pending_calls.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { operations } from "../../../../src/zookeeper/wire/operations.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { eventFrame, failsWith, replyFrame, REQUEST, STAT } from "../../../support/wire/frames.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { LIMITS, newConnection, openConnection } from "./opened_connection.ts";
@@ -19,7 +18,7 @@ Deno.test("nextXid() increases and never becomes negative", () => {
   assert.equal(nextXid(0x7fffffff), 1);
 });
 
-sanitized.test("handshake() sends the request and returns the response", async () => {
+Deno.test("handshake() sends the request and returns the response", async () => {
   await using opened = await newConnection();
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
   const fake = await opened.server.establish({ timeoutMs: 4000, sessionId: -5n });
@@ -28,7 +27,7 @@ sanitized.test("handshake() sends the request and returns the response", async (
   assert.deepEqual([response.timeoutMs, response.sessionId], [4000, -5n]);
 });
 
-sanitized.test("handshake() explains why a server may close the connection without a response", async () => {
+Deno.test("handshake() explains why a server may close the connection without a response", async () => {
   await using opened = await newConnection();
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
   const fake = await opened.server.accept();
@@ -37,7 +36,7 @@ sanitized.test("handshake() explains why a server may close the connection witho
   await assert.rejects(handshake, /without a response: .*quorum.*not reached zxid 0x5/);
 });
 
-sanitized.test("handshake() rejects when its signal aborts, and closes the socket", async () => {
+Deno.test("handshake() rejects when its signal aborts, and closes the socket", async () => {
   await using opened = await newConnection();
   const controller = new AbortController();
   const handshake = opened.connection.handshake(REQUEST, controller.signal);
@@ -48,7 +47,7 @@ sanitized.test("handshake() rejects when its signal aborts, and closes the socke
   await fake.ended;
 });
 
-sanitized.test("handshake() rejects a server other than ZooKeeper", async () => {
+Deno.test("handshake() rejects a server other than ZooKeeper", async () => {
   await using opened = await newConnection();
   const handshake = opened.connection.handshake(REQUEST, testTimeout());
   const fake = await opened.server.accept();

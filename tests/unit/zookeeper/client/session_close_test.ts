@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { isZkError, type WatchEvent } from "../../../../src/zookeeper/mod.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { connectResponseFrame } from "../../../support/wire/frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
@@ -10,7 +9,7 @@ import { abortable } from "../../../../src/base/async/abortable.ts";
 
 const isClosed = (error: unknown) => isZkError(error, "SessionClosed");
 
-sanitized.test("close() sends closeSession and waits for the reply", async () => {
+Deno.test("close() sends closeSession and waits for the reply", async () => {
   await using opened = await serverAndSession();
   const { zk, connection, events } = opened;
   const states = traceStates(zk);
@@ -58,7 +57,7 @@ Deno.test("close() waits for the replies to earlier requests", async () => {
   await closing;
 });
 
-sanitized.test("close() does not wait for a silent server beyond its limit", async () => {
+Deno.test("close() does not wait for a silent server beyond its limit", async () => {
   await using opened = await serverAndSession();
   const { zk, connection, events } = opened;
   await zk.close({ limitMs: 20 });
@@ -68,7 +67,7 @@ sanitized.test("close() does not wait for a silent server beyond its limit", asy
   assert.match(String(failure?.kind === "close-failed" && failure.error), /within 20 ms/);
 });
 
-sanitized.test("close() while connecting aborts the attempt", async () => {
+Deno.test("close() while connecting aborts the attempt", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const connection = await server.accept();
@@ -78,14 +77,14 @@ sanitized.test("close() while connecting aborts the attempt", async () => {
   await connection.ended;
 });
 
-sanitized.test("close() before the first attempt prevents it", async () => {
+Deno.test("close() before the first attempt prevents it", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   await started.zk.close({ limitMs: 5000 });
   assert.equal(server.acceptedCount, 0);
 });
 
-sanitized.test("close() while suspended ends within its limit", async () => {
+Deno.test("close() while suspended ends within its limit", async () => {
   await using opened = await serverAndSession();
   opened.connection.close();
   await reached(opened.zk, "suspended");
@@ -93,7 +92,7 @@ sanitized.test("close() while suspended ends within its limit", async () => {
   assert.equal(opened.zk.state.kind, "closed");
 });
 
-sanitized.test("close() while suspended sends closeSession after a reconnect", async () => {
+Deno.test("close() while suspended sends closeSession after a reconnect", async () => {
   await using opened = await serverAndSession();
   opened.connection.close();
   await reached(opened.zk, "suspended");
@@ -103,7 +102,7 @@ sanitized.test("close() while suspended sends closeSession after a reconnect", a
   await closing;
 });
 
-sanitized.test("close() uses another server if the first one disconnects", async () => {
+Deno.test("close() uses another server if the first one disconnects", async () => {
   await using opened = await serverAndSession();
   const { server, zk, connection, events } = opened;
   const closing = zk.close({ limitMs: 5000 });
@@ -116,7 +115,7 @@ sanitized.test("close() uses another server if the first one disconnects", async
   assert.equal(events.some(({ kind }) => kind === "close-failed"), false);
 });
 
-sanitized.test("close() resolves if the session has expired", async () => {
+Deno.test("close() resolves if the session has expired", async () => {
   await using opened = await serverAndSession();
   const { server, zk, connection, events } = opened;
   const closing = zk.close({ limitMs: 5000 });
@@ -128,7 +127,7 @@ sanitized.test("close() resolves if the session has expired", async () => {
   assert.equal(events.some(({ kind }) => kind === "close-failed"), false);
 });
 
-sanitized.test("close() called twice closes the session once", async () => {
+Deno.test("close() called twice closes the session once", async () => {
   await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const closings = [zk.close({ limitMs: 5000 }), zk.close({ limitMs: 5000 })];
@@ -138,7 +137,7 @@ sanitized.test("close() called twice closes the session once", async () => {
   assert.equal(connection.requestsLeft, 0);
 });
 
-sanitized.test("close() of an expired session sends nothing", async () => {
+Deno.test("close() of an expired session sends nothing", async () => {
   await using opened = await serverAndSession();
   opened.connection.close();
   await opened.server.establish({ timeoutMs: 0, sessionId: 0n });
@@ -174,7 +173,7 @@ Deno.test("close() notifies watchers that the session ended", async () => {
   assert.deepEqual(received, [{ kind: "sessionEnded", path: "/w" }]);
 });
 
-sanitized.test("close() at any moment of the handshake leaves nothing open", async () => {
+Deno.test("close() at any moment of the handshake leaves nothing open", async () => {
   for (let turns = 0; turns < 30; turns++) {
     let isOpen = true;
     const answer = connectResponseFrame();

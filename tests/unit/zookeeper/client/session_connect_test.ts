@@ -3,7 +3,6 @@ import { connect, isZkError, openTcpSocket } from "../../../../src/zookeeper/mod
 import { aborted } from "../../../../src/base/async/abortable.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
@@ -11,7 +10,7 @@ import { failedAttempts, reached } from "../../../support/session_trace.ts";
 
 const PASSWORD = new Uint8Array(16).fill(3);
 
-sanitized.test("connect() opens a session and returns its ID, timeout and server", async () => {
+Deno.test("connect() opens a session and returns its ID, timeout and server", async () => {
   await using server = FakeServer.start();
   const connecting = connect(server.address, {
     sessionTimeoutMs: 7000,
@@ -45,7 +44,7 @@ sanitized.test("connect() opens a session and returns its ID, timeout and server
   });
 });
 
-sanitized.test("connect() aborted leaves nothing open", async () => {
+Deno.test("connect() aborted leaves nothing open", async () => {
   await using server = FakeServer.start();
   const controller = new AbortController();
   const connecting = connect(server.address, { signal: controller.signal });
@@ -56,13 +55,13 @@ sanitized.test("connect() aborted leaves nothing open", async () => {
   await connection.ended;
 });
 
-sanitized.test("connect() aborted before it begins leaves nothing open", async () => {
+Deno.test("connect() aborted before it begins leaves nothing open", async () => {
   await using server = FakeServer.start();
   const signal = AbortSignal.abort(new Error("stop"));
   await assert.rejects(connect(server.address, { signal }), /stop/);
 });
 
-sanitized.test("connect() reattaches to the session of given credentials", async () => {
+Deno.test("connect() reattaches to the session of given credentials", async () => {
   const credentials = { id: 77n, password: PASSWORD };
   await using opened = await serverAndSession({
     credentials,
@@ -79,7 +78,7 @@ for (
     ["another session", { sessionId: 78n }],
   ] as const
 ) {
-  sanitized.test(`connect() treats ${what} as an expired session`, async () => {
+  Deno.test(`connect() treats ${what} as an expired session`, async () => {
     await using server = FakeServer.start();
     const connecting = connect(server.address, {
       credentials: { id: 77n, password: PASSWORD },
@@ -93,7 +92,7 @@ for (
   });
 }
 
-sanitized.test("the next server is tried if one closes the connection without a response", async () => {
+Deno.test("the next server is tried if one closes the connection without a response", async () => {
   await using closing = FakeServer.start();
   await using good = FakeServer.start();
   await using started = startSession(`${closing.address},${good.address}`);
@@ -105,7 +104,7 @@ sanitized.test("the next server is tried if one closes the connection without a 
   assert.match(failedAttempts(started.events)[0]!, /closed the connection without a response/);
 });
 
-sanitized.test("the next server is tried in time if one does not answer", async () => {
+Deno.test("the next server is tried in time if one does not answer", async () => {
   await using silent = FakeServer.start();
   await using good = FakeServer.start();
   await using started = startSession(`${silent.address},${good.address}`, {
@@ -120,7 +119,7 @@ sanitized.test("the next server is tried in time if one does not answer", async 
   await connection.ended;
 });
 
-sanitized.test("each server gets an equal part of the session timeout", async () => {
+Deno.test("each server gets an equal part of the session timeout", async () => {
   await using silent = FakeServer.start();
   await using started = startSession(`${silent.address},${silent.address}`, {
     sessionTimeoutMs: 100,
@@ -130,7 +129,7 @@ sanitized.test("each server gets an equal part of the session timeout", async ()
   assert.match(failedAttempts(started.events)[0]!, /did not respond within 25 ms/);
 });
 
-sanitized.test("the next server is tried if one refuses a new session", async () => {
+Deno.test("the next server is tried if one refuses a new session", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   await server.establish({ timeoutMs: 0, sessionId: 0n });
@@ -139,13 +138,13 @@ sanitized.test("the next server is tried if one refuses a new session", async ()
   assert.match(failedAttempts(started.events)[0]!, /refused to open a session/);
 });
 
-sanitized.test("a server that refuses connections is retried", async () => {
+Deno.test("a server that refuses connections is retried", async () => {
   await using started = startSession(`127.0.0.1:${freePort()}`);
   await until(() => failedAttempts(started.events).length, (count) => count >= 3);
   assert.equal(started.zk.state.kind, "connecting");
 });
 
-sanitized.test("connect() works if one of three host names cannot be resolved", async () => {
+Deno.test("connect() works if one of three host names cannot be resolved", async () => {
   await using server = FakeServer.start();
   const asked: string[] = [];
   await using started = startSession(`good:${server.port},bad:1,ugly:2`, {
@@ -163,7 +162,7 @@ sanitized.test("connect() works if one of three host names cannot be resolved", 
   assert.equal(state.server, `good:${server.port}`);
 });
 
-sanitized.test("a host name is resolved again at each attempt", async () => {
+Deno.test("a host name is resolved again at each attempt", async () => {
   await using server = FakeServer.start();
   const answers = [["127.0.0.2"], ["127.0.0.1"]];
   await using started = startSession(`zk:${server.port}`, {
@@ -175,7 +174,7 @@ sanitized.test("a host name is resolved again at each attempt", async () => {
   assert.equal(answers.length, 0);
 });
 
-sanitized.test("all addresses of a host name are tried in order", async () => {
+Deno.test("all addresses of a host name are tried in order", async () => {
   await using server = FakeServer.start();
   const tried: string[] = [];
   await using started = startSession(`zk:${server.port}`, {
@@ -191,7 +190,7 @@ sanitized.test("all addresses of a host name are tried in order", async () => {
   assert.deepEqual(failedAttempts(started.events), []);
 });
 
-sanitized.test("a silent address leaves time for the host's other address", async () => {
+Deno.test("a silent address leaves time for the host's other address", async () => {
   await using silent = FakeServer.start();
   await using server = FakeServer.start();
   await using started = startSession("zk:1", {
@@ -208,7 +207,7 @@ sanitized.test("a silent address leaves time for the host's other address", asyn
   assert.deepEqual(failedAttempts(started.events), []);
 });
 
-sanitized.test("a DNS lookup that never ends is limited by a timeout", async () => {
+Deno.test("a DNS lookup that never ends is limited by a timeout", async () => {
   await using server = FakeServer.start();
   let isFirst = true;
   await using started = startSession(`zk:${server.port}`, {
@@ -224,7 +223,7 @@ sanitized.test("a DNS lookup that never ends is limited by a timeout", async () 
   assert.match(failedAttempts(started.events)[0]!, /did not respond within 200 ms/);
 });
 
-sanitized.test("a socket that opens after its timeout is closed", async () => {
+Deno.test("a socket that opens after its timeout is closed", async () => {
   await using server = FakeServer.start();
   let isFirst = true;
   await using started = startSession(server, {

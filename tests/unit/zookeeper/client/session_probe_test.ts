@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { openTcpSocket } from "../../../../src/zookeeper/mod.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { type FakeConnection, FakeServer } from "../../../support/wire/fake_server.ts";
 import { type OpenedSession, serverAndSession, startSession } from "./opened_session.ts";
 import { failedAttempts, reached } from "../../../support/session_trace.ts";
@@ -26,7 +25,7 @@ async function acceptProbe(server: FakeServer): Promise<FakeConnection> {
   return probe;
 }
 
-sanitized.test("after an unanswered reconnect, the session is not renewed until another session is answered", async () => {
+Deno.test("after an unanswered reconnect, the session is not renewed until another session is answered", async () => {
   await using opened = await serverAndSession(LIMIT);
   const { server, zk } = opened;
   const { credentials } = zk;
@@ -50,7 +49,7 @@ sanitized.test("after an unanswered reconnect, the session is not renewed until 
   assert.equal((await next.connectRequest).sessionId, credentials.id);
 });
 
-sanitized.test("a session that expired meanwhile is reported once servers answer again", async () => {
+Deno.test("a session that expired meanwhile is reported once servers answer again", async () => {
   await using opened = await serverAndSession(LIMIT);
   await leaveUnanswered(opened);
   const probe = await opened.server.establish({ sessionId: OTHER_ID });
@@ -59,7 +58,7 @@ sanitized.test("a session that expired meanwhile is reported once servers answer
   await reached(opened.zk, "expired");
 });
 
-sanitized.test("after an unanswered reconnect, the next server is first tested with another session", async () => {
+Deno.test("after an unanswered reconnect, the next server is first tested with another session", async () => {
   await using silent = FakeServer.start();
   await using good = FakeServer.start();
   await using started = startSession(`${good.address},${silent.address}`, LIMIT);
@@ -72,7 +71,7 @@ sanitized.test("after an unanswered reconnect, the next server is first tested w
   await reached(started.zk, "connected");
 });
 
-sanitized.test("no test session is needed if the server closed the connection", async () => {
+Deno.test("no test session is needed if the server closed the connection", async () => {
   await using opened = await serverAndSession(LIMIT);
   const { server, zk, connection } = opened;
   connection.close();
@@ -85,7 +84,7 @@ sanitized.test("no test session is needed if the server closed the connection", 
   await reached(zk, "connected");
 });
 
-sanitized.test("no test session is needed if the socket did not open", async () => {
+Deno.test("no test session is needed if the socket did not open", async () => {
   let blocked = 0;
   await using opened = await serverAndSession({
     ...LIMIT,
@@ -106,7 +105,7 @@ sanitized.test("no test session is needed if the socket did not open", async () 
   assert.equal(failedAttempts(opened.events).length, 2);
 });
 
-sanitized.test("a test session is needed if one address did not answer and another was refused", async () => {
+Deno.test("a test session is needed if one address did not answer and another was refused", async () => {
   let addresses = ["127.0.0.1"];
   await using opened = await serverAndSession({
     connectTimeoutMs: 500,
@@ -118,7 +117,7 @@ sanitized.test("a test session is needed if one address did not answer and anoth
   await acceptProbe(opened.server);
 });
 
-sanitized.test("a new session needs no test session, whether or not the last attempt was answered", async () => {
+Deno.test("a new session needs no test session, whether or not the last attempt was answered", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, { ...LIMIT, sessionTimeoutMs: 7000 });
   await (await server.accept()).ended;
@@ -127,7 +126,7 @@ sanitized.test("a new session needs no test session, whether or not the last att
   await reached(started.zk, "connected");
 });
 
-sanitized.test("a test session that the server does not close is left to expire", async () => {
+Deno.test("a test session that the server does not close is left to expire", async () => {
   await using opened = await serverAndSession(LIMIT);
   await leaveUnanswered(opened);
   const probe = await opened.server.establish({ sessionId: OTHER_ID });
@@ -137,7 +136,7 @@ sanitized.test("a test session that the server does not close is left to expire"
   await probe.ended;
 });
 
-sanitized.test("close() aborts the opening of a test session", async () => {
+Deno.test("close() aborts the opening of a test session", async () => {
   await using opened = await serverAndSession(LIMIT);
   await leaveUnanswered(opened);
   const probe = await acceptProbe(opened.server);

@@ -5,14 +5,13 @@ import {
   type SessionState,
   type WatchEvent,
 } from "../../../../src/zookeeper/mod.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { eventFrame, failsWith, replyFrame } from "../../../support/wire/frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "../../../support/session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
-sanitized.test("a lost connection is replaced within the same session", async () => {
+Deno.test("a lost connection is replaced within the same session", async () => {
   await using opened = await serverAndSession({ sessionTimeoutMs: 7000 });
   const { server, zk, connection } = opened;
   const states = traceStates(zk);
@@ -32,7 +31,7 @@ sanitized.test("a lost connection is replaced within the same session", async ()
   assert.equal(opened.events.filter(({ kind }) => kind === "connection-lost").length, 1);
 });
 
-sanitized.test("reconnect() switches to the next server", async () => {
+Deno.test("reconnect() switches to the next server", async () => {
   await using useless = FakeServer.start();
   await using useful = FakeServer.start();
   await using started = startSession(`${useless.address},${useful.address}`);
@@ -53,7 +52,7 @@ sanitized.test("reconnect() switches to the next server", async () => {
   await first.ended;
 });
 
-sanitized.test("reconnect() without a connection does nothing", async () => {
+Deno.test("reconnect() without a connection does nothing", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const accepting = server.accept();
@@ -63,7 +62,7 @@ sanitized.test("reconnect() without a connection does nothing", async () => {
   assert.equal(server.acceptedCount, 1);
 });
 
-sanitized.test("timeouts are those of the current connection", async () => {
+Deno.test("timeouts are those of the current connection", async () => {
   await using opened = await serverAndSession({ response: { timeoutMs: 60_000 } });
   opened.connection.close();
   // Long enough that even a busy machine sends a ping before it expires.
@@ -75,7 +74,7 @@ sanitized.test("timeouts are those of the current connection", async () => {
   await second.ended;
 });
 
-sanitized.test("the next server gets its part of the negotiated timeout", async () => {
+Deno.test("the next server gets its part of the negotiated timeout", async () => {
   await using good = FakeServer.start();
   await using silent = FakeServer.start();
   await using started = startSession(`${good.address},${silent.address}`, {
@@ -108,7 +107,7 @@ Deno.test("a pending request fails with ConnectionLoss while the session is susp
   assert.equal(state?.kind, "suspended");
 });
 
-sanitized.test("watches are set again before any other request", async () => {
+Deno.test("watches are set again before any other request", async () => {
   await using opened = await serverAndSession({ chroot: "/app" });
   const { server, zk, connection } = opened;
   const watch = () => {};
@@ -173,7 +172,7 @@ Deno.test("persistent watches are set again with setWatches2", async () => {
   await reached(zk, "connected");
 });
 
-sanitized.test("watches are set again in packets that a server accepts", async () => {
+Deno.test("watches are set again in packets that a server accepts", async () => {
   await using opened = await serverAndSession();
   const { server, zk, connection } = opened;
   const paths = Array.from({ length: 50 }, (_, index) => `/${index}`.padEnd(8000, "x"));
@@ -208,7 +207,7 @@ Deno.test("watches are set again in packets below the configured limit", async (
   await reached(zk, "connected");
 });
 
-sanitized.test("credentials are sent on each connection, before anything else", async () => {
+Deno.test("credentials are sent on each connection, before anything else", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, {
     authentications: [digestAuthentication("bob", "pass"), digestAuthentication("eve", "word")],
@@ -234,7 +233,7 @@ sanitized.test("credentials are sent on each connection, before anything else", 
   await reached(zk, "connected");
 });
 
-sanitized.test("the next server is tried if one disconnects during authentication", async () => {
+Deno.test("the next server is tried if one disconnects during authentication", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, {
     authentications: [digestAuthentication("bob", "pass")],
@@ -247,7 +246,7 @@ sanitized.test("the next server is tried if one disconnects during authenticatio
   await reached(started.zk, "connected");
 });
 
-sanitized.test("an authentication that never ends stops with its connection", async () => {
+Deno.test("an authentication that never ends stops with its connection", async () => {
   await using server = FakeServer.start();
   const authentication = { authenticate: () => new Promise<void>(() => {}) };
   await using started = startSession(server, { authentications: [authentication] });
@@ -271,7 +270,7 @@ Deno.test("the next server is tried if one stops answering during authentication
   await reached(started.zk, "connected");
 });
 
-sanitized.test("a failed authentication ends the session", async () => {
+Deno.test("a failed authentication ends the session", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, {
     authentications: [digestAuthentication("bob", "wrong")],
@@ -299,7 +298,7 @@ for (
     ["another session", { sessionId: 0x9999n }],
   ] as const
 ) {
-  sanitized.test(`${what} on a reconnect ends the session and fails waiting requests`, async () => {
+  Deno.test(`${what} on a reconnect ends the session and fails waiting requests`, async () => {
     await using opened = await serverAndSession();
     const { server, zk, connection } = opened;
     const { id } = zk.credentials;

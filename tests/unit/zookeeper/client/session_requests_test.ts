@@ -1,13 +1,12 @@
 import assert from "node:assert/strict";
 import { isZkError } from "../../../../src/zookeeper/mod.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { failsWith, replyFrame, STAT } from "../../../support/wire/frames.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached } from "../../../support/session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 
-sanitized.test("requests that wait for a connection are sent in order", async () => {
+Deno.test("requests that wait for a connection are sent in order", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const { zk } = started;
@@ -22,7 +21,7 @@ sanitized.test("requests that wait for a connection are sent in order", async ()
   await Promise.all(replies);
 });
 
-sanitized.test("a request that waits for a connection is not sent if its signal aborts", async () => {
+Deno.test("a request that waits for a connection is not sent if its signal aborts", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server);
   const { zk } = started;
@@ -48,7 +47,7 @@ Deno.test("a request with an aborted signal is not sent", async () => {
   await reply;
 });
 
-sanitized.test("a request waits for a connection no longer than the session timeout", async () => {
+Deno.test("a request waits for a connection no longer than the session timeout", async () => {
   await using server = FakeServer.start();
   await using started = startSession(server, { sessionTimeoutMs: 40 });
   const startedAt = performance.now();
@@ -59,7 +58,7 @@ sanitized.test("a request waits for a connection no longer than the session time
   assert.ok(performance.now() - startedAt >= 39);
 });
 
-sanitized.test("a request waits no longer than the negotiated timeout", async () => {
+Deno.test("a request waits no longer than the negotiated timeout", async () => {
   await using opened = await serverAndSession({
     sessionTimeoutMs: 60_000,
     response: { timeoutMs: 40 },
@@ -70,7 +69,7 @@ sanitized.test("a request waits no longer than the negotiated timeout", async ()
   await assert.rejects(reply, /not sent: no connection for 40 ms/);
 });
 
-sanitized.test("the reply to an aborted request does not disturb the order", async () => {
+Deno.test("the reply to an aborted request does not disturb the order", async () => {
   await using opened = await serverAndSession();
   const { zk, connection } = opened;
   const controller = new AbortController();

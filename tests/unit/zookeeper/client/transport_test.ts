@@ -3,7 +3,6 @@ import { openTcpSocket, resolveHost } from "../../../../src/zookeeper/client/tra
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { RawServer } from "../../../support/raw_server.ts";
 import { until } from "../../../support/until.ts";
-import { sanitized } from "../../../support/sanitized.ts";
 import { freePort } from "../../../support/ports.ts";
 
 function open(port: number, signal = testTimeout()) {
@@ -20,7 +19,7 @@ Deno.test("resolveHost() returns every address of a host name", async () => {
   assert.ok(addresses.includes("127.0.0.1") || addresses.includes("::1"), `${addresses}`);
 });
 
-sanitized.test("openTcpSocket() reads, writes and closes", async () => {
+Deno.test("openTcpSocket() reads, writes and closes", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const [socket, peer] = await Promise.all([
     open(listener.addr.port),
@@ -36,11 +35,11 @@ sanitized.test("openTcpSocket() reads, writes and closes", async () => {
   peer.close();
 });
 
-sanitized.test("openTcpSocket() rejects if the port is closed", async () => {
+Deno.test("openTcpSocket() rejects if the port is closed", async () => {
   await assert.rejects(open(freePort()), Deno.errors.ConnectionRefused);
 });
 
-sanitized.test("openTcpSocket() closes a socket that opens while its signal aborts", async () => {
+Deno.test("openTcpSocket() closes a socket that opens while its signal aborts", async () => {
   let ended = 0;
   await using server = RawServer.start(async (visit) => {
     await visit.count(1);
@@ -63,7 +62,7 @@ function blockFor(milliseconds: number): void {
   while (performance.now() < end);
 }
 
-sanitized.test("openTcpSocket() rejects when its signal aborts during the TCP handshake", async () => {
+Deno.test("openTcpSocket() rejects when its signal aborts during the TCP handshake", async () => {
   // A full queue of unaccepted connections: the kernel then ignores new ones.
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0, tcpBacklog: 1 });
   const { port } = listener.addr;

@@ -29,7 +29,6 @@ for (let steps = 0; steps <= MOST_STEPS; steps++) {
   Deno.test({
     name:
       `openConnection() closes the socket if its signal aborts ${steps} steps after it has opened`,
-    sanitizeResources: true,
     async fn() {
       await using server = SilentServer.start();
       const stop = new AbortController();

@@ -7,13 +7,9 @@ import {
   RequestReader,
 } from "../../../../../src/net/http/server/request_reader.ts";
 import { resetConnection } from "../../../../../src/net/tcp_reset.ts";
-import { libc } from "../../../../../src/os/libc.ts";
 import { until } from "../../../../support/until.ts";
 import { randomSource } from "../../../../support/random_source.ts";
 import { exchange, localServer, send } from "../../../../support/http/local_server.ts";
-
-// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
-libc();
 
 const encode = (text: string) => new TextEncoder().encode(text);
 const LAST = "GET /last HTTP/1.1\r\nconnection: close\r\n\r\n";

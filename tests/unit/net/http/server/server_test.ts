@@ -1,33 +1,28 @@
 import assert from "node:assert/strict";
 import { clientAddress } from "../../../../../src/net/http/server/server.ts";
-import { libc } from "../../../../../src/os/libc.ts";
-import { sanitized } from "../../../../support/sanitized.ts";
 import { recordedLog } from "../../../../support/recorded_log.ts";
 import { exchange, localServer, send } from "../../../../support/http/local_server.ts";
 
-// The first reset of a connection would load it, which Deno 2.6 reports as a leak of that test.
-libc();
-
-sanitized.test("HttpServer serves requests as soon as it is created", async () => {
+Deno.test("HttpServer serves requests as soon as it is created", async () => {
   await using server = localServer();
   const answer = await exchange(server, "GET / HTTP/1.0\r\n\r\n");
   assert.match(answer, /^HTTP\/1\.0 200 OK\r\n[^]*\r\n\r\nhello$/);
 });
 
-sanitized.test("HttpServer answers HEAD without the body", async () => {
+Deno.test("HttpServer answers HEAD without the body", async () => {
   await using server = localServer();
   const answer = await exchange(server, "HEAD / HTTP/1.0\r\n\r\n");
   assert.match(answer, /content-length: 5[^]*\r\n\r\n$/);
 });
 
-sanitized.test("HttpServer listens on IPv4 and IPv6 by default", async () => {
+Deno.test("HttpServer listens on IPv4 and IPv6 by default", async () => {
   await using server = localServer({ hostname: undefined });
   for (const hostname of ["127.0.0.1", "::1"]) {
     assert.match(await exchange(server, "GET / HTTP/1.0\r\n\r\n", hostname), /hello$/);
   }
 });
 
-sanitized.test("clientAddress() returns the address of the client, also of IPv4 clients of an IPv6 socket", async () => {
+Deno.test("clientAddress() returns the address of the client, also of IPv4 clients of an IPv6 socket", async () => {
   const answer = (request: Request) => new Response(clientAddress(request));
   await using server = localServer({ hostname: undefined, answer });
   for (const hostname of ["127.0.0.1", "::1"]) {
@@ -37,14 +32,14 @@ sanitized.test("clientAddress() returns the address of the client, also of IPv4 
   assert.equal(clientAddress(new Request("http://a/")), undefined);
 });
 
-sanitized.test("HttpServer throws AddrInUse for a port in use", async () => {
+Deno.test("HttpServer throws AddrInUse for a port in use", async () => {
   for (const hostname of [undefined, "127.0.0.1", "::1"]) {
     await using server = localServer({ hostname: undefined });
     assert.throws(() => localServer({ hostname, port: server.port }), Deno.errors.AddrInUse);
   }
 });
 
-sanitized.test("HttpServer answers 500 and logs when a handler throws", async () => {
+Deno.test("HttpServer answers 500 and logs when a handler throws", async () => {
   const { logger, lines } = recordedLog();
   await using server = localServer({
     answer: () => {
@@ -58,7 +53,7 @@ sanitized.test("HttpServer answers 500 and logs when a handler throws", async ()
   assert.match(lines.join(""), /request failed.*a defect/);
 });
 
-sanitized.test("HttpServer frees the port when it is disposed", async () => {
+Deno.test("HttpServer frees the port when it is disposed", async () => {
   const first = localServer();
   await first[Symbol.asyncDispose]();
   await first[Symbol.asyncDispose]();
@@ -66,7 +61,7 @@ sanitized.test("HttpServer frees the port when it is disposed", async () => {
   assert.equal(second.port, first.port);
 });
 
-sanitized.test("HttpServer survives invalid requests", async () => {
+Deno.test("HttpServer survives invalid requests", async () => {
   await using server = localServer();
   assert.match(await exchange(server, "\x16\x03\x01garbage\r\n\r\n"), /^HTTP\/1\.1 400 /);
   assert.match(await exchange(server, "GET / HTTP/1.0\r\n\r\n"), /hello$/);
