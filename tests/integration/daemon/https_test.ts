@@ -129,12 +129,15 @@ for (const isSecure of [false, true]) {
       assert.equal((await get(node.rpcPort!, "/", tls)).status, 404);
     };
     using crowd = new DisposableStack();
-    for (let count = 1; count <= 5100; count++) {
+    const join = async (port: number, isSlow: boolean) => {
+      const connection = crowd.use(await Deno.connect({ hostname: "127.0.0.1", port }));
+      if (isSlow) await connection.write(new TextEncoder().encode(isSecure ? "\x16" : "GET"));
+    };
+    // In batches, or the first would time out on a busy machine before the limit is reached.
+    const batch = 50;
+    for (let count = batch; count <= 5100; count += batch) {
       for (const port of [web, node.rpcPort!]) {
-        const connection = crowd.use(await Deno.connect({ hostname: "localhost", port }));
-        if (count > 5000) {
-          await connection.write(new TextEncoder().encode(isSecure ? "\x16" : "GET"));
-        }
+        await Promise.all(Array.from({ length: batch }, () => join(port, count > 5000)));
       }
       if (count % 250 === 0) await check();
     }
