@@ -38,10 +38,9 @@ Deno.test("a leader reports a required entry that was never written, and leads",
 Deno.test("a master that cannot recover required entries hands leadership to one that can", async () => {
   await using cluster = await clusterWithState(REQUIRED);
   const { homeDir } = cluster.home;
-  // Before there is a second one in the copy.
-  const [blob] = await blobsOf(cluster, "checkpoint");
   const copying = new Deno.Command("cp", { args: ["-r", "storage", "intact"], cwd: homeDir });
   assert.equal((await copying.output()).code, 0);
+  const [blob] = await blobsOf(cluster, "checkpoint");
   await flipOneBit(blob!);
   const [first, second] = cluster.ports;
   const blind = cluster.master(first);
