@@ -264,8 +264,10 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   #renew(write: AcknowledgedWrite): void {
+    const { deadline } = this.#lease;
     this.#lease = acknowledged(this.#lease, write);
-    this.#tell();
+    // Usually only the second write of a heartbeat moves it.
+    if (this.#lease.deadline !== deadline) this.#tell();
   }
 
   /** An error other than a lost connection is logged; the next heartbeat tries again. */

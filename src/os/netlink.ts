@@ -43,6 +43,8 @@ const HEADER_BYTES = 16;
 const RECEIVE_BYTES = 32 * 1024;
 const TYPE_MASK = 0x3fff;
 const DUMP_ATTEMPTS = 10;
+const MAX_NOTIFICATIONS = 1000;
+const EAGAIN = 11;
 
 /** Returns when the kernel has made the change. Blocks while it changes something else. */
 export function change(type: number, message: Message, { isNew = false } = {}): void {
@@ -78,6 +80,39 @@ export async function request(
     }));
   }
   throw new Error("The network configuration changes all the time");
+}
+
+/** The notifications of the kernel for a mask of groups. Reading them never waits, and needs no other thread. */
+export class Subscription implements Disposable {
+  readonly #socket = openSocket();
+  readonly #bytes = Buffer.allocUnsafe(RECEIVE_BYTES);
+
+  constructor(groups: number) {
+    const { bind, errno } = libc();
+    // A struct sockaddr_nl.
+    if (bind(this.#socket.fd, uint32(AF_NETLINK, 0, groups), 12) === 0) return;
+    const error = new NetlinkError(errno());
+    this.#socket[Symbol.dispose]();
+    throw error;
+  }
+
+  /** The notifications since the last call, without their headers; undefined if some may be missing. */
+  take(): { type: number; body: Buffer }[] | undefined {
+    const { read, errno } = libc();
+    const found: { type: number; body: Buffer }[] = [];
+    while (found.length < MAX_NOTIFICATIONS) {
+      const length = read(this.#socket.fd, this.#bytes, BigInt(RECEIVE_BYTES));
+      if (length <= 0) return length < 0 && errno() === EAGAIN ? found : undefined;
+      const bytes = Buffer.from(this.#bytes.subarray(0, length));
+      for (const one of split(bytes, (at) => bytes.readUInt32LE(at))) {
+        found.push({ type: one.readUInt16LE(4), body: one.subarray(HEADER_BYTES) });
+      }
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#socket[Symbol.dispose]();
+  }
 }
 
 export function decodeAttributes(bytes: Buffer): Attribute[] {

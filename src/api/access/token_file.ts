@@ -1,5 +1,5 @@
 import { abortable } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, untilTickMs } from "../../base/async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { TokenError } from "./token_header.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -86,7 +86,7 @@ export class TokenFile {
     let seen = this.#version;
     let reported: string | undefined;
     while (true) {
-      await delay(CHECK_INTERVAL_MS, { signal });
+      await delay(untilTickMs(CHECK_INTERVAL_MS), { signal });
       const before = seen;
       seen = await abortable(versionOf(this.#path), signal);
       // A file that has changed since the last check may be incomplete.

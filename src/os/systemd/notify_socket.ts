@@ -4,6 +4,7 @@ import { libc } from "../libc.ts";
 
 const [AF_UNIX, SOCK_DGRAM, SOCK_CLOEXEC, MSG_DONTWAIT, EAGAIN] = [1, 2, 0o2000000, 0x40, 11];
 const RETRY_MS = 10;
+const encoder = new TextEncoder();
 
 /**
  * Sends one message, an assignment per line, to the socket that systemd names in NOTIFY_SOCKET. Deno can only send from
@@ -15,16 +16,18 @@ export async function notify(
   { timeoutMs }: { timeoutMs: number },
 ): Promise<void> {
   if (!/^[@/]/.test(address)) throw new Error("Neither an absolute path nor an abstract socket");
-  const encoder = new TextEncoder();
   // A struct sockaddr_un. The name of an abstract socket starts with a zero.
-  const target = Uint8Array.of(AF_UNIX, 0, ...encoder.encode(address.replace(/^@/, "\0")));
+  const target = encoder.encode(`${String.fromCharCode(AF_UNIX, 0)}${address.replace(/^@/, "\0")}`);
   const bytes = encoder.encode(message);
-  const { signal } = new AbortController();
-  const errno = await poll(
-    () => Promise.resolve(send(bytes, target)),
-    (errno) => errno !== EAGAIN,
-    { timeoutMs, intervalMs: RETRY_MS, signal },
-  );
+  let errno = send(bytes, target);
+  if (errno === EAGAIN) {
+    const { signal } = new AbortController();
+    errno = await poll(
+      () => Promise.resolve(send(bytes, target)),
+      (errno) => errno !== EAGAIN,
+      { timeoutMs, intervalMs: RETRY_MS, signal },
+    );
+  }
   if (errno === EAGAIN) throw new Error(`Notifying it took longer than ${timeoutMs} ms`);
   if (errno !== 0) throw new Error(`Cannot send to it: ${getSystemErrorName(-errno)}`);
 }

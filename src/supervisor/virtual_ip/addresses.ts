@@ -17,6 +17,7 @@ import {
   type Message,
   NetlinkError,
   request,
+  Subscription,
   uint32,
 } from "../../os/netlink.ts";
 import { listProcesses, readLockLimit, readProcess } from "../../os/processes.ts";
@@ -32,6 +33,7 @@ import {
 
 /** The constants of the kernel's headers for rtnetlink. */
 const RTM = { getLink: 18, newAddress: 20, deleteAddress: 21, getAddress: 22, newRoute: 24 };
+const RTMGRP = { link: 1, ipv4Address: 0x10, ipv6Address: 0x100 };
 const IFLA = { address: 1, name: 3, extMask: 29, properties: 52 };
 const IFA = { address: 1, local: 2, cacheInfo: 6, flags: 8 };
 const IFA_F = { secondary: 1, noDad: 2, noPrefixRoute: 0x200 };
@@ -39,6 +41,7 @@ const IFF = { loopback: 8, noArp: 0x80, lowerUp: 0x10000 };
 const RTA = { destination: 1, device: 4, metric: 6, source: 7, expires: 23 };
 const RT = { mainTable: 254, boot: 3, globalScope: 0, linkScope: 253, unicast: 1 };
 const [AF_INET, AF_INET6, ARPHRD_ETHER, SKIP_STATISTICS] = [2, 10, 1, 8];
+const ADDRESS_HEADER_BYTES = 8;
 
 /** How long the addresses of a dead daemon stay for the last packets of its command. */
 export const KILL_WAIT_MS = 50;
@@ -109,6 +112,27 @@ export async function placeAddresses(ips: readonly VirtualIp[]): Promise<PlacedI
   return ips.map((ip) => placeAddress(ip, { addresses, links: links.flat() }));
 }
 
+/** Tells when `placeAddresses` may have another result. That costs far less than calling it. */
+export class HostChanges implements Disposable {
+  readonly #subscription = new Subscription(RTMGRP.link | RTMGRP.ipv4Address | RTMGRP.ipv6Address);
+
+  /** Whether an interface or address has changed since the last call, apart from renewals of these addresses. */
+  take(ips: readonly VirtualIp[]): boolean {
+    const isRenewal = ({ type, body }: { type: number; body: Buffer }): boolean =>
+      type === RTM.newAddress &&
+      decodeAddress({
+        header: body,
+        attributes: decodeAttributes(body.subarray(ADDRESS_HEADER_BYTES)),
+      })
+        .some((found) => found.isVirtual && ips.some((ip) => isSameAddress(ip, found)));
+    return !this.#subscription.take()?.every(isRenewal);
+  }
+
+  [Symbol.dispose](): void {
+    this.#subscription[Symbol.dispose]();
+  }
+}
+
 /** The hardware addresses of all interfaces. */
 export async function ownMacs(): Promise<Set<string>> {
   return new Set((await limited(() => readLinks())).flatMap(({ mac }) => mac ?? []));
@@ -164,24 +188,22 @@ function routeMessage({ address, prefixLength, link }: PlacedIp, lifetimeS: numb
 
 /** In the order of the kernel. */
 async function readAddresses(): Promise<HostAddress[]> {
-  const found = await request(RTM.getAddress, { header: Buffer.alloc(8), attributes: [] }, {
-    isDump: true,
-  });
-  return found.flatMap((message) => {
-    const [family, prefixLength, flags, scope] = message.header;
-    const bytes = attributeOf(message, IFA.local) ?? attributeOf(message, IFA.address);
-    if (bytes === undefined || family !== AF_INET && family !== AF_INET6) return [];
-    return {
-      address: family === AF_INET
-        ? bytes.join(".")
-        : bytes.toString("hex").match(/.{4}/g)!.join(":"),
-      prefixLength: prefixLength!,
-      index: message.header.readUInt32LE(4),
-      isVirtual:
-        (attributeOf(message, IFA.cacheInfo)?.readUInt32LE(4) ?? Infinity) <= MAX_LIFETIME_S,
-      isPrimary: family === AF_INET && scope === RT.globalScope && !(flags! & IFA_F.secondary),
-    };
-  });
+  const all = { header: Buffer.alloc(ADDRESS_HEADER_BYTES), attributes: [] };
+  return (await request(RTM.getAddress, all, { isDump: true })).flatMap(decodeAddress);
+}
+
+/** Nothing for other families than IPv4 and IPv6. */
+function decodeAddress(message: Message): HostAddress[] {
+  const [family, prefixLength, flags, scope] = message.header;
+  const bytes = attributeOf(message, IFA.local) ?? attributeOf(message, IFA.address);
+  if (bytes === undefined || family !== AF_INET && family !== AF_INET6) return [];
+  return [{
+    address: family === AF_INET ? bytes.join(".") : bytes.toString("hex").match(/.{4}/g)!.join(":"),
+    prefixLength: prefixLength!,
+    index: message.header.readUInt32LE(4),
+    isVirtual: (attributeOf(message, IFA.cacheInfo)?.readUInt32LE(4) ?? Infinity) <= MAX_LIFETIME_S,
+    isPrimary: family === AF_INET && scope === RT.globalScope && !(flags! & IFA_F.secondary),
+  }];
 }
 
 /** All interfaces, or the one with this name. */

@@ -10,7 +10,7 @@ import {
 import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor, RENEWAL_INTERVAL_MS } from "./address_guard.ts";
 import { AddressGuardGoneError, AddressGuardLink } from "./address_guard_link.ts";
-import { missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
+import { HostChanges, missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { sinceBootMs } from "../../os/boot_clock.ts";
@@ -174,6 +174,9 @@ export class VirtualIps implements AsyncDisposable {
     // The shortest lifetime.
     let lifetimeMs = 1000;
     let failures = 0;
+    using changes = new HostChanges();
+    // Also at first, because the subscription starts after the addresses were placed.
+    let mustPlace = true;
     while (true) {
       try {
         await this.#untilRenewal(
@@ -181,15 +184,17 @@ export class VirtualIps implements AsyncDisposable {
           signal,
         );
         lifetimeMs = await this.#renew(lease, signal);
-        this.#placed = await placeAddresses(this.#placed);
-        if (this.#placed.some(({ isAhead }) => isAhead)) {
-          lifetimeMs = await this.#renew(lease, signal);
+        if (changes.take(this.#placed) || mustPlace) {
+          this.#placed = await placeAddresses(this.#placed);
         }
+        mustPlace = this.#placed.some(({ isAhead }) => isAhead);
+        if (mustPlace) lifetimeMs = await this.#renew(lease, signal);
         failures = 0;
         this.#coolDown.reset();
       } catch (error) {
         if (signal.aborted || ++failures === MAX_FAILURES) throw error;
         logger.warn("cannot renew the virtual IP address", { failures, error: asError(error) });
+        mustPlace = true;
         // An interface that was created again has another index. The next renewal reports a failure of this.
         this.#placed = await placeAddresses(this.#placed).catch(() => this.#placed);
       }
