@@ -20,7 +20,7 @@ needed_tools() {
     --for "scripts and example programs" git=git curl=curl jq=jq node=nodejs perl=perl-base ps=procps \
     setsid=util-linux script=bsdutils \
     --for "clusters on simulated hosts" ssh=openssh-client /usr/sbin/sshd=openssh-server ip=iproute2 \
-    --for "tests with failing disks and wrong clocks" strace=strace \
+    --for "tests with failing disks and wrong clocks" strace=strace /usr/sbin/mkfs.ext4=e2fsprogs mount=mount \
     "/usr/lib/${HOSTTYPE}-linux-gnu/faketime/libfaketime.so.1=libfaketime" \
     --for "tests of TLS and Kerberos" openssl=openssl /usr/sbin/krb5kdc=krb5-kdc \
     /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user \

@@ -104,8 +104,9 @@ Deno.test("saved files belong to the user of the command, who gets no others thr
   await Deno.writeTextFile(path("own/data/foreign"), "");
   await second.waitForLine(/cannot save the files.*foreign does not belong to/);
   await Deno.remove(path("own/data"), { recursive: true });
-  await new Deno.Command("ln", { args: ["-s", path("conf"), path("own/data")], uid: user!.uid })
-    .output();
+  const args = ["-s", path("conf"), path("own/data")];
+  // That user may be unable to enter the project's directory.
+  await new Deno.Command("ln", { args, cwd: "/", uid: user!.uid }).output();
   await second.stop();
   assert.match(second.text, /cannot save the files.*own\/data is a symbolic link of/);
 });
