@@ -11,7 +11,7 @@ parent="$(mktemp -d)"
 readonly example parent root="${example}/../.." directory="${parent}/a directory"
 passed=0
 # shellcheck source=tests/support/probes.sh
-source "${example}/probes.sh"
+source "${root}/tests/support/probes.sh"
 
 cleanup() {
   timeout 30 "${directory}/bin/stop-cluster.sh" >/dev/null 2>&1 || true
