@@ -52,10 +52,17 @@ export function placeAddress(
   const link = links.find(({ names }) => names.includes(name));
   if (link === undefined) throw new Error(`This host has no interface ${name}`);
   if (!link.isUp) throw new Error(`The link of ${name} is down`);
-  if (own.some((one) => isSameAddress(one, ip))) {
-    throw new AddressTakenError(
-      `This host already has ${ip.address}; remove it there, or write an unused address`,
-    );
+  const others = own.filter((one) => !isSameAddress(one, ip));
+  if (others.length < own.length) {
+    const message =
+      `This host already has ${ip.address}; remove it there, or write an unused address`;
+    try {
+      // `init` accepts a taken address, so an interface must be found after its removal, too.
+      if (ip.device === undefined) findDevice(ip, others, links);
+    } catch (error) {
+      throw new Error(`${message}. Without it: ${(error as Error).message}`);
+    }
+    throw new AddressTakenError(message);
   }
   const device = link.names[0]!;
   const isOwnHere = (one: HostAddress) => one.index === link.index && !one.isVirtual;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { parseVirtualIps } from "../../../src/net/virtual_ip.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor } from "../../../src/supervisor/virtual_ip/address_guard.ts";
-import { placeAddress } from "../../../src/supervisor/virtual_ip/placement.ts";
+import { AddressTakenError, placeAddress } from "../../../src/supervisor/virtual_ip/placement.ts";
 
 const LINKS = [["eth0", "ens3"], ["eth0.7"]]
   .map((names, at) => ({ index: at + 2, names, isUp: true, hasNeighbors: true }));
@@ -33,6 +33,15 @@ Deno.test("placeAddress() finds the interface with the narrowest subnet, or asks
   assert.throws(() => place("fe80::9/64"), /eth0 and eth0.7 are/);
   assert.throws(() => place("fd00:0::1/64"), /already has/);
   assert.throws(() => place("10.0.0.9/24 on eth9"), /no interface eth9/);
+});
+
+Deno.test("placeAddress() tells whether a taken address would have an interface after its removal", () => {
+  assert.throws(() => place("10.0.0.2/16"), AddressTakenError);
+  assert.throws(() => place("10.0.7.1/24 on eth0.7"), AddressTakenError);
+  assert.throws(
+    () => place("fd00::1/128"),
+    (error: Error) => !(error instanceof AddressTakenError) && /No interface/.test(error.message),
+  );
 });
 
 Deno.test("placeAddress() leaves the routes and the first place to the host", () => {
