@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { currentCredentials } from "../../../../src/net/tls/files.ts";
 import { until } from "../../../support/until.ts";
 import { SilentServer } from "../../../support/silent_server.ts";
-import { freePort } from "../../../support/ports.ts";
+import { freePort, listenAgain } from "../../../support/ports.ts";
 import { findForeignListeners } from "../../../../src/supervisor/health/health_checks.ts";
 import { describeProbe, probe, type ProbeTarget } from "../../../../src/supervisor/health/probe.ts";
 import { RawServer } from "../../../support/raw_server.ts";
@@ -152,7 +152,7 @@ for (const hostname of ["127.0.0.1", "0.0.0.0", "::", "::1", "::ffff:127.0.0.1"]
       ({ cause }) => /had it before/.test(cause.message),
     );
     old.close();
-    using _ = Deno.listen({ hostname, port });
+    using _ = await listenAgain(port, hostname);
     await probe(target, options);
   });
 }

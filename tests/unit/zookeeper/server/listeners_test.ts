@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { listenAt, ListenError } from "../../../../src/zookeeper/server/listeners.ts";
+import { listenAgain } from "../../../support/ports.ts";
 
 const portOf = (listener: { addr: Deno.NetAddr }) => (listener.addr as Deno.NetAddr).port;
 
@@ -24,7 +25,7 @@ Deno.test("listenAt() without a host listens on IPv4 and IPv6", async () => {
   listener!.close();
 });
 
-Deno.test("listenAt() reports an unavailable address, and leaves no socket open", () => {
+Deno.test("listenAt() reports an unavailable address, and leaves no socket open", async () => {
   using taken = Deno.listen({ hostname: "::1", port: 0 });
   const port = (taken.addr as Deno.NetAddr).port;
   assert.throws(() => listenAt({ host: "localhost", port }, console), (error) => {
@@ -32,7 +33,7 @@ Deno.test("listenAt() reports an unavailable address, and leaves no socket open"
     assert.match(error.message, new RegExp(`^Cannot listen on \\[::1\\]:${port}: another process`));
     return true;
   });
-  Deno.listen({ hostname: "127.0.0.1", port }).close();
+  (await listenAgain(port)).close();
   assert.throws(
     () => listenAt({ host: "192.0.2.1", port: 0 }, console),
     /does not have that address$/,
