@@ -31,7 +31,7 @@ high-availability.storageDir: /unused`;
   return await planAndSwitchOver(configuration, {
     to: undefined,
     timeoutMs: LIMIT_MS,
-    // Otherwise it would ask whoever has these ports.
+    // Skips the check of the target, because another program may listen on its port.
     isForced: true,
     actor: { by: "ann", from: "localhost" },
     logger: createLogger("test", { write: () => {} }),
