@@ -1,3 +1,4 @@
+import { clearImmediate, setImmediate } from "node:timers";
 import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
@@ -46,7 +47,7 @@ export interface CampaignOptions {
   continued?: Leadership;
   /** Called whenever this candidate has joined the queue. */
   onQueued?: () => void;
-  /** Called when this candidate will lead unless the confirmation fails; not for a leadership that continues. */
+  /** May be called while a new leadership is being confirmed, to prepare for it; must not throw. */
   onTurn?: () => void;
   logger: Logger;
   /**
@@ -115,13 +116,12 @@ async function lead(
   options: CampaignOptions,
   latchOptions: LatchOptions,
 ): Promise<LatchLeadership> {
-  const { layout, heartbeat, version, continued, logger } = options;
+  const { layout, heartbeat, version, continued, onTurn, logger } = options;
   const ends = [options.signal, switchover.stepAside];
   using either = new AnySignal(continued ? [...ends, continued.lost] : ends);
   const { signal } = either;
   if (continued === undefined) {
     await waitForTakeover(zk, node, { ...options, ...latchOptions, signal });
-    options.onTurn?.();
   } else {
     await waitForTurn(zk, node, { ...latchOptions, readNext: () => Promise.resolve(), signal });
   }
@@ -136,7 +136,13 @@ async function lead(
     logger,
     stopping: options.signal,
   });
-  await leadership.confirm(signal);
+  // Not immediately, because the write that confirms the leadership must be sent first.
+  const turn = onTurn && !continued ? setImmediate(onTurn) : undefined;
+  try {
+    await leadership.confirm(signal);
+  } finally {
+    clearImmediate(turn);
+  }
   return leadership;
 }
 

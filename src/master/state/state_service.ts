@@ -156,7 +156,6 @@ export class StateService implements AsyncDisposable {
     const leaderState = this.#openLeaderState(leadership);
     const files = this.#files = this.#openFiles(leaderState, leadership);
     const token = this.#nextToken;
-    this.#nextToken = token.next();
     this.#token = undefined;
     this.#leaderState = leaderState;
     const closed = new AbortController();
@@ -197,6 +196,7 @@ export class StateService implements AsyncDisposable {
       },
       [Symbol.asyncDispose]: async () => {
         closed.abort(new Error("This leadership has ended"));
+        this.#nextToken = token.next();
         await checked;
         await token[Symbol.asyncDispose]();
         await files?.[Symbol.asyncDispose]();
