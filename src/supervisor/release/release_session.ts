@@ -116,6 +116,7 @@ export async function takeOverSessionFile(
  * neither for them nor for a name server or a KDC. Returns when the signal aborts.
  */
 export async function prepareRelease(path: string, signal: AbortSignal): Promise<void> {
+  warmUp();
   const peek = () => abortable(peekRecord(path), signal).catch(() => undefined);
   let record: SessionRecord | undefined;
   while ((record = await peek()) === undefined && !signal.aborted) {
@@ -131,6 +132,13 @@ export async function prepareRelease(path: string, signal: AbortSignal): Promise
     await sleep(PREFETCH_INTERVAL_MS, signal);
   }
   await resolving;
+}
+
+/** Deno loads these functions at their first use, which takes several milliseconds. */
+function warmUp(): void {
+  const controller = new AbortController();
+  controller.signal.addEventListener("abort", () => Deno.kill, { once: true });
+  controller.abort();
 }
 
 /** Reads without the lock; undefined if the daemon has no session yet, or is just writing. */
