@@ -1,4 +1,4 @@
-import { delay } from "../../base/async/delay.ts";
+import { delay, untilTickMs } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import { listProcesses } from "../../os/processes.ts";
@@ -33,7 +33,7 @@ export class CommandMemory {
       if (state.kind !== "running") continue;
       const { pid } = state;
       this.#last = { pid, bytes: this.#read(pid) };
-      await delay(intervalMs, { signal });
+      await delay(untilTickMs(intervalMs), { signal });
     }
   }
 }

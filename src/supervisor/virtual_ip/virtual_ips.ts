@@ -62,6 +62,8 @@ export class VirtualIps implements AsyncDisposable {
   #guard: AddressGuardLink | undefined;
   /** By this time the kernel has removed the addresses by itself. */
   #goneAt = -Infinity;
+  /** The last deadline that the guard was told. */
+  #sentDeadline = -Infinity;
   #problem: string | undefined;
   #canAdd = true;
   #isClosed = false;
@@ -118,11 +120,10 @@ export class VirtualIps implements AsyncDisposable {
   hold(lease: Lease, signal: AbortSignal): HeldIps {
     const disposed = new AbortController();
     const held = new AnySignal([lease.lost, disposed.signal]);
-    let sent = -Infinity;
     const unsubscribe = lease.onRenewal(() => {
-      const deadline = lease.deadline();
+      const [deadline, sent] = [lease.deadline(), this.#sentDeadline];
       if (deadline >= sent && deadline - sent < (deadline - monotonicNow()) * STALE_SHARE) return;
-      sent = deadline;
+      this.#sentDeadline = deadline;
       this.#guard?.send({ kind: "deadline", deadline: guardDeadline(lease) });
     });
     // The loss does not wait for the end of the command. The release tries again, and logs an error.
@@ -222,6 +223,7 @@ export class VirtualIps implements AsyncDisposable {
     // Until the reply, the address may be added at any time.
     const goneAt = this.#goneAt;
     this.#goneAt = Infinity;
+    this.#sentDeadline = lease.deadline();
     try {
       return 1000 * await this.#order(ips, guardDeadline(lease));
     } finally {
