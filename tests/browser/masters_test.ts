@@ -16,7 +16,7 @@ Deno.test("the open page of a standby shows the new leader after the old one is 
     "#masters",
     new RegExp(`^Leads localhost:${first} .*Next in the queue localhost:${second}`),
   );
-  await untilHeartbeats(first);
+  await untilHeartbeats(first, second);
   await leader.kill();
   await page.untilText("#masters", new RegExp(`^Leads localhost:${second} this page`));
   await page.untilText("#history", /without service, after a crash/);

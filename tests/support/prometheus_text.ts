@@ -9,11 +9,20 @@ export function samples(text: string): Map<string, number> {
   }));
 }
 
-/** Waits for further heartbeats of a leader. A standby measures a failover only if it has witnessed one. */
-export async function untilHeartbeats(port: number): Promise<void> {
-  const count = async () =>
+/** The round trips to ZooKeeper that a new standby needs to find the leader's heartbeat and see it change. */
+const ROUND_TRIPS = 8;
+
+/**
+ * A standby measures a failover only if it has witnessed a heartbeat, which it does not report. So this waits until
+ * the leader, ZooKeeper and the standby have each had their turn often enough, however busy the machine is.
+ */
+export async function untilHeartbeats(leaderPort: number, standbyPort: number): Promise<void> {
+  const count = async (port: number) =>
     samples(await (await fetch(`http://localhost:${port}/metrics`)).text())
       .get("masterd_heartbeat_duration_seconds_count")!;
-  const before = await count();
-  await until(count, (now) => now >= before + 4);
+  for (let round = 0; round < ROUND_TRIPS; round++) {
+    const before = await count(leaderPort);
+    await until(() => count(leaderPort), (now) => now > before);
+    await count(standbyPort);
+  }
 }

@@ -16,7 +16,7 @@ Deno.test("masterd events --follow continues with the next leader, and history s
   await follower.waitForLine(/ role {8}leads /);
   await documents.waitForLine(`"message":"${first} leads"`);
 
-  await untilHeartbeats(cluster.ports[0]);
+  await untilHeartbeats(cluster.ports[0], cluster.ports[1]);
   await leader.kill();
   await standby.waitForLine(PUBLISHED);
   await follower.waitForLine((line) => line.endsWith(`following ${second}`));

@@ -56,7 +56,7 @@ async function start(conf = CONF) {
   await standby.waitForLine(BOUND);
   await untilDocument(second, ({ history }) => history.length === 1);
   await sameOnBoth(cluster.ports);
-  await untilHeartbeats(first);
+  await untilHeartbeats(first, second);
   return { cluster, leader, standby, first, second };
 }
 

@@ -96,7 +96,7 @@ masterd.jobmanager.restart-delay: 100 ms
   const waiting = await scrape(second);
   assert.equal(waiting.values.has("masterd_lease_left_seconds"), false);
   await assertContent(["check", "metrics"], waiting.text);
-  await untilHeartbeats(first);
+  await untilHeartbeats(first, second);
   await leader.kill();
   const next = await untilMeasured(second, (now) =>
     now.get('masterd_role{state="leader"}') === 1 &&
