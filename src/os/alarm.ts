@@ -9,6 +9,8 @@ const [CLOCK_BOOTTIME, TFD_CLOEXEC] = [7, 0o2000000];
 const MAX_WAIT_MS = 3_600_000;
 const SUSPEND_MS = 10;
 const DEADLINE_CHECK_MS = 1000;
+/** Must be longer than the pause between two checks. */
+const SOON_MS = 5000;
 
 /**
  * A timer for deadlines. Deno's timers stop while the host is suspended, so a timer of the kernel runs beside them,
@@ -81,11 +83,12 @@ export class Alarm implements Disposable {
   }
 }
 
-/** Reads a deadline when it is due, and once a second to learn of a new one, until the signal aborts. */
+/** Reads a deadline when it is due, and regularly to learn of a new one, until the signal aborts. */
 export async function watchDeadline(read: () => number, signal: AbortSignal): Promise<void> {
   const check = (): void => {
     const [now, deadline] = [monotonicNow(), read()];
-    alarm.set(Math.min(deadline > now ? deadline : Infinity, now + untilTickMs(DEADLINE_CHECK_MS)));
+    const isSoon = now < deadline && deadline <= now + SOON_MS;
+    alarm.set(isSoon ? deadline : now + untilTickMs(DEADLINE_CHECK_MS));
   };
   using alarm = new Alarm(check);
   check();

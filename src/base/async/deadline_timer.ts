@@ -1,8 +1,8 @@
 import { monotonicNow } from "../clock.ts";
 
 /**
- * A timer whose time is put off again and again. Deno wakes the process even for a timer that was cleared, so this one
- * keeps an earlier timer, and starts the next one when that fires.
+ * A timer whose time is put off again and again. Deno wakes the process even for a timer that was cleared, and one that
+ * fires costs more still. So an earlier timer is kept until it covers less than half of the time.
  */
 export class DeadlineTimer implements Disposable {
   readonly #onDue: () => void;
@@ -19,10 +19,11 @@ export class DeadlineTimer implements Disposable {
   /** Replaces the time at which the listener is called; Infinity means never. */
   set(dueAt: number): void {
     this.#dueAt = dueAt;
-    if (dueAt >= this.#firesAt) return;
+    const now = this.#now();
+    if (dueAt === Infinity || dueAt >= this.#firesAt && this.#firesAt >= (now + dueAt) / 2) return;
     clearTimeout(this.#timer);
     this.#firesAt = dueAt;
-    this.#timer = setTimeout(() => this.#fire(), Math.max(0, Math.ceil(dueAt - this.#now())));
+    this.#timer = setTimeout(() => this.#fire(), Math.max(0, Math.ceil(dueAt - now)));
   }
 
   [Symbol.dispose](): void {

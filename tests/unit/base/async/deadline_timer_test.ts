@@ -31,3 +31,13 @@ Deno.test("DeadlineTimer is not due after Infinity was set, or after it was disp
   await sleep(5, never);
   assert.equal(calls, 0);
 });
+
+Deno.test("DeadlineTimer that is put off regularly is due only after that has ended", async () => {
+  const due = Promise.withResolvers<number>();
+  let now = 0;
+  using timer = new DeadlineTimer(() => due.resolve(now), () => now);
+  for (; now < 100; now += 10) timer.set(now + 30);
+  await sleep(40, never);
+  now = 120;
+  assert.equal(await abortable(due.promise, testTimeout()), 120);
+});
