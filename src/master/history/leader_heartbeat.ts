@@ -18,6 +18,9 @@ export interface LeaderHeartbeatOptions {
   now?: () => number;
 }
 
+/** ZooKeeper answers a session in order, so the requests of a failover go first. */
+const AFTER_DELETION_MS = 50;
+
 interface Heartbeats {
   /** The transaction that published the leader. */
   leadership: bigint;
@@ -69,9 +72,23 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     const { source, logger } = this.#options;
     await followByEachSession({
       source,
-      follow: (zk, signal) => readAtEachChange(zk, (options) => this.#update(zk, options), signal),
+      follow: (zk, signal) => this.#follow(zk, signal),
       failure: "cannot observe the heartbeat of the leader",
       logger,
+    }, signal);
+  }
+
+  async #follow(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
+    let isDeleted = false;
+    let ownWatch: Watcher | undefined;
+    await readAtEachChange(zk, async ({ watch }) => {
+      ownWatch ??= (event) => {
+        isDeleted ||= event.kind === "deleted";
+        watch(event);
+      };
+      if (isDeleted) await delay(AFTER_DELETION_MS, { signal });
+      isDeleted = false;
+      await this.#update(zk, { watch: ownWatch, signal });
     }, signal);
   }
 

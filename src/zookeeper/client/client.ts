@@ -9,7 +9,7 @@ import {
   type VersionOptions,
 } from "./client_options.ts";
 import { parseConnectString } from "./connect_string.ts";
-import { isZkError, orGone, toErrorCode, ZkError } from "./errors.ts";
+import { isZkError, toErrorCode, ZkError } from "./errors.ts";
 import { Chroot, parentPath, validatePath } from "./paths.ts";
 import { Session } from "./session.ts";
 import type { SessionCredentials } from "./session_options.ts";
@@ -194,7 +194,7 @@ export class ZooKeeper implements AsyncDisposable {
 
   /** The stat of a node, or undefined if it does not exist; the watch is set in both cases. */
   async exists(path: string, options: ReadOptions = {}): Promise<Stat | undefined> {
-    return (await orGone(this.#read(operations.exists, path, options, watchOfExists)))?.stat;
+    return (await this.#read(EXISTS, path, options, watchOfExists)).stat;
   }
 
   /** The data and stat of a node. */
@@ -386,6 +386,12 @@ export class ZooKeeper implements AsyncDisposable {
     });
   }
 }
+
+/** A failover checks many missing nodes, and an error for each would delay it. */
+const EXISTS: Operation<{ path: string; watch: boolean }, { stat?: Stat }> = {
+  ...operations.exists,
+  ifNoNode: {},
+};
 
 // Containers and TTL nodes have their own operations; the others ignore the TTL.
 function createOperation(mode: CreateMode): typeof operations.createTTL {

@@ -1,4 +1,5 @@
 import { toErrorCode, ZkError, type ZkErrorCode } from "./errors.ts";
+import { ErrorCode } from "../wire/constants.ts";
 import { type JuteReader, ProtocolError } from "../wire/jute_reader.ts";
 import type { Operation } from "../wire/operations.ts";
 
@@ -46,6 +47,8 @@ export class PendingCalls {
   settle(reply: { xid: number; error: number }, body: JuteReader): void {
     const { call, resolve, reject } = this.#take(reply.xid);
     call.onReply?.(reply.error);
+    const { ifNoNode } = call.operation;
+    if (reply.error === ErrorCode.NoNode && ifNoNode !== undefined) return resolve(ifNoNode);
     if (reply.error !== 0) return reject(callError(call, toErrorCode(reply.error)));
     try {
       resolve(call.operation.response.read(body));

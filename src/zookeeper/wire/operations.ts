@@ -9,6 +9,8 @@ export interface Operation<Request, Response> {
   readonly code: number;
   readonly request: Codec<Request>;
   readonly response: Codec<Response>;
+  /** A result that clients return instead of the error NoNode. */
+  readonly ifNoNode?: Response;
 }
 
 function operation<Request, Response>(
