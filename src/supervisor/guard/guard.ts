@@ -117,6 +117,9 @@ class Guard implements AsyncDisposable {
     // The command is killed meanwhile. The release still waits for the lock of the session file.
     using _ = onParentExiting(() => this.#daemonGone());
     this.#inBackground(this.#watchHelpers());
+    // These change nothing, but their first use is slow, and would delay the start of the command.
+    this.#inBackground(tree.killer.setState("idle"));
+    this.#alarm.set(monotonicNow());
     this.#report({ kind: "ready", workloadId: workload.id, cgroup: workload.cgroup });
     this.#inBackground(this.#readOrders(input));
     const remains = await this.#finished.promise;

@@ -164,9 +164,10 @@ async function release(path: string, options: ReleaseOptions): Promise<ReleaseOu
   const early = options.guarded && await connectEarly(file, options);
   using _ = early?.closer;
   if (!await lockWithin(file, lockLimitMs, signal)) return { kind: "still-held" };
+  const [isCurrent, content] = await Promise.all([isAt(path, found.info), readContent(file)]);
   // The file was deleted before the lock was released, by a graceful shutdown or another release.
-  if (!await isAt(path, found.info)) return { kind: "no-file" };
-  const outcome = await releaseLocked(await readContent(file), { ...options, early });
+  if (!isCurrent) return { kind: "no-file" };
+  const outcome = await releaseLocked(content, { ...options, early });
   if (outcome.kind !== "released" && outcome.kind !== "already-over") return outcome;
   await file.truncate();
   // If it cannot be deleted, it is at least empty.
