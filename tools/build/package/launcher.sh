@@ -37,10 +37,10 @@ export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
 masterd_flags=(@FLAGS@)
 [[ $1 == @(jobmanager|taskmanager|guard|run|zookeeper|forward) || "$1 $2" == "release --wait" ]] ||
   masterd_flags=("${masterd_flags[@]/,--no-lazy/}")
-# These processes have small heaps and little to compile, so waking V8's helper threads costs more than it saves. The
-# slowest compiler would then block the main thread for tens of milliseconds at a time.
+# These processes have small heaps and little to compile, so waking V8's helper threads costs more than it saves. Of
+# its three compilers, only Maglev repays the time for which it then blocks the main thread, also during a failover.
 [[ $1 != @(jobmanager|taskmanager|guard|release) ]] ||
-  masterd_flags=("${masterd_flags[@]/--v8-flags=/--v8-flags=--single-threaded,--no-turbofan,}")
+  masterd_flags=("${masterd_flags[@]/--v8-flags=/--v8-flags=--single-threaded,--no-turbofan,--no-sparkplug,}")
 
 # On SIGUSR1, `deno run` opens a debugger to all local users, so loader.mjs takes that signal away from Deno. But
 # `masterd run` must receive it to forward it. `deno bench` evaluates a module without that handler, for 80 MB more.
