@@ -64,6 +64,8 @@ const KILL_INTERVAL_MS = 500;
 const QUICK_EXIT_MS = 5000;
 const OUTPUT_LIMIT_MS = 1000;
 const CLOSE_LIMIT_MS = 5000;
+/** The exit of a guard takes processor time, which a ZooKeeper server or master on this host needs for the failover. */
+const FAILOVER_MS = 50;
 
 /**
  * Runs one command while the daemon is alive and extends the deadline, and returns when the whole workload is
@@ -131,6 +133,7 @@ class Guard implements AsyncDisposable {
     if (remains === undefined) {
       await this.#relay?.closeSessions({ timeoutMs: CLOSE_LIMIT_MS, signal: this.#closing.signal });
     }
+    await sleep(FAILOVER_MS, this.#closing.signal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

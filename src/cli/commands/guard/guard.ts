@@ -1,7 +1,6 @@
 import { ownProgram } from "../../../os/own_program.ts";
 import { prepareRelease, releaseSession } from "../../../supervisor/release/release_session.ts";
 import { aborted } from "../../../base/async/abortable.ts";
-import { sleep } from "../../../base/async/delay.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { runGuard } from "../../../supervisor/guard/guard.ts";
 import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts";
@@ -13,8 +12,6 @@ import { EXIT_OK } from "../../../base/exit_codes.ts";
 // The service manager sends these signals to all processes of a unit. The guard must ignore them and wait for the
 // daemon, because it has to exit after its command to be able to kill it.
 const IGNORED_SIGNALS = ["SIGTERM", "SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
-/** The exit of a guard takes processor time, which a ZooKeeper server or master on this host needs for the failover. */
-const FAILOVER_MS = 50;
 
 /** Runs a command for the daemon that started this process, and kills it when the daemon requests it or dies. */
 export async function guard(context: CommandContext): Promise<number> {
@@ -46,9 +43,7 @@ export async function guard(context: CommandContext): Promise<number> {
       const { signal } = new AbortController();
       const release = () =>
         releaseSession(sessionFile, { logger, signal, guarded: { id, remains } });
-      const { kind } = await release();
-      if (kind === "released") return await sleep(FAILOVER_MS, signal);
-      if (kind !== "still-held" || inputEnded.aborted) return;
+      if ((await release()).kind !== "still-held" || inputEnded.aborted) return;
       // A thread of the dead daemon waits for a disk, and keeps the lock meanwhile.
       await aborted(inputEnded);
       await release();
