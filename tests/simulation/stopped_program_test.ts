@@ -3,6 +3,7 @@ import { SERVERS } from "./ensemble.ts";
 import { breakCommand } from "./failing_commands.ts";
 import { expectLeader } from "./recovery.ts";
 import { LONG_MS, scenario, SESSION_MS } from "./scenario.ts";
+import { simulate } from "./random_faults.ts";
 
 scenario("a stopped program stays so after a power failure", async (cluster, world) => {
   cluster.program.request("stop");
@@ -60,4 +61,9 @@ scenario("a start ends a cool-down", async (cluster, world, { a }) => {
   cluster.program.request("start");
   await world.run(SESSION_MS);
   assert.ok(!a.restarts.isCoolingDown);
+});
+
+// In this seed, the leader returns and empties the failsafe record after the operator has listed the masters.
+Deno.test("a stop is not confirmed while a leader that has left failsafe mode stops its program", async () => {
+  assert.equal((await simulate(200269)).violation, undefined);
 });

@@ -127,8 +127,8 @@ async function stop(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
     ({ outcome: "not-completed", message: `the stop is recorded, but ${fact}` }) as const;
   const said: Answer[] = [];
   let deadline: number | undefined;
+  let { all } = await readMasters(zk, options);
   while (true) {
-    const { all } = await readMasters(zk, options);
     const answers = await ask(zk, { action: "stop", masters: all.filter(isNew) }, options);
     said.push(...answers.filter(({ reply }) => reply));
     const result = resultOf(said);
@@ -136,6 +136,10 @@ async function stop(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
     if (all.some(isOld)) return doubt(tooOld(all));
     const read = () => readRecord(zk, layout.failsafe, { signal });
     const { record } = await retryOnConnectionLoss(read, options);
+    // A leader in failsafe mode may have returned on a new session, and emptied the record while its program stops.
+    const asked = new Set(all.map(({ owner }) => owner));
+    ({ all } = await readMasters(zk, options));
+    if (all.some(({ owner }) => !asked.has(owner))) continue;
     const leader = record?.members.find(({ participant }) => participant === record.leader);
     if (leader === undefined || answers.some((one) => one.reply && isSameMember(one, leader))) {
       const replied = namesOf(said);
