@@ -9,6 +9,7 @@ const ROUNDS = Number(Deno.env.get("MASTERD_TEST_ROUNDS") ?? 1);
 /** Whether the lost host also has the leader of ZooKeeper. */
 const LOSES_LEADER = Deno.env.has("MASTERD_TEST_LOSE_ZOOKEEPER_LEADER");
 const LEASE_MS = 8000;
+const OUTAGES = 3;
 const PAUSE_MS = 20_000;
 /** ZooKeeper's client pauses for up to 2 s between its attempts; JobManager and TaskManager each have one. */
 const OUTAGE_SPREAD_MS = 3000;
@@ -76,21 +77,25 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     console.log(`${title}: median ${median(times)} ms of ${ROUNDS}`);
     return median(times);
   };
+  /** The time from the return of ZooKeeper to the next run. The job may also restart as the outage begins. */
   const loseQuorum = async (title: string) => {
     const lost = cluster.hosts.slice(1);
-    let outageMs = 0;
-    const totalMs = await cluster.resumesAfter(async () => {
-      const startMs = Date.now();
+    const times: number[] = [];
+    while (times.length < OUTAGES) {
+      await cluster.settled();
       for (const [pid, words] of lost.flatMap((host) => [...host.processes()])) {
         if (words.includes("FlinkZooKeeperQuorumPeer")) Deno.kill(pid, "SIGKILL");
       }
       await sleep(LEASE_MS);
+      const count = runs();
       await Promise.all(lost.map(startZooKeeper));
       await until(() => modeOf(cluster.hosts[0]!), Boolean, { ...LIMITS, intervalMs: 100 });
-      outageMs = Date.now() - startMs;
-    });
-    console.log(`${title}: ${totalMs - outageMs} ms after ${outageMs} ms without ZooKeeper`);
-    return totalMs - outageMs;
+      const returnedMs = performance.now();
+      await until(runs, (now) => now > count, { ...LIMITS, intervalMs: 100 });
+      times.push(Math.round(performance.now() - returnedMs));
+      console.log(`${title}: ${times.at(-1)} ms after the return of ZooKeeper`);
+    }
+    return median(times);
   };
 
   assert.match(await cluster.masterd("start-cluster"), /LEASE/);
