@@ -9,14 +9,11 @@ import {
 } from "../../net/virtual_ip.ts";
 import type { Leadership, LeadershipEnd } from "../../election/leadership.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor, RENEWAL_INTERVAL_MS } from "./address_guard.ts";
-import { AddressGuardGoneError, AddressGuardLink } from "./address_guard_link.ts";
-import { HostChanges, missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
+import { AddressGuardGoneError } from "./address_guard_link.ts";
+import { type AddressGuardHandle, type AddressSystem, LINUX } from "./address_system.ts";
 import { asError, describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { sinceBootMs } from "../../os/boot_clock.ts";
 import { CoolDown } from "../cool_down.ts";
-import { announceAddress, requireAnnouncer } from "./announcement.ts";
-import { findConflicts } from "./conflicts.ts";
 import { asAdded, type PlacedIp } from "./placement.ts";
 
 export interface VirtualIpsOptions {
@@ -58,8 +55,9 @@ const CONFLICT_CHECK_INTERVAL_MS = 5000;
 /** The addresses that this host has while its master leads. */
 export class VirtualIps implements AsyncDisposable {
   readonly #options: VirtualIpsOptions;
+  readonly #system: AddressSystem;
   readonly #coolDown = new CoolDown(COOL_DOWN_MS);
-  #guard: AddressGuardLink | undefined;
+  #guard: AddressGuardHandle | undefined;
   /** By this time the kernel has removed the addresses by itself. */
   #goneAt = -Infinity;
   /** The last deadline that the guard was told. */
@@ -72,8 +70,9 @@ export class VirtualIps implements AsyncDisposable {
   #announcementProblem: string | undefined;
   #conflicts: readonly VirtualIpConflict[] = [];
 
-  constructor(options: VirtualIpsOptions) {
+  constructor(options: VirtualIpsOptions, system: AddressSystem = LINUX) {
     this.#options = options;
+    this.#system = system;
   }
 
   /** Why this host could not add or announce the addresses, according to the last check or attempt. */
@@ -99,14 +98,14 @@ export class VirtualIps implements AsyncDisposable {
         if (this.#placed.length === 0) {
           await abortable(this.#withRetry(() => this.#order([], 0)), signal);
         }
-        const placed = await placeAddresses(
+        const placed = await this.#system.placeAddresses(
           this.#placed.length > 0 ? this.#placed : this.#options.ips,
         );
-        if (missingCapabilities().includes("CAP_NET_ADMIN")) {
+        if (this.#system.missingCapabilities().includes("CAP_NET_ADMIN")) {
           throw new Error("It lacks CAP_NET_ADMIN");
         }
         canAdd = true;
-        for (const ip of placed) await requireAnnouncer(ip, signal);
+        for (const ip of placed) await this.#system.requireAnnouncer(ip, signal);
         this.#problem = undefined;
       } catch (error) {
         this.#problem = describeError(error);
@@ -124,7 +123,7 @@ export class VirtualIps implements AsyncDisposable {
       const [deadline, sent] = [lease.deadline(), this.#sentDeadline];
       if (deadline >= sent && deadline - sent < (deadline - monotonicNow()) * STALE_SHARE) return;
       this.#sentDeadline = deadline;
-      this.#guard?.send({ kind: "deadline", deadline: guardDeadline(lease) });
+      this.#guard?.send({ kind: "deadline", deadline: guardDeadline(lease, this.#system) });
     });
     // The loss does not wait for the end of the command. The release tries again, and logs an error.
     const fenced = aborted(held.signal).then(() =>
@@ -161,7 +160,7 @@ export class VirtualIps implements AsyncDisposable {
 
   async #acquire(lease: Lease, signal: AbortSignal): Promise<void> {
     const { ips, onHeld, logger } = this.#options;
-    this.#placed = await placeAddresses(ips);
+    this.#placed = await this.#system.placeAddresses(ips);
     await onHeld?.(this.#placed.map(asAdded));
     await this.#withRetry(() => this.#renew(lease, signal));
     logger.info("virtual IP address added", {
@@ -175,7 +174,7 @@ export class VirtualIps implements AsyncDisposable {
     // The shortest lifetime.
     let lifetimeMs = 1000;
     let failures = 0;
-    using changes = new HostChanges();
+    using changes = this.#system.watchChanges();
     // Also at first, because the subscription starts after the addresses were placed.
     let mustPlace = true;
     while (true) {
@@ -186,7 +185,7 @@ export class VirtualIps implements AsyncDisposable {
         );
         lifetimeMs = await this.#renew(lease, signal);
         if (changes.take(this.#placed) || mustPlace) {
-          this.#placed = await placeAddresses(this.#placed);
+          this.#placed = await this.#system.placeAddresses(this.#placed);
         }
         mustPlace = this.#placed.some(({ isAhead }) => isAhead);
         if (mustPlace) lifetimeMs = await this.#renew(lease, signal);
@@ -197,7 +196,7 @@ export class VirtualIps implements AsyncDisposable {
         logger.warn("cannot renew the virtual IP address", { failures, error: asError(error) });
         mustPlace = true;
         // An interface that was created again has another index. The next renewal reports a failure of this.
-        this.#placed = await placeAddresses(this.#placed).catch(() => this.#placed);
+        this.#placed = await this.#system.placeAddresses(this.#placed).catch(() => this.#placed);
       }
     }
   }
@@ -225,7 +224,7 @@ export class VirtualIps implements AsyncDisposable {
     this.#goneAt = Infinity;
     this.#sentDeadline = lease.deadline();
     try {
-      return 1000 * await this.#order(ips, guardDeadline(lease));
+      return 1000 * await this.#order(ips, guardDeadline(lease, this.#system));
     } finally {
       this.#goneAt = Math.max(goneAt, monotonicNow() + 1000 * lifetimeS + EXPIRY_SLACK_MS);
     }
@@ -234,7 +233,7 @@ export class VirtualIps implements AsyncDisposable {
   /** Starts a guard if there is none. Without addresses, this only tests it. */
   #order(ips: readonly PlacedIp[], deadline: number): Promise<number> {
     const { guard, removal } = this.#options;
-    if (this.#guard?.gone.aborted !== false) this.#guard = new AddressGuardLink(guard);
+    if (this.#guard?.gone.aborted !== false) this.#guard = this.#system.startGuard(guard);
     return this.#guard.add({ kind: "add", ips, deadline, removal, daemonPid: Deno.pid });
   }
 
@@ -267,7 +266,7 @@ export class VirtualIps implements AsyncDisposable {
         timeoutMs: EXIT_LIMIT_MS,
       });
     }
-    await removeAddresses(this.#options.ips);
+    await this.#system.removeAddresses(this.#options.ips);
     guard.send({ kind: "forget" });
   }
 
@@ -275,7 +274,7 @@ export class VirtualIps implements AsyncDisposable {
     const { logger } = this.#options;
     for (let round = 0;; round++) {
       const results = await Promise.allSettled(
-        this.#placed.map((ip) => announceAddress(ip, signal)),
+        this.#placed.map((ip) => this.#system.announceAddress(ip, signal)),
       );
       signal.throwIfAborted();
       const failure = results.find((result) => result.status === "rejected");
@@ -296,7 +295,9 @@ export class VirtualIps implements AsyncDisposable {
     await delay(FIRST_CONFLICT_CHECK_MS, { signal });
     while (true) {
       // A search that fails says nothing about other machines.
-      const found = await findConflicts(this.#placed, signal).catch(() => this.#conflicts);
+      const found = await this.#system.findConflicts(this.#placed, signal).catch(() =>
+        this.#conflicts
+      );
       // After a freeze of this process, the next leader may have answered.
       if (lease.deadline() > monotonicNow() && describe(found) !== describe(this.#conflicts)) {
         this.#conflicts = found;
@@ -331,8 +332,8 @@ export class VirtualIps implements AsyncDisposable {
 }
 
 /** The deadline on the clock of the guard. A freeze between the two readings makes it earlier, never later. */
-function guardDeadline(lease: Lease): number {
-  const now = sinceBootMs();
+function guardDeadline(lease: Lease, system: AddressSystem): number {
+  const now = system.sinceBootMs();
   // JSON has no infinite numbers.
   return Math.max(0, Math.min(now + lease.deadline() - monotonicNow(), Number.MAX_SAFE_INTEGER));
 }

@@ -1,0 +1,32 @@
+import { sinceBootMs } from "../../os/boot_clock.ts";
+import { AddressGuardLink } from "./address_guard_link.ts";
+import { HostChanges, missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
+import { announceAddress, requireAnnouncer } from "./announcement.ts";
+import { findConflicts } from "./conflicts.ts";
+
+export type AddressGuardHandle = Pick<AddressGuardLink, keyof AddressGuardLink>;
+
+/** What `VirtualIps` needs from the host. The simulation replaces it with a model. */
+export interface AddressSystem {
+  startGuard(argv: readonly string[]): AddressGuardHandle;
+  watchChanges(): Pick<HostChanges, keyof HostChanges>;
+  placeAddresses: typeof placeAddresses;
+  removeAddresses: typeof removeAddresses;
+  missingCapabilities: typeof missingCapabilities;
+  requireAnnouncer: typeof requireAnnouncer;
+  announceAddress: typeof announceAddress;
+  findConflicts: typeof findConflicts;
+  sinceBootMs: typeof sinceBootMs;
+}
+
+export const LINUX: AddressSystem = {
+  startGuard: (argv) => new AddressGuardLink(argv),
+  watchChanges: () => new HostChanges(),
+  placeAddresses,
+  removeAddresses,
+  missingCapabilities,
+  requireAnnouncer,
+  announceAddress,
+  findConflicts,
+  sinceBootMs,
+};
