@@ -15,6 +15,8 @@ export interface UnsavedFiles extends Lineage {
   /** `host:port`. The files belong to the host that has recorded their writer, whatever its name is. */
   master: string;
   problem: string;
+  /** Of its leadership. Earlier releases do not write it. */
+  epoch?: string;
 }
 
 interface HandoverOptions {
@@ -84,12 +86,13 @@ export class Handover {
 }
 
 function decodeUnsaved(data: Uint8Array): UnsavedFiles {
-  const { master, problem, base, writer } = asObject(parseJson(data)) ?? {};
+  const { master, problem, base, writer, epoch } = asObject(parseJson(data)) ?? {};
   const text = (value: unknown) => typeof value === "string" ? shortText(value) : undefined;
   return {
     master: text(master) ?? "",
     problem: text(problem) ?? "",
     base: text(base),
     writer: text(writer),
+    ...(epoch !== undefined && { epoch: text(epoch) }),
   };
 }

@@ -18,7 +18,8 @@ import { isSupported, maxFileBytes, type Packed, Packer } from "./packer.ts";
 import { NewerFilesError, type Takeover, takeOver, type TakeoverOptions } from "./takeover.ts";
 import { UNSAVED_MESSAGES } from "./unsaved_messages.ts";
 
-export interface LeaderFilesOptions extends Omit<TakeoverOptions, "reader" | "backupDir"> {
+export interface LeaderFilesOptions
+  extends Omit<TakeoverOptions, "reader" | "backupDir" | "master"> {
   configuration: FilesConfiguration;
   state: Entries & Pick<LeaderState, "ended"> & Partial<Pick<LeaderState, "unconfirmed">> & {
     status: Pick<LeaderState["status"], "broken">;
@@ -98,7 +99,10 @@ export class LeaderFiles implements AsyncDisposable {
         async (signal) => {
           const error = await this.#noteError;
           if (error !== undefined) throw error;
-          return await takeOver({ ...this.#options, reader: state.reader, backupDir }, signal);
+          return await takeOver(
+            { ...this.#options, reader: state.reader, backupDir, master },
+            signal,
+          );
         },
         { act: "Restoring", timeoutMs: RESTORE_LIMIT_MS, signal },
       );
@@ -155,7 +159,7 @@ export class LeaderFiles implements AsyncDisposable {
     const { manifest } = started.store;
     return abandonAfter(async (signal) => {
       for (const path of this.#options.paths) {
-        await path.rememberUnsaved({ isSaved: manifest?.paths.has(path.name) ?? false, signal });
+        await path.rememberUnsaved(manifest, { signal });
       }
       const { packed } = await this.#read(started, signal);
       return isDeepStrictEqual(packed.manifest.paths, manifest?.paths ?? new Map())
@@ -173,14 +177,14 @@ export class LeaderFiles implements AsyncDisposable {
     { master, base, writer, stopRequested }: Started,
     problem: string,
   ): Promise<boolean> {
-    const { paths, handover, state } = this.#options;
+    const { paths, handover, state, epoch } = this.#options;
     const isPlanned = stopRequested.aborted && stopRequested.reason !== state.ended.reason;
     // A failover in failsafe mode loses the changes of the whole outage, and may follow the stop of a standby.
     const isReported = isPlanned || state.unconfirmed?.aborted;
     for (const path of paths) path.setExposed(true);
     if (isReported) { for (const path of paths) path.setBacklog("unsaved"); }
     if (!isPlanned) return false;
-    const unsaved = { master, problem, base, writer };
+    const unsaved = { master, problem, base, writer, epoch: String(epoch) };
     const limit = { act: "Marking the files as unsaved", timeoutMs: MARK_LIMIT_MS };
     try {
       const isMarked = await this.#withZooKeeper((signal) => this.#mark(unsaved, signal), limit);

@@ -175,8 +175,17 @@ export class LocalPath {
   }
 
   /** Remembers what the command has left, so that the next leadership on this host can trust it. */
-  async rememberUnsaved(options: { isSaved: boolean; signal: AbortSignal }): Promise<void> {
-    this.remember({ atStop: shortHash(fingerprint(await this.scanForSave(options))) });
+  async rememberUnsaved(
+    last: Manifest | undefined,
+    { signal }: { signal: AbortSignal },
+  ): Promise<void> {
+    const files = await this.scanForSave({ isSaved: last?.paths.has(this.name) ?? false, signal });
+    this.remember({ atStop: shortHash(fingerprint(files)), saveAtStop: last && idOf(last) });
+  }
+
+  /** Whether these are the files that the command has left after a failed last save. */
+  isAsAtStop(files: readonly LocalFile[]): boolean {
+    return this.record.atStop === shortHash(fingerprint(files));
   }
 
   /** Whether a power loss, a snapshot or a deletion has taken from the last leader's files what it had saved. */
@@ -185,7 +194,7 @@ export class LocalPath {
     saved: readonly SavedFile[],
     { signal }: { signal: AbortSignal },
   ): Promise<boolean> {
-    if (this.record.atStop === shortHash(fingerprint(files))) return false;
+    if (this.isAsAtStop(files)) return false;
     if (files.length === 0) return true;
     if (measure(files).count === 0 && saved.some(({ content }) => content)) return true;
     const options = this.#fileOptions(signal);

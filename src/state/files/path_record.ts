@@ -23,9 +23,14 @@ export interface PathRecord extends Lineage {
   /** Changes with an import, which must replace the files of all hosts. */
   stateId?: string;
   origin?: string;
+  /** The host in the address of the master that has led with these files, and the epoch of that leadership. */
+  host?: string;
+  epoch?: string;
   mountPoint?: string;
   /** A hash of the fingerprint, if the command has stopped and the last save has failed. */
   atStop?: string;
+  /** The ID of the last save at that time. */
+  saveAtStop?: string;
   /** Present while there are unsaved changes whose loss an operator must learn of. */
   backlog?: "unsaved";
 }

@@ -22,6 +22,8 @@ export interface TakeoverOptions extends Pick<FileOptions, "owner"> {
   reader: StateReader;
   handover: Handover;
   backupDir: string;
+  /** `host:port` of this master. */
+  master: string;
   epoch: bigint;
   logger: Logger;
 }
@@ -61,9 +63,17 @@ export async function takeOver(options: TakeoverOptions, signal: AbortSignal): P
   const isBinding = mark !== undefined && isLatest(mark, last) &&
     !await handover.isInMaintenance(mark.master, { signal });
   const unsaved = isBinding ? mark : undefined;
-  const own = ownWriter(paths, { last, unsaved, stateId: identity?.stateId });
+  let own = ownWriter(paths, { last, unsaved, stateId: identity?.stateId });
   const local = new Map<LocalPath, LocalFile[]>();
   for (const path of paths) local.set(path, await path.scan({ signal }));
+  const host = options.master.replace(/:\d+$/, "").toLowerCase();
+  const hasMoved = paths.some(({ record }) => (record.host ?? host) !== host);
+  if (own !== undefined && hasMoved && !hasFinalFiles(local, { last, unsaved })) {
+    if (unsaved !== undefined) throw newerFilesError(unsaved);
+    logger.warn("not keeping the files: they were recorded at another address, and may be a copy");
+    for (const path of paths) path.remember({ writer: undefined });
+    own = undefined;
+  }
 
   const hasOwn = own !== undefined && measure([...local.values()].flat()).count > 0 &&
     [...local].every(([{ name }, files]) => !last?.paths.has(name) || files.length > 0);
@@ -81,12 +91,14 @@ export async function takeOver(options: TakeoverOptions, signal: AbortSignal): P
     ? new Backup(backupDir, { disk: disks.backup, epoch })
     : await restore(local, saved, { ...options, last, signal });
 
-  const lineage = { base: last && idOf(last), writer: own ?? crypto.randomUUID() };
+  // An original must not take the saves of its copy for its own either.
+  const writer = own === undefined || hasMoved ? crypto.randomUUID() : own;
+  const lineage = { base: last && idOf(last), writer };
   for (const [path, files] of local) {
     const origin = originOf(path.name, { last, ...lineage });
     const restored = keeps ? undefined : saved.get(path.name);
     await path.begin(
-      { ...lineage, origin, stateId: identity?.stateId },
+      { ...lineage, origin, host, epoch: String(epoch), stateId: identity?.stateId },
       { ...restored ? sizeOf(restored) : measure(files), signal },
     );
   }
@@ -115,16 +127,36 @@ function ownWriter(
 ): string | undefined {
   if (unsaved !== undefined) {
     if (paths.some(({ record }) => record.writer === unsaved.writer)) return unsaved.writer;
-    throw new NewerFilesError(
-      `${unsaved.master} has newer files, which it could not save; start that master, or discard ` +
-        "them with `masterd state restore last`",
-    );
+    throw newerFilesError(unsaved);
   }
   const records = paths.filter(({ name }) => last?.paths.has(name)).map(({ record }) => record);
   const isOwn = records.every((record) =>
     isLatest(record, last) && (record.stateId ?? stateId) === stateId
   );
   return isOwn ? records[0]?.writer : undefined;
+}
+
+/**
+ * Whether the last leader has stopped with exactly these files. Only then does it not matter whether a host at
+ * another address was renamed, or is a copy whose original has continued.
+ */
+function hasFinalFiles(
+  local: Local,
+  { last, unsaved }: { last?: Manifest; unsaved?: UnsavedFiles },
+): boolean {
+  return [...local].every(([path, files]) =>
+    path.isAsAtStop(files) &&
+    (unsaved
+      ? path.record.epoch === unsaved.epoch
+      : path.record.saveAtStop === (last && idOf(last)))
+  );
+}
+
+function newerFilesError({ master }: UnsavedFiles): NewerFilesError {
+  return new NewerFilesError(
+    `${master} has newer files, which it could not save; start that master, or discard ` +
+      "them with `masterd state restore last`",
+  );
 }
 
 async function isBehind(local: Local, saved: Saved, signal: AbortSignal): Promise<boolean> {

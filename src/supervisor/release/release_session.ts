@@ -11,10 +11,11 @@ import { killWorkload, type Remains, type Workload } from "../workload/workload.
 import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../../zookeeper/access/options.ts";
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
 import { KILL_WAIT_MS, removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
+import { bootId } from "../../os/boot_id.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { type CloseOutcome, type CloserOptions, SessionCloser } from "./session_closer.ts";
-import { SessionFile } from "./session_file.ts";
+import { type OpenedFile, SessionFile } from "./session_file.ts";
 import { StartError } from "../../base/start_error.ts";
 import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_record.ts";
 
@@ -34,7 +35,7 @@ export interface ReleaseOptions extends CloserOptions {
   isOutsideUnit?: boolean;
 }
 
-/** The outcome of a release. After "released", "already-over" and "no-file", no session exists any more. */
+/** The outcome of a release. After "released", "already-over" and "no-file", no session of this host exists any more. */
 export type ReleaseOutcome =
   | CloseOutcome
   | { kind: "no-file" }
@@ -117,6 +118,7 @@ export async function takeOverSessionFile(
  */
 export async function prepareRelease(path: string, signal: AbortSignal): Promise<void> {
   warmUp();
+  bootId();
   const peek = () => abortable(peekRecord(path), signal).catch(() => undefined);
   let record: SessionRecord | undefined;
   while ((record = await peek()) === undefined && !signal.aborted) {
@@ -161,13 +163,13 @@ async function release(path: string, options: ReleaseOptions): Promise<ReleaseOu
   if (found.kind === "refused") return { kind: "unusable", reason: found.reason };
   using file = found.file;
   // A guard learns of the death of its daemon before the kernel releases the lock.
-  const early = options.guarded && await connectEarly(file, options);
+  const early = options.guarded && await connectEarly(found, options);
   using _ = early?.closer;
   if (!await lockWithin(file, lockLimitMs, signal)) return { kind: "still-held" };
   const [isCurrent, content] = await Promise.all([isAt(path, found.info), readContent(file)]);
   // The file was deleted before the lock was released, by a graceful shutdown or another release.
   if (!isCurrent) return { kind: "no-file" };
-  const outcome = await releaseLocked(content, { ...options, early });
+  const outcome = await releaseLocked(content, { ...options, early, info: found.info });
   if (outcome.kind !== "released" && outcome.kind !== "already-over") return outcome;
   await file.truncate();
   // If it cannot be deleted, it is at least empty.
@@ -182,13 +184,14 @@ interface EarlyConnection {
 }
 
 async function connectEarly(
-  file: Deno.FsFile,
+  { file, info }: OpenedFile,
   options: CloserOptions,
 ): Promise<EarlyConnection | undefined> {
   try {
     const content = await readContent(file);
     const record = decodeRecord(content);
-    return record && { content, closer: new SessionCloser(record, options) };
+    if (record === undefined || mayBeCopy(record, info)) return undefined;
+    return { content, closer: new SessionCloser(record, options) };
   } catch {
     // The file is read again under the lock.
     return undefined;
@@ -197,7 +200,7 @@ async function connectEarly(
 
 async function releaseLocked(
   content: Uint8Array,
-  { early, ...options }: ReleaseOptions & { early?: EarlyConnection },
+  { early, info, ...options }: ReleaseOptions & { early?: EarlyConnection; info: Deno.FileInfo },
 ): Promise<ReleaseOutcome> {
   const isUnchanged = early?.content.length === content.length &&
     early.content.every((byte, index) => byte === content[index]);
@@ -212,8 +215,20 @@ async function releaseLocked(
   if (record === undefined) return { kind: "already-over" };
   const reason = options.isOutsideUnit ? await whyUnitIsNeeded(record, options.signal) : undefined;
   if (reason !== undefined) return { kind: "left-to-unit", reason };
+  if (mayBeCopy(record, info)) {
+    options.logger.info("closing no session: the session file is a copy, or from another boot");
+    // The rest of the cleanup affects only this host, and after-stop is due after a power loss.
+    record = { ...record, sessions: [] };
+  }
   using closer = new SessionCloser(record, options);
   return await cleanUpAndClose(closer, options);
+}
+
+/** A host cannot tell its reboot from the boot of a copy of its disk, whose original may still lead. */
+function mayBeCopy({ lock }: SessionRecord, { ino }: Deno.FileInfo): boolean {
+  if (lock === undefined) return false;
+  const [recorded, current] = [lock.bootId, bootId()];
+  return lock.inode !== ino || (recorded ?? current) !== (current ?? recorded);
 }
 
 async function cleanUpAndClose(

@@ -1,6 +1,7 @@
 import { dirname } from "node:path";
 import { fileError } from "../../base/file_error.ts";
 import { writeAll } from "../../base/bytes.ts";
+import { bootId } from "../../os/boot_id.ts";
 import { FileUpdates } from "../../os/file_updates.ts";
 import { isAt, lockWithin, openPrivateFile, type PrivateFile } from "../../os/private_file.ts";
 import { encodeRecord, type SessionRecord } from "./session_record.ts";
@@ -11,7 +12,7 @@ export interface SessionFileOptions {
   lockLimitMs?: number;
 }
 
-type OpenedFile = Extract<PrivateFile, { kind: "opened" }>;
+export type OpenedFile = Extract<PrivateFile, { kind: "opened" }>;
 
 const ATTEMPTS = 5;
 
@@ -53,7 +54,7 @@ export class SessionFile implements AsyncDisposable {
 
   /** Replaces the record. After a timeout, it may still be written, but never after a later one. */
   async write(record: SessionRecord, limitMs?: number): Promise<void> {
-    const bytes = encodeRecord(record);
+    const bytes = encodeRecord({ ...record, lock: { bootId: bootId(), inode: this.#info.ino } });
     if (this.#isClosed) throw new Error(`The session file ${this.#path} is closed`);
     await this.#updates.run(() => this.#overwrite(bytes), limitMs);
   }

@@ -22,7 +22,13 @@ export interface SessionRecord {
   virtualIps?: readonly VirtualIp[];
   /** Absent if the daemon has no cgroup of its own. */
   place?: DaemonPlace;
+  /** Earlier releases do not write it. */
+  lock?: LockedFile;
 }
+
+/** The file that the daemon has locked. The lock of a copy says nothing about that daemon. */
+export type LockedFile = v.InferOutput<typeof LockedFile>;
+const LockedFile = v.object({ bootId: v.optional(v.string()), inode: v.nullable(v.number()) });
 
 /** Where a daemon and its guards run. */
 export interface DaemonPlace {
@@ -62,6 +68,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     virtualIps,
     access: record.access,
     place: record.place,
+    lock: record.lock,
   });
   return new TextEncoder().encode(`${line}\n`);
 }
@@ -86,6 +93,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
     ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
     ...(v.is(StoredPlace, value.place) && { place: value.place }),
+    ...(v.is(LockedFile, value.lock) && { lock: value.lock }),
   };
 }
 

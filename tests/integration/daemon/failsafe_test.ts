@@ -82,6 +82,10 @@ Deno.test("the state is not replaced under a leader that has no session", async 
   await link.setMode("drop");
   const other = cluster.masters[1].home;
   await until(() => other.run("leader"), ({ code }) => code === 1, { intervalMs: 2000 });
-  const { text } = await other.run("state", "move", `file://${cluster.shared}`);
-  assert.match(text, /while masters are running/);
+  // From here, a dead leader looks like one behind a partition.
+  await cluster.masters[0].process.kill();
+  const move = () => other.run("state", "move", `file://${cluster.shared}`);
+  assert.match((await move()).text, /may still lead in failsafe mode.*reset-failsafe --force/);
+  assert.equal((await other.run("reset-failsafe", "--force")).code, 0);
+  assert.doesNotMatch((await move()).text, /while masters are running/);
 });

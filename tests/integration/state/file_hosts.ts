@@ -103,9 +103,9 @@ export async function createHosts(
     },
     entries: async () => (await store.reader.list(options)).entries.map(({ name }) => name),
     /** One leadership with this command. If it `isLost`, there is no last save. */
-    lead: async (host: string, script: string, { isLost = false } = {}) => {
+    lead: async (host: string, script: string, { isLost = false, master = "host:8081" } = {}) => {
       await using files = open(host, NEVER_MS, isLost ? AbortSignal.abort() : undefined);
-      assert.deepEqual(await files.restore(start()), { kind: "recovered" });
+      assert.deepEqual(await files.restore({ ...start(), master }), { kind: "recovered" });
       return await run(host, script);
     },
     [Symbol.asyncDispose]: async () => {

@@ -18,6 +18,7 @@ const PATH = "/srv/data";
 /** Of `PATH` on the host with the identity `first`. */
 const OWNER = "b41a153dc395";
 const OWNED_RECORD = RECORD.replace("}", `,"owner":"${OWNER}"}`);
+const PLACED_RECORD = OWNED_RECORD.replace("}", ',"host":"a","epoch":"7","saveAtStop":"6f"}');
 /** The only name that releases without identities know. */
 const NAMED_FILE = `path-${shortHash(`${Deno.hostname()}:${PATH}`)}.json`;
 
@@ -37,7 +38,7 @@ function namedRecord({ homeDir }: MasterdHome): unknown {
 }
 
 Deno.test("a stored record of a path is read completely", async () => {
-  for (const record of [RECORD, OWNED_RECORD]) {
+  for (const record of [RECORD, OWNED_RECORD, PLACED_RECORD]) {
     await using home = await MasterdHome.create({ [NAMED_FILE]: record });
     using disks = new Disks();
     assert.deepEqual((await open(home, disks)).record, JSON.parse(record));
@@ -85,8 +86,10 @@ Deno.test("a stored mark of unsaved files is read completely", async () => {
   await using zk = await connect(server.address, { signal });
   const path = "/test/masterd/unsaved-files";
   await zk.createPath(path, { signal });
-  await zk.setData(path, new TextEncoder().encode(UNSAVED), { signal });
   const fence = { path: "/test", epoch: 1n, lost: signal };
   const handover = new Handover({ zk, namespace: "/test", fence, acl: [] });
-  assert.deepEqual(await handover.unsaved({ signal }), JSON.parse(UNSAVED));
+  for (const mark of [UNSAVED, UNSAVED.replace("}", ',"epoch":"7"}')]) {
+    await zk.setData(path, new TextEncoder().encode(mark), { signal });
+    assert.deepEqual(await handover.unsaved({ signal }), JSON.parse(mark));
+  }
 });

@@ -1,12 +1,10 @@
 import { joinPath, type ZooKeeper } from "zookeeper";
-import { WebClient } from "../../../api/client/web_client.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
-import { parseHostPort } from "../../../config/values/host_port.ts";
-import { requestStatus } from "../../../diagnosis/collect/master_status.ts";
 import { readRecord } from "../../../election/failsafe/record.ts";
 import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
+import { shortText } from "../../../base/text/printable.ts";
 import { STATE_COMMAND } from "../../../election/candidates.ts";
 import { candidatePrefix, latchQueue } from "../../../election/latch_order.ts";
 import { electionLayout } from "../../../election/layout.ts";
@@ -18,7 +16,7 @@ import type { StateCommandContext } from "./state_command.ts";
 
 /**
  * Lets a subcommand write the state in place of a leader, and records that for the audit log.
- * @throws {StartError} if a master takes part in the election
+ * @throws {StartError} if a master takes part in the election, or may lead in failsafe mode
  */
 export async function exclusiveAccess(
   { access, signal }: StateCommandContext,
@@ -28,13 +26,20 @@ export async function exclusiveAccess(
   const { zk, storage } = await access.reader({ signal });
   const act = `${command} the state`;
   const node = await asStateError(act, () => blockElections(zk, zookeeper, { command, signal }));
-  if (
-    node === undefined ||
-    await asStateError(act, () => hasFailsafeLeader(zk, access.configuration, signal))
-  ) {
+  if (node === undefined) {
     throw new StartError(
       `Cannot ${act} while masters are running: stop them first (bin/stop-cluster.sh); ` +
         "`masterd status` lists them",
+    );
+  }
+  const { failsafe } = electionLayout(zookeeper.namespace);
+  const { record } = await asStateError(act, () => readRecord(zk, failsafe, { signal }));
+  // Such a leader needs no session, and a partition looks like its death. An orderly stop leaves no members.
+  if (record?.members.length) {
+    throw new StartError(
+      `Cannot ${act} while masters are running: ${shortText(record.leader)} may still lead in ` +
+        "failsafe mode. Make sure that it is stopped or powered off, then run " +
+        "`masterd reset-failsafe --force`",
     );
   }
   await recordAction(zk, `state ${command}`, { zookeeper, detail, signal });
@@ -44,23 +49,6 @@ export async function exclusiveAccess(
     reader: new StateReader({ zk, namespace, storage: fencedStorage(storage, { zk, fence }) }),
     fence,
   };
-}
-
-/** A leader in failsafe mode can be without a session, and so without a place in the election. */
-async function hasFailsafeLeader(
-  zk: ZooKeeper,
-  configuration: Configuration,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const { zookeeper: { namespace }, rest } = configuration;
-  const { record } = await readRecord(zk, electionLayout(namespace).failsafe, { signal });
-  if (!record?.members.length) return false;
-  const leader = parseHostPort(record.leader, { defaultPort: rest.port });
-  const web = await WebClient.withToken(configuration);
-  // The record outlasts a crash of all masters, so a leader that does not answer counts as stopped.
-  const answer = await requestStatus(leader, { web, signal }).catch(() => undefined);
-  signal.throwIfAborted();
-  return answer?.status?.role === "leader";
 }
 
 /**

@@ -7,6 +7,7 @@ import {
 } from "../../../../src/supervisor/release/release_session.ts";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
+import { bootId } from "../../../../src/os/boot_id.ts";
 import { ownNamespaces } from "../../../../src/os/processes.ts";
 import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
@@ -86,6 +87,23 @@ Deno.test("releaseSession() reattaches with the shortest timeout and closes the 
   await connection.answer("closeSession");
   assert.deepEqual(await outcome, { kind: "released" });
   assert.deepEqual(await crash.left(), []);
+});
+
+Deno.test("releaseSession() cleans up, but closes no session of another boot or of a copied file", async () => {
+  for (const difference of [{ bootId: "another" }, { inode: 0 }]) {
+    await using crash = await Crash.create();
+    const lock = { bootId: bootId(), inode: Deno.statSync(crash.path).ino, ...difference };
+    const record = {
+      quorum: crash.server.address,
+      sessions: [SESSION],
+      workloads: WORKLOADS,
+      lock,
+    };
+    await Deno.writeFile(crash.path, encodeRecord(record));
+    assert.deepEqual(await crash.release(), { kind: "already-over" });
+    assert.deepEqual(crash.killed, ["first", "second"]);
+    assert.equal(crash.server.acceptedCount, 0);
+  }
 });
 
 Deno.test("releaseSession() has no effect when it is repeated (T34)", async () => {

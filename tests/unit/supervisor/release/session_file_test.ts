@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { bootId } from "../../../../src/os/boot_id.ts";
 import { decodeRecord, encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { StartError } from "../../../../src/base/start_error.ts";
@@ -36,7 +37,8 @@ Deno.test("SessionFile.write() replaces the record, even with a shorter one", as
   assert.equal(decodeRecord(await Deno.readFile(path)), undefined);
   for (const quorum of ["a", "localhost:2181,localhost:2182/flink", "b:1"]) {
     await file.write(record(quorum));
-    assert.deepEqual(await Deno.readFile(path), encodeRecord(record(quorum)));
+    const lock = { bootId: bootId(), inode: Deno.statSync(path).ino };
+    assert.deepEqual(await Deno.readFile(path), encodeRecord({ ...record(quorum), lock }));
   }
 });
 
@@ -74,7 +76,7 @@ Deno.test(
     const first = await SessionFile.open(path);
     await first.write(record("a"));
     await refused(path, /^Cannot use the session file .*a\.session: another daemon holds it$/);
-    assert.deepEqual(decodeRecord(await Deno.readFile(path)), record("a"));
+    assert.deepEqual(decodeRecord(await Deno.readFile(path))?.sessions, record("a").sessions);
     await first[Symbol.asyncDispose]();
     await using _ = await SessionFile.open(path);
   },

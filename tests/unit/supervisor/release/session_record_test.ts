@@ -153,3 +153,11 @@ Deno.test("a stored record with the place of its daemon is read and written unch
   assert.equal(record.place?.cgroup, "/sys/fs/cgroup/a.service");
   assert.deepEqual(encodeRecord(record), bytesOf(stored));
 });
+
+Deno.test("a stored record with its locked file is read and written unchanged", () => {
+  const stored =
+    '{"format":1,"quorum":"zk1:2181","workloads":[],"lock":{"bootId":"1a","inode":7}}\n';
+  const record = decodeRecord(bytesOf(stored))!;
+  assert.deepEqual(record.lock, { bootId: "1a", inode: 7 });
+  assert.deepEqual(encodeRecord(record), bytesOf(stored));
+});

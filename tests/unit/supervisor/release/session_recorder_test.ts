@@ -34,6 +34,7 @@ Deno.test("SessionRecorder records the newest session and its command", async ()
     quorum: "localhost:2181",
     sessions: [CREDENTIALS],
     workloads: [],
+    lock: record()?.lock,
   });
   await recorder.workloadChanged({ id: "one", cgroup: "/sys/fs/cgroup/one" });
   assert.deepEqual(record()?.workloads, [{ id: "one", cgroup: "/sys/fs/cgroup/one" }]);
