@@ -58,6 +58,8 @@ export interface OpenOptions {
   eligibility?: CampaignOptions["eligibility"];
   /** Whether this master follows `masterd program`; its registration says so. */
   controlsProgram?: boolean;
+  /** For its registration, where it tells a host from a copy. */
+  bootId?: string;
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */
   openSocket?: ClientOptions["openSocket"];
   /** The start time that this process reports; now by default. */

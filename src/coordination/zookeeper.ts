@@ -61,7 +61,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   readonly #prefetching: Promise<void>;
   readonly #watching: Promise<void>;
   readonly #options: Omit<OpenOptions, "signal">;
-  readonly #process: { pid: number; startedAt: string; controlsProgram?: boolean };
+  readonly #process: { pid: number; startedAt: string; controlsProgram?: boolean; bootId?: string };
   #heartbeat: { zk: ZooKeeper; heartbeat: Heartbeat } | undefined;
   #pauses = backoff(REFUSED_PAUSE);
 
@@ -75,8 +75,8 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#options = options;
     this.#member = options.master?.member;
     // deno-lint-ignore masterd/wall-clock -- only shown to operators
-    const { startedAt = new Date(), controlsProgram } = options;
-    this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString(), controlsProgram };
+    const { startedAt = new Date(), controlsProgram, bootId } = options;
+    this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString(), controlsProgram, bootId };
     this.#session = new LatestValue(this.#open());
     this.#renewal = this.#renewSessions(this.#closing.signal);
     this.#prefetching = this.#prefetchTickets(this.#closing.signal);

@@ -97,6 +97,9 @@ export interface Registration {
   startedAt: string | null;
   /** Absent if its version ignores `masterd program`. */
   controlsProgram?: boolean;
+  /** Must not be shown: without a token, it is the key of failsafe mode. */
+  memberId?: string;
+  bootId?: string;
 }
 
 export interface Refusal {

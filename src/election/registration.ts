@@ -16,7 +16,7 @@ export interface Registration {
   participant: string;
   version: string;
   /** The process of the master. */
-  process?: { pid: number; startedAt: string; controlsProgram?: boolean };
+  process?: { pid: number; startedAt: string; controlsProgram?: boolean; bootId?: string };
   /** Identifies the process in failsafe mode; absent in versions without that mode. */
   memberId?: string;
   /** No lease lasts longer than this after the write; absent in versions that must not be evicted. */

@@ -1,3 +1,4 @@
+import { bootId } from "../os/boot_id.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import type { OpenServices } from "../coordination/open.ts";
 import type { HighAvailabilityServices, SessionSource } from "../coordination/services.ts";
@@ -75,6 +76,7 @@ export async function openComponents(
       master: member && { member, masterCount },
       eligibility: master.standing,
       controlsProgram: true,
+      bootId: bootId(),
       startedAt,
     }),
   );

@@ -186,7 +186,7 @@ function newestRegistrations(nodes: readonly (Node | undefined)[]): Registration
 }
 
 function parseRegistration({ data, stat }: Node): Registration | undefined {
-  const { participant, version, pid, startedAt, controlsProgram } = parseObject(
+  const { participant, version, pid, startedAt, controlsProgram, memberId, bootId } = parseObject(
     data ?? new Uint8Array(),
   );
   const name = textOf(participant);
@@ -199,6 +199,7 @@ function parseRegistration({ data, stat }: Node): Registration | undefined {
     pid: typeof pid === "number" && Number.isSafeInteger(pid) ? pid : null,
     startedAt: textOf(startedAt),
     ...(controlsProgram === true && { controlsProgram }),
+    ...(typeof memberId === "string" && typeof bootId === "string" && { memberId, bootId }),
   };
 }
 

@@ -7,6 +7,7 @@ import type { Finding, Rule, Severity } from "./finding.ts";
 import { HOST_CHECK_FAILING } from "./host_check_rules.ts";
 import { HOST_PROBLEM_RULES, NAME_SERVICE, ZOOKEEPER_DISK } from "./host_problem_rules.ts";
 import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
+import { DUPLICATE_IDENTITY } from "./identity_rules.ts";
 import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
@@ -38,6 +39,7 @@ export const RULES: readonly Rule[] = [
   ...MASTER_RULES,
   ...MAINTENANCE_RULES,
   FAILSAFE_OFF,
+  DUPLICATE_IDENTITY,
   ...WORKER_RULES,
   ...CLOCK_RULES,
   NOTIFY_FAILING,

@@ -67,6 +67,14 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     }),
     '{"participant":"a:8081","version":"0.1.0","pid":7,"startedAt":"now","controlsProgram":true}',
   ],
+  "registration with the boot of its host": [
+    encodeRegistration({
+      participant: "a:8081",
+      version: "0.1.0",
+      process: { pid: 7, startedAt: "now", bootId: "1a" },
+    }),
+    '{"participant":"a:8081","version":"0.1.0","pid":7,"startedAt":"now","bootId":"1a"}',
+  ],
   "request for the program": [
     encodeRecord({ action: "reload", sessions: ["17"], isForced: false }),
     '{"format":1,"action":"reload","sessions":["17"],"isForced":false}',

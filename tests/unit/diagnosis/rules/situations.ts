@@ -647,6 +647,26 @@ export const SITUATIONS: readonly [
     /^Notifications may be lost: masterd\.notify failed on b:8081 \(its exit code is 7\)$/,
   ],
   [
+    "duplicate-identity",
+    {
+      election: election({
+        registrations: [["a", "x/1"], ["b", "x/2"], ["rebooted", "y/3"], ["rebooted", "y/4"]].map((
+          [host, memberId],
+          boot,
+        ) => ({
+          participant: `${host}:8081`,
+          session: `0x${boot}`,
+          version: null,
+          pid: null,
+          startedAt: null,
+          memberId,
+          bootId: String(boot),
+        })),
+      }),
+    },
+    /^a:8081 and b:8081 run on different hosts with the same identity$/,
+  ],
+  [
     "clock-jump",
     { clocks: [{ of: "master a:8081", stepMs: -3_600_000 * 3 }, { of: "b", stepMs: 400 }] },
     /^Clocks were set: the clock of master a:8081 back by 3\.0 h$/,

@@ -174,10 +174,11 @@ Deno.test(
     await using file = await SessionFile.open(crash.path);
     const quorum = crash.server.address;
     await file.write({ quorum, sessions: [SESSION], workloads: WORKLOADS });
+    const written = await Deno.readFile(crash.path);
     assert.deepEqual(await crash.release(), { kind: "still-held" });
     assert.deepEqual(crash.killed, []);
     assert.equal(crash.server.acceptedCount, 0);
-    assert.deepEqual(await Deno.readFile(crash.path), recordFor(crash.server.address));
+    assert.deepEqual(await Deno.readFile(crash.path), written);
   },
 );
 
