@@ -6,6 +6,13 @@ main() {
   if [[ "${1:-}" == simulation ]]; then
     exec "${tools}/deno.sh" run --no-check --allow-all "${tools}/../tests/simulation/run.ts" "${@:2}"
   fi
+  if [[ "${1:-}" == watchdog ]]; then
+    ((EUID == 0)) || { echo "tools/faults.sh watchdog needs root" >&2 && exit 1; }
+    "${tools}/apt.sh" curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
+      mkfs.ext4=e2fsprogs qemu-system-x86_64=qemu-system-x86
+    (cd -- "${tools}/.." && tests/watchdog/image.sh)
+    exec unshare --net "${tools}/../tests/watchdog/run.sh"
+  fi
   "${tools}/apt.sh" perl=perl-base setpriv=util-linux
   "${tools}/zookeeper.sh" ensure
   if [[ "${1:-}" == service || "${1:-}" == hosts ]]; then
