@@ -202,6 +202,10 @@ rest.bind-address: localhost
 # masterd.jobmanager.after-stop: bin/detach-volume
 # masterd.jobmanager.after-stop-timeout: 2 s
 
+# Resets the leader's host if it hangs, or if after-stop fails. With these examples, it needs a session timeout of 21 s.
+# masterd.jobmanager.watchdog: /dev/watchdog
+# masterd.jobmanager.watchdog-timeout: 5 s
+
 # A command that exits is restarted after a delay, which doubles each time. If it exits three times in a row before it
 # is stable, and another master can lead, this one gives up leadership and lets the others go first for the cool-down.
 # masterd.jobmanager.restart-delay: 1 s

@@ -11,6 +11,7 @@ import { resolveOperations } from "./sections/operations.ts";
 import { resolveService } from "./sections/service.ts";
 import { resolveFiles, resolveState } from "./sections/state.ts";
 import { resolveStorage } from "./sections/storage.ts";
+import { resolveWatchdog } from "./sections/watchdog.ts";
 import { resolveHeartbeat, resolveRegistration, resolveWorker } from "./sections/workers.ts";
 import { resolveZooKeeper } from "./sections/zookeeper.ts";
 import type { Resolved, SettingResolver } from "./setting_resolver.ts";
@@ -55,9 +56,12 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   };
   const files = resolveFiles(resolver, sections);
   const hostCheck = resolveHostCheck(resolver, { ...sections.service, ...sections.jobmanager });
+  const afterStopMs = commands.jobmanager?.afterStop?.timeoutMs;
+  const watchdog = resolveWatchdog(resolver, { isZooKeeper, afterStopMs });
   return {
     ...sections,
     ...(hostCheck && { hostCheck }),
+    ...(watchdog && { watchdog }),
     state: { ...sections.state, ...(files && { files }) },
   };
 }

@@ -14,6 +14,7 @@ import { KEYS as S3_KEYS } from "./sections/s3.ts";
 import { KEYS as SERVICE_KEYS } from "./sections/service.ts";
 import { KEYS as STATE_KEYS } from "./sections/state.ts";
 import { KEYS as STORAGE_KEYS } from "./sections/storage.ts";
+import { KEYS as WATCHDOG_KEYS } from "./sections/watchdog.ts";
 import { KEYS as WORKER_KEYS } from "./sections/worker_command.ts";
 import { KEYS as REGISTRATION_KEYS } from "./sections/workers.ts";
 import { KEYS as ZOOKEEPER_KEYS } from "./sections/zookeeper.ts";
@@ -30,6 +31,7 @@ export const KEYS = {
   ...ACCESS_KEYS,
   ...LEADER_KEYS,
   ...HOST_CHECK_KEYS,
+  ...WATCHDOG_KEYS,
   ...WORKER_KEYS,
   ...COMMANDS_KEYS,
   ...OPERATIONS_KEYS,

@@ -134,7 +134,7 @@ run_unit_recipe() {
   install "${recipe}/masterd-unit.sh" /usr/local/bin/masterd-unit
   install -m 644 "${recipe}/masterd.rules" /etc/polkit-1/rules.d
   sed '/^masterd.jobmanager.command:/d; s/\(session-timeout:\).*/\1 10 s/' /test/saved.yaml |
-    cat - "${recipe}/settings.yaml" >"${conf}/flink-conf.yaml"
+    cat - "${recipe}/settings.yaml" | grep -v ^masterd.jobmanager.watchdog: >"${conf}/flink-conf.yaml"
   systemctl start masterd-jobmanager@{8081,8082}
   is_healthy
   move_units systemctl restart

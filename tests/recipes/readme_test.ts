@@ -73,6 +73,8 @@ async function readCommands(name: string): Promise<string[]> {
   const blocks = (await Deno.readTextFile(`${EXAMPLES}/${name}/README.md`)).split("```\n");
   return blocks.find((block) => block.includes("./masterd init "))!
     .replace("host1 host2 host3", HOSTS.join(" "))
+    // These hosts share the devices of the machine that runs the tests.
+    .replace(" --watchdog", "")
     .split(/(?<=^bin\/start-cluster.sh .*\n)/m);
 }
 

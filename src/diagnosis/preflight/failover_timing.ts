@@ -10,6 +10,7 @@ import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
+import { resetWithinMs } from "../../supervisor/watchdog/timing.ts";
 import { addressRemovalOf, longestStopGrace, summarizeLease } from "./lease_check.ts";
 import type { Installation } from "./installation.ts";
 
@@ -27,6 +28,8 @@ export interface StopNeeds {
   readonly afterStopMs: number;
   /** Undefined without a virtual IP address. */
   readonly addressRemoval?: AddressRemoval;
+  /** Undefined without a watchdog. */
+  readonly watchdogTimeoutMs?: number;
 }
 
 /** ZooKeeper's usual values: assumed for existing servers, and written by earlier versions of init. */
@@ -110,6 +113,7 @@ export function checkFailoverTiming({ loaded, masters, zooCfg }: Installation): 
     stopGraceMs: command?.stopGraceMs ?? 0,
     afterStopMs: command?.afterStop?.timeoutMs ?? 0,
     addressRemoval: addressRemovalOf(loaded.configuration),
+    watchdogTimeoutMs: loaded.configuration.watchdog?.timeoutMs,
   };
   const syncLimit = Number(zooCfg.settings.get("syncLimit") ?? USUAL_TIMING.syncLimit);
   const neededMs = Math.round(outageMs({ ...terms, tickTimeMs: zooCfg.tickTimeMs, syncLimit }));
@@ -160,5 +164,6 @@ export function toleratedMs(terms: LeaseTerms, needs: StopNeeds): number {
 
 function reservedMs({ sessionTimeoutMs }: LeaseTerms, needs: StopNeeds): number {
   const { stopGraceMs = sessionTimeoutMs / 4, afterStopMs, addressRemoval } = needs;
-  return Math.max(stopGraceMs + afterStopMs, addressRemoval ? RESERVED_MS[addressRemoval] : 0);
+  return Math.max(stopGraceMs + afterStopMs, addressRemoval ? RESERVED_MS[addressRemoval] : 0) +
+    resetWithinMs(needs.watchdogTimeoutMs ?? 0);
 }

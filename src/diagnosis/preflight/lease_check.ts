@@ -5,6 +5,7 @@ import type { AddressRemoval } from "../../net/virtual_ip.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
+import { resetWithinMs } from "../../supervisor/watchdog/timing.ts";
 import { type Findings, joinFindings, type Loaded, problemAt } from "./installation.ts";
 
 const SESSION_TIMEOUT = KEYS.sessionTimeout.name;
@@ -23,12 +24,19 @@ export function longestStopGrace(terms: LeaseTerms): number {
 
 /** What removes the virtual IP addresses at the end of a lease; undefined if there are none. */
 export function addressRemovalOf(
-  { zookeeper, service, highAvailability }: Configuration,
+  { zookeeper, service, highAvailability, watchdog }: Configuration,
 ): AddressRemoval | undefined {
   if (service.virtualIps === undefined) return undefined;
   const fits = highAvailability.mode.kind !== "zookeeper" ||
-    longestStopGrace(zookeeper) >= RESERVED_MS.kernel;
+    longestStopGrace(zookeeper) >= RESERVED_MS.kernel + resetWithinMs(watchdog?.timeoutMs ?? 0);
   return service.virtualIpRemoval ?? (fits ? "kernel" : "guard");
+}
+
+/** The time in which a leader stops its command, runs the hook, and removes the addresses. */
+export function cleanupMsOf(configuration: Configuration): number {
+  const { stopGraceMs = 0, afterStop } = configuration.jobmanager.command ?? {};
+  const removal = addressRemovalOf(configuration);
+  return Math.max(stopGraceMs + (afterStop?.timeoutMs ?? 0), removal ? RESERVED_MS[removal] : 0);
 }
 
 /** Checks the durations that determine the lease; without ZooKeeper there is no lease. */
@@ -40,6 +48,7 @@ export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
     checkStopGrace(loaded, granted),
     checkAfterStop(loaded),
     checkVirtualIp(loaded),
+    checkWatchdog(loaded, zooCfg ? granted : loaded.configuration.zookeeper),
   ]);
 }
 
@@ -161,6 +170,26 @@ function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
     } ms to remove the address; ` +
     `set ${SESSION_TIMEOUT} to at least ${seconds} s`;
   return { problems: [problemAt({ places }, KEYS.virtualIp, { message })] };
+}
+
+/** The reset follows a cleanup that has failed, and must precede the end of the lease. */
+function checkWatchdog({ configuration, places }: Loaded, terms: LeaseTerms): Partial<Findings> {
+  const { watchdog, jobmanager: { command } } = configuration;
+  if (watchdog === undefined) return {};
+  const [cleanupMs, resetMs] = [cleanupMsOf(configuration), resetWithinMs(watchdog.timeoutMs)];
+  const fits = (sessionTimeoutMs: number) =>
+    longestStopGrace({ ...terms, sessionTimeoutMs }) >= cleanupMs + resetMs;
+  if (fits(terms.sessionTimeoutMs)) return {};
+  let seconds = Math.ceil(terms.sessionTimeoutMs / 1000);
+  while (!fits(seconds * 1000)) seconds++;
+  // Its default would grow with the session.
+  const grace = command && !places.has(STOP_GRACE)
+    ? `${STOP_GRACE} to ${command.stopGraceMs} ms, and `
+    : "";
+  const message = `the lease is too short: it must reserve ${resetMs} ms, twice the timeout of ` +
+    `the watchdog, after ${cleanupMs} ms for the stop; set ${grace}${SESSION_TIMEOUT} to at ` +
+    `least ${seconds} s, which the servers' maxSessionTimeout must allow`;
+  return { problems: [problemAt({ places }, KEYS.watchdog, { message })] };
 }
 
 // The default grace period depends on the session timeout, so that or the tick time is the cause then.

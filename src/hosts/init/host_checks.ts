@@ -6,6 +6,7 @@ import type { HostFailure } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import type { HostFacts, HostNeeds } from "./host_facts.ts";
 import { TOOLS } from "./host_needs.ts";
+import { checkWatchdog } from "./watchdog_checks.ts";
 import { duration, listed } from "../../base/text/phrases.ts";
 
 export type InspectedHost = HostNeeds & HostFacts;
@@ -42,6 +43,7 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): F
     // Units do not run as the user who logs in.
     ...host.usesUnits ? [] : checkUser(host, all),
     ...checkZooKeeper(host),
+    ...checkWatchdog(host),
     ...checkNames(host, all),
   ];
 }

@@ -30,6 +30,13 @@ for file in "${files[@]}"; do [[ -e $file ]] || fact missing-file "$file"; done
 library=${ZOOKEEPER_HOME:-$debian_home}/lib
 [[ $library = "$debian_home/lib" ]] && library=$debian_library
 if [[ -e $library ]]; then fact apache installed; elif [[ -n ${ZOOKEEPER_HOME:-} ]]; then fact apache invalid home; fi
+if [[ -c ${watchdog[0]:-} ]]; then
+  fact watchdog exists yes
+  [[ -w ${watchdog[0]} ]] && fact watchdog writable yes
+  for name in identity state nowayout min_timeout max_timeout; do
+    fact watchdog "$name" "$(cat "${watchdog[1]}/$name" 2>/dev/null)"
+  done
+fi
 [[ -d /run/systemd/system ]] && fact systemd yes
 [[ -e $home/bin/config.sh ]] && fact installed yes
 for data in "$home"/state/zookeeper-*; do [[ -d $data ]] && fact server "${data##*-}"; done

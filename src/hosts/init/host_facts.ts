@@ -10,6 +10,8 @@ import factsScript from "./host_facts.sh" with { type: "text" };
 import neighborScript from "./neighbor_facts.sh" with { type: "text" };
 import type { VirtualIp } from "../../net/virtual_ip.ts";
 import type { Resolved } from "../../config/setting_resolver.ts";
+import { sysfsDirectoryOf } from "../../supervisor/watchdog/device.ts";
+import type { WatchdogSettings } from "../../supervisor/watchdog/timing.ts";
 
 /** What the daemons of a host need. */
 export interface HostNeeds {
@@ -31,6 +33,7 @@ export interface HostNeeds {
   /** Scripts and configuration files that the deployment does not copy. */
   readonly files?: readonly string[];
   readonly virtualIps?: readonly VirtualIp[];
+  readonly watchdog?: WatchdogSettings & { readonly masterCount: number };
   /** With `auto`, Apache ZooKeeper is used only if it is installed. */
   readonly server?: { readonly id: number; readonly kind: "apache" | "embedded" | "auto" };
   /** The storage, if it is a directory and the host has a master. */
@@ -46,7 +49,7 @@ const CONSTANTS = { mark: [MARK], debian_home: [DEBIAN_HOME], debian_library: [D
 
 /** Inspects a host in one call. */
 export async function readHostFacts(
-  { host, homeDir, names, directories, programs, files = [], virtualIps = [] }: HostNeeds,
+  { host, homeDir, names, directories, programs, files = [], virtualIps = [], watchdog }: HostNeeds,
   { ssh, signal }: ShellOptions,
 ): Promise<HostFacts | HostFailure> {
   const lists = Object.entries({
@@ -56,6 +59,7 @@ export async function readHostFacts(
     directories,
     programs,
     files,
+    watchdog: watchdog ? [watchdog.path, sysfsDirectoryOf(watchdog.path)] : [],
     "virtual_ips": virtualIps.map(({ address, device = "" }) => `${address} ${device}`),
   })
     .map(([name, words]) => `${name}=(${words.map(quoted).join(" ")})`);
@@ -97,6 +101,10 @@ export function parseFacts(
     missingFiles: all("missing-file"),
     /** What `ip` shows about the interfaces, and about the virtual IP addresses. */
     network: all("network").join("\n"),
+    /** `exists`, `writable`, and the attributes in /sys. */
+    watchdogFacts: Object.fromEntries<string | undefined>(
+      all("watchdog").map(words).map(([name, ...value]) => [name!, value.join(" ")]),
+    ),
     hasSystemd: one("systemd") === "yes",
     hasJava: one("java") === "yes",
     apache: (["installed", "invalid home"] as const).find((state) => state === one("apache")) ??

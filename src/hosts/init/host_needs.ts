@@ -39,6 +39,7 @@ export async function hostNeeds(
     .filter(({ kind, provision }) => kind !== "program" && provision === undefined)
     .flatMap(({ path }) => unlessDeployed(resolve(homeDir, path), homeDir));
   const check = configuration.hostCheck?.target;
+  const { watchdog } = configuration;
   const isEnsemble = servers.length > 1;
   const serverPorts = [
     {
@@ -88,6 +89,8 @@ export async function hostNeeds(
       // The checks of the configuration cover the files of this host.
       files: masters.some(isHere) && !host.isLocal ? files : [],
       virtualIps: masters.some(isHere) ? configuration.service.virtualIps : [],
+      ...watchdog && masters.some(isHere) &&
+        { watchdog: { ...watchdog, masterCount: masters.filter(isHere).length } },
       server: server && { id: server.id, kind: isEnsemble ? "apache" : zookeeper.server },
       storageDir,
     };

@@ -12,6 +12,7 @@ import {
   toleratedMs,
   USUAL_TIMING,
 } from "../../diagnosis/preflight/failover_timing.ts";
+import { defaultTimeoutMs } from "../../supervisor/watchdog/timing.ts";
 
 export const MIN_FAILOVER_MS = 1500;
 /** Busy servers can need this long to replace their leader. */
@@ -73,6 +74,7 @@ export function planTiming(
     const causes = [
       needs.addressRemoval === "kernel" && "a virtual IP address that the kernel removes",
       own.afterStopMs > 0 && `an after-stop-timeout of ${own.afterStopMs} ms`,
+      own.watchdogTimeoutMs && `a watchdog-timeout of ${own.watchdogTimeoutMs} ms`,
       own.stopGraceMs && `a stop-grace of ${own.stopGraceMs} ms`,
       (tickMs || !hasOwnServers) && `a ${KEYS.tickTime.name} of ${timing.tickTimeMs} ms`,
     ].filter(Boolean).join(" and ");
@@ -131,9 +133,13 @@ function readSettings(
   };
   const isSet = ({ name }: Key<unknown>) => Boolean(given.get(name)?.trim());
   const { jobmanagerAfterStop: hook, jobmanagerAfterStopTimeout: hookTimeout } = KEYS;
+  const afterStopMs = isSet(hook) ? read(hookTimeout, hookTimeout.default)! : 0;
   const settings = {
     stopGraceMs: read(KEYS.jobmanagerStopGrace),
-    afterStopMs: isSet(hook) ? read(hookTimeout, hookTimeout.default)! : 0,
+    afterStopMs,
+    watchdogTimeoutMs: isSet(KEYS.watchdog)
+      ? read(KEYS.watchdogTimeout) ?? defaultTimeoutMs(afterStopMs)
+      : undefined,
     hasVirtualIp: isSet(KEYS.virtualIp),
     removal: read(KEYS.virtualIpRemoval),
     sessionMs: read(KEYS.sessionTimeout),

@@ -7,6 +7,7 @@ import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { summarizeLease } from "../../diagnosis/preflight/lease_check.ts";
 import { programDirOf } from "../../os/own_program.ts";
 import { USER_CAPABILITIES } from "../../supervisor/launch/command_user.ts";
+import { FEED_INTERVAL_MS } from "../../supervisor/watchdog/timing.ts";
 import { type DaemonSettings, instanceName } from "../daemons/settings.ts";
 import { configuredMasters, configuredServers, configuredWorkers, type Host } from "../host.ts";
 import type { UnitNeeds } from "./unit_file.ts";
@@ -35,7 +36,7 @@ export async function unitNeeds(
   settings: Settings,
 ): Promise<UnitNeeds[]> {
   const { configuration } = loaded;
-  const { isManaged, highAvailability: { mode }, jobmanager, service } = configuration;
+  const { isManaged, highAvailability: { mode }, jobmanager, service, watchdog } = configuration;
   const { homeDir, confDir, program } = settings;
   const isHere = ({ host }: { host: Host }) => isOwnHost(host, settings);
   const hasServers = mode.kind === "zookeeper" && await hasConfFile(confDir, "zoo.cfg");
@@ -60,8 +61,13 @@ export async function unitNeeds(
         ...[program, "jobmanager", "--configDir", confDir],
         ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
       ],
-      watchdogMs: masterWatchdogMs(loaded, servers.length > 0 ? zooCfg : undefined),
-      hasReleaseUnit: mode.kind === "zookeeper" && !jobmanager.command?.afterStop,
+      watchdogMs: Math.min(
+        masterWatchdogMs(loaded, servers.length > 0 ? zooCfg : undefined),
+        // Killing a frozen master saves its host from the reset.
+        (watchdog?.timeoutMs ?? Infinity) - FEED_INTERVAL_MS - 2 * TIMER_ACCURACY_MS,
+      ),
+      ...watchdog && { device: watchdog.path },
+      hasReleaseUnit: mode.kind === "zookeeper" && !jobmanager.command?.afterStop && !watchdog,
       capabilities: masterCapabilities(configuration, port),
       ...masterPaths(configuration),
       isOptional: isWorkerHost,

@@ -20,6 +20,8 @@ export interface UnitNeeds {
   /** Set if the daemon notifies systemd, and reloads on SIGHUP. */
   readonly watchdogMs?: number;
   readonly capabilities?: readonly string[];
+  /** A device to which it must be able to write. */
+  readonly device?: string;
   /** Directories that must be writable, besides those for logs and PID files. They are created. */
   readonly directories?: readonly string[];
   /** The directory for the identity of the host. It is created if possible; otherwise, the log directory is used. */
@@ -54,7 +56,6 @@ export const HEADER = "# Written by masterd install-units";
 const SANDBOX = [
   ...[
     "NoNewPrivileges",
-    "PrivateDevices",
     "ProtectClock",
     "ProtectHostname",
     "ProtectKernelLogs",
@@ -201,13 +202,15 @@ function isSandboxed(setup: UnitSetup): boolean {
 }
 
 function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
-  const { capabilities = [], identityDir = [], directories = [], writable = [] } = needs;
+  const { capabilities = [], identityDir = [], directories = [], writable = [], device } = needs;
   const { user, homeDir, confDir, pidDir, logDir } = setup;
   const paths = [...new Set([homeDir, pidDir, logDir, identityDir, directories, writable].flat())];
   const uses = (pattern: RegExp) => [confDir, ...paths].some((path) => pattern.test(`${path}/`));
   return [
     `User=${user}`,
     user !== "root" && `AmbientCapabilities=${capabilities.join(" ")}`,
+    // If the device is missing, the master must still start, and report it.
+    user !== "root" && device && `ExecStartPre=-+${commandLine(["chown", user, device])}`,
     isSandboxed(setup) && [
       `CapabilityBoundingSet=${capabilities.join(" ")}`,
       `ReadWritePaths=${paths.map((path) => word(`-${path}`)).join(" ")}`,
@@ -215,6 +218,7 @@ function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
       `PrivateTmp=${uses(/^(?:\/var)?\/tmp\//) ? "no" : "yes"}`,
       "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK" +
       (capabilities.includes("CAP_NET_RAW") ? " AF_PACKET" : ""),
+      ...device ? ["DevicePolicy=closed", `DeviceAllow=${device} w`] : ["PrivateDevices=yes"],
       ...SANDBOX,
     ],
   ];

@@ -14,13 +14,14 @@ const GUARDS_LIMIT_MS = 200;
  * - a cgroup for each command, which the release sees empty.
  */
 export async function whyUnitIsNeeded(
-  { place, workloads }: SessionRecord,
+  { place, workloads, watchdog }: SessionRecord,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   if (place === undefined) return "the daemon has recorded no cgroup";
   if (place.namespaces !== ownNamespaces()) return "the daemon had other namespaces";
   if (workloads.some(({ cgroup }) => cgroup === undefined)) return "its command has no cgroup";
   if (workloads.some(({ afterStop }) => afterStop)) return "its command has an after-stop hook";
+  if (watchdog !== undefined) return "only its unit has access to the watchdog";
   const hasGuards = await poll(
     () => Promise.resolve(!hasNoOwnProcesses(place.cgroup)),
     (hasGuards) => !hasGuards,

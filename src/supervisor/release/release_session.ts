@@ -12,6 +12,7 @@ import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../../zookeeper/access/op
 import { preloadTls } from "../../zookeeper/access/sockets.ts";
 import { KILL_WAIT_MS, removeOrphanedAddresses } from "../virtual_ip/addresses.ts";
 import { bootId } from "../../os/boot_id.ts";
+import { isArmed, WatchdogDevice, type WatchdogSystem } from "../watchdog/device.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { type CloseOutcome, type CloserOptions, SessionCloser } from "./session_closer.ts";
@@ -29,6 +30,7 @@ export interface ReleaseOptions extends CloserOptions {
   lockLimitMs?: number;
   /** Kills the processes of a command. */
   kill?: (workload: Workload, options: { signal: AbortSignal }) => Promise<{ left: number }>;
+  watchdogSystem?: WatchdogSystem;
   /** A guard cleans up its own workload, and only its result is awaited. */
   guarded?: { id: string; remains: Promise<Remains | undefined> };
   /** This process is outside the daemon's unit, whose ExecStopPost= will release whatever this one leaves. */
@@ -107,6 +109,16 @@ export async function takeOverSessionFile(
       `Cannot take over the session file ${path}: ` +
         `processes of a dead daemon's command are still running (${outcome.reason})`,
     );
+  }
+  // Likewise the record of the watchdog. The next attempt can still clean up and disarm it.
+  if (["hook-failed", "untracked", "address-left"].includes(outcome.kind)) {
+    const { watchdog } = await peekRecord(path) ?? {};
+    if (watchdog !== undefined && isArmed(watchdog, options.watchdogSystem)) {
+      throw new StartError(
+        `Cannot take over the session file ${path}: ` +
+          `the cleanup after a dead daemon has failed, so ${watchdog} will reset this host`,
+      );
+    }
   }
   if (outcome.kind === "hook-failed") options.onHookFailed?.(outcome);
   return await SessionFile.open(path);
@@ -218,7 +230,7 @@ async function releaseLocked(
   if (mayBeCopy(record, info)) {
     options.logger.info("closing no session: the session file is a copy, or from another boot");
     // The rest of the cleanup affects only this host, and after-stop is due after a power loss.
-    record = { ...record, sessions: [] };
+    record = { ...record, sessions: [], watchdog: undefined };
   }
   using closer = new SessionCloser(record, options);
   return await cleanUpAndClose(closer, options);
@@ -255,7 +267,19 @@ async function cleanUpAndClose(
     return left.value;
   }
   if (removed.status === "rejected") return { kind: "address-left", error: removed.reason };
+  if (closer.record.watchdog !== undefined) await disarm(closer.record.watchdog, options);
   return await closer.close();
+}
+
+/** Nothing of the service is left, so a failure is no reason to delay the failover. */
+async function disarm(
+  path: string,
+  { watchdogSystem: system, logger, signal }: ReleaseOptions,
+): Promise<void> {
+  await WatchdogDevice.disarmOrphan(path, { system, signal }).then(
+    () => logger.info("watchdog disarmed"),
+    (error) => logger.error("cannot disarm the watchdog: it will reset this host", { error }),
+  );
 }
 
 async function cleanUpAll(

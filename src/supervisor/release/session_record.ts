@@ -3,6 +3,7 @@ import { parseConnectString, type SessionCredentials } from "zookeeper";
 import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../../net/virtual_ip.ts";
 import { Hook } from "../guard/guard_protocol.ts";
 import { formatSession, parseSession } from "../../zookeeper/relay/session_text.ts";
+import { isWatchdogPath } from "../watchdog/device.ts";
 import { isWorkloadId, type Workload } from "../workload/workload.ts";
 import type { AccessSettings } from "../../zookeeper/access/settings.ts";
 import { tryParse } from "../../base/schema.ts";
@@ -20,6 +21,8 @@ export interface SessionRecord {
   workloads: readonly Workload[];
   /** The addresses that the host may have for this daemon. */
   virtualIps?: readonly VirtualIp[];
+  /** The device that this daemon may have armed. */
+  watchdog?: string;
   /** Absent if the daemon has no cgroup of its own. */
   place?: DaemonPlace;
   /** Earlier releases do not write it. */
@@ -66,6 +69,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     moreSessions,
     workloads,
     virtualIps,
+    watchdog: record.watchdog,
     access: record.access,
     place: record.place,
     lock: record.lock,
@@ -91,6 +95,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     sessions: sessionsOf(value),
     workloads: workloadsOf(value.workloads),
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
+    ...(isWatchdogPath(value.watchdog) && { watchdog: value.watchdog }),
     ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
     ...(v.is(StoredPlace, value.place) && { place: value.place }),
     ...(v.is(LockedFile, value.lock) && { lock: value.lock }),

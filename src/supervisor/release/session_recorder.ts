@@ -54,6 +54,7 @@ export class SessionRecorder implements AsyncDisposable {
   #credentials: SessionCredentials | undefined;
   #workload: Workload | undefined;
   #virtualIps: readonly VirtualIp[] = [];
+  #watchdog: string | undefined;
   #commandSessions: readonly SessionCredentials[] = [];
 
   constructor(
@@ -121,6 +122,15 @@ export class SessionRecorder implements AsyncDisposable {
     });
   };
 
+  /** Rejects if a device cannot be recorded, because nobody would disarm it after a crash. */
+  readonly watchdogChanged = (path: string | undefined): Promise<void> => {
+    this.#watchdog = path;
+    return this.#write().catch((error) => {
+      if (path !== undefined) throw error;
+      this.#report("it still names the watchdog", error);
+    });
+  };
+
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#file[Symbol.asyncDispose]();
   }
@@ -138,6 +148,7 @@ export class SessionRecorder implements AsyncDisposable {
       sessions: [this.#credentials, ...this.#commandSessions],
       workloads: this.#workload ? [this.#workload] : [],
       virtualIps: this.#virtualIps,
+      watchdog: this.#watchdog,
     });
   }
 }

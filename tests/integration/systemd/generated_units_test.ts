@@ -64,6 +64,14 @@ Deno.test("each local daemon gets a valid unit with what the configuration needs
       unitText({ ...needs[1]!, stopsFirst: true }, { ...setup, workers: ["worker.service"] }),
       /^After=worker\.service$/m,
     );
+    assert.match(master, /^PrivateDevices=yes$/m);
+    const dynamicProperties = ["masterd.jobmanager.watchdog=/dev/watchdog1"];
+    const loaded = await loadConfiguration(sourceIn(confDir, { dynamicProperties }));
+    const fenced = unitText((await unitNeeds(loaded, setup))[1]!, setup);
+    assert.match(fenced, /^ExecStartPre=-\+.* chown masterd \/dev\/watchdog1$/m);
+    assert.match(fenced, /^DevicePolicy=closed\nDeviceAllow=\/dev\/watchdog1 w$/m);
+    assert.match(fenced, /^WatchdogSec=2000ms$/m);
+    assert.doesNotMatch(fenced, /PrivateDevices/);
     assert.throws(
       () => unitText(needs[1]!, { ...setup, homeDir: "/a\nUser=root" }),
       /control character/,

@@ -18,7 +18,10 @@ Deno.test("conf/flink-conf.yaml is valid with all its examples uncommented", asy
     const source = { confDir, homeDir: confDir, environment: {}, dynamicProperties: [] };
     const loaded = await loadConfiguration(source);
     assert.deepEqual(loaded.warnings, []);
-    assert.deepEqual(checkLease(loaded), { problems: [], warnings: [] });
+    // As its comment says, only the watchdog needs another change.
+    const { problems, warnings } = checkLease(loaded);
+    assert.deepEqual([...problems, ...warnings].map(({ key }) => key), [KEYS.watchdog.name]);
+    assert.match(problems[0]!.message, /at least 21 s/);
     const own = Object.values(KEYS).map(({ name }) => name)
       .filter((name) => SHOWN.test(name) && !OF_SOME_STORAGE.test(name));
     assert.deepEqual(own.filter((name) => !loaded.places.has(name)), []);

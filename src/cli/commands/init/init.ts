@@ -117,6 +117,10 @@ export async function init(context: CommandContext): Promise<number> {
     ) {
       context.print(describeTiming(sessionTimeoutMs, toleratedMs));
     }
+    if (configuration.watchdog) {
+      const seconds = configuration.watchdog.timeoutMs / 1000;
+      context.print(`The watchdog resets a leader's host that hangs for about ${seconds} s.`);
+    }
     reportServers(needs, request, context);
     if (!request.omitsWorkers) context.print(workersNote(configuration));
     // start-cluster.sh copies the configuration only to hosts without an installation.
@@ -155,6 +159,8 @@ function requestFrom(options: Options): ClusterRequest {
       CLIENT_PORT,
     failoverMs: options.parsed("failover-time", (text) => parseDuration(text, FAILOVER_RANGE)),
     settings: [
+      // First, so that -D can name another device.
+      ...options.flag("watchdog") ? [[KEYS.watchdog.name, "/dev/watchdog"] as const] : [],
       ...properties.map(({ key, value }) => [key, value] as const),
       ...Object.entries(KEY_OPTIONS).filter(([option]) => options.flag(option))
         .map(([option, key]) => [key.name, options.text(option)!] as const),

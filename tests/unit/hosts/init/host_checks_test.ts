@@ -30,6 +30,7 @@ function healthy(name: string, address: string): InspectedHost {
     missingPrograms: [],
     missingFiles: [],
     network: "",
+    watchdogFacts: {},
     hasSystemd: true,
     hasJava: true,
     apache: "installed",

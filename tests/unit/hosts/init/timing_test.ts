@@ -14,6 +14,7 @@ import { sourceIn } from "../../../support/conf_dir.ts";
 const COMMAND = [KEYS.jobmanagerCommand.name, "sleep 1"] as const;
 const VIRTUAL_IP = [KEYS.virtualIp.name, "192.0.2.9/24 on eth0"] as const;
 const AFTER_STOP = [KEYS.jobmanagerAfterStop.name, "true"] as const;
+const WATCHDOG = [KEYS.watchdog.name, "/dev/watchdog"] as const;
 const OLD_FILE =
   "# Written by masterd init (0123456789ab), which does not overwrite your changes.\n";
 const FORMER_FILE =
@@ -50,6 +51,8 @@ const CASES: [Partial<ClusterRequest>, sessionMs: number, tickMs: number][] = [
   [{}, 3300, 250],
   [{ settings: [VIRTUAL_IP] }, 3300, 250],
   [{ settings: [VIRTUAL_IP, AFTER_STOP] }, 6000, 250],
+  [{ settings: [WATCHDOG] }, 12_000, 250],
+  [{ settings: [WATCHDOG, VIRTUAL_IP, AFTER_STOP] }, 20_000, 250],
   [{ previous: FORMER_FILE }, 4000, 250],
   [{ previous: FORMER_FILE, settings: [VIRTUAL_IP] }, 6000, 250],
   [{ previous: FORMER_FILE, settings: [VIRTUAL_IP, AFTER_STOP] }, 8000, 250],
@@ -68,6 +71,18 @@ Deno.test("init writes timing that check-config accepts without a warning", asyn
     const { sessionTimeoutMs, tickTimeMs, isFailsafe, messages } = await check(plan(request));
     assert.deepEqual([sessionTimeoutMs, tickTimeMs, isFailsafe, messages], [...expected, true, []]);
   }
+});
+
+Deno.test("check-config rejects a watchdog that cannot work, and names a session that fits", async () => {
+  const files = plan({ settings: [AFTER_STOP] });
+  const withWatchdog = (...more: string[]) => check(files, [WATCHDOG.join("="), ...more]);
+  assert.match((await withWatchdog()).messages.join(), /reserve 10000 ms, .* at least 16 s/);
+  const { messages } = await withWatchdog(`${KEYS.sessionTimeout.name}=16 s`);
+  assert.doesNotMatch(messages.join(), /too short/);
+  await assert.rejects(withWatchdog(`${KEYS.watchdogTimeout.name}=3 s`), /write at least 4 s/);
+  await assert.rejects(withWatchdog(`${KEYS.watchdogTimeout.name}=4500 ms`), /whole number/);
+  await assert.rejects(withWatchdog("high-availability=NONE"), /needs a lease/);
+  await assert.rejects(check(files, [`${WATCHDOG[0]}=/dev/null`]), /not a watchdog device/);
 });
 
 Deno.test("init spends the lease on tolerance, but planned stops keep their time", async () => {

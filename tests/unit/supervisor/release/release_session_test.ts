@@ -4,11 +4,13 @@ import {
   type ReleaseOptions,
   type ReleaseOutcome,
   releaseSession,
+  takeOverSessionFile,
 } from "../../../../src/supervisor/release/release_session.ts";
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { bootId } from "../../../../src/os/boot_id.ts";
 import { ownNamespaces } from "../../../../src/os/processes.ts";
+import { FakeWatchdog } from "../../../support/fakes/watchdog.ts";
 import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { connectResponseFrame } from "../../../support/wire/frames.ts";
@@ -111,6 +113,35 @@ Deno.test("releaseSession() has no effect when it is repeated (T34)", async () =
   await crash.releaseLiveSession();
   assert.deepEqual(await crash.release(), { kind: "no-file" });
   assert.equal(crash.server.acceptedCount, 1);
+});
+
+Deno.test("a watchdog is disarmed, and its session closed or replaced, only after after-stop has succeeded", async () => {
+  await using crash = await Crash.create();
+  const watchdogSystem = new FakeWatchdog();
+  watchdogSystem.resetsAt = Number.MAX_VALUE;
+  const cwd = dirname(crash.path);
+  const argv = ["test", "-e", "unmounted"] as const;
+  const record = encodeRecord({
+    quorum: crash.server.address,
+    sessions: [SESSION],
+    workloads: [{
+      id: crypto.randomUUID(),
+      afterStop: { argv, timeoutMs: 60_000, environment: {}, cwd },
+    }],
+    watchdog: "/dev/watchdog99",
+  });
+  await Deno.writeFile(crash.path, record);
+  assert.equal((await crash.release({ watchdogSystem })).kind, "hook-failed");
+  const { signal } = new AbortController();
+  await assert.rejects(
+    takeOverSessionFile(crash.path, { watchdogSystem, logger: crash.log.logger, signal }),
+    /watchdog99 will reset this host/,
+  );
+  assert.equal(watchdogSystem.resetsAt, Number.MAX_VALUE, "it was neither fed nor disarmed");
+
+  await Deno.mkdir(`${cwd}/unmounted`);
+  await crash.release({ watchdogSystem, closeLimitMs: 1 });
+  assert.ok(!watchdogSystem.isArmed, "although ZooKeeper does not respond");
 });
 
 Deno.test("releaseSession() writes no password into the log", async () => {

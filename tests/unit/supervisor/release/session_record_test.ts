@@ -33,6 +33,12 @@ Deno.test("decodeRecord() reads what encodeRecord() wrote, including session IDs
   assert.deepEqual(decodeRecord(encodeRecord(RECORD)), RECORD);
 });
 
+Deno.test("a record names a watchdog, but no other file", () => {
+  const line = '{"format":1,"quorum":"zk1:2181","workloads":[],"watchdog":"/dev/watchdog1"}\n';
+  assert.deepEqual(encodeRecord(decodeRecord(bytesOf(line))!), bytesOf(line));
+  assert.equal(decodeRecord(bytesOf(line.replace("watchdog1", "null")))!.watchdog, undefined);
+});
+
 Deno.test("encodeRecord() adds the sessions of the command after that of the daemon", () => {
   const sessions = [1n, 2n, 3n].map((id) => ({ id, password: new Uint8Array(16) }));
   const record = { quorum: "zk1:2181", sessions, workloads: [] };

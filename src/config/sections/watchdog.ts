@@ -1,0 +1,58 @@
+import { invalidText } from "../../base/config_error.ts";
+import { isWatchdogPath } from "../../supervisor/watchdog/device.ts";
+import {
+  defaultTimeoutMs,
+  shortestTimeoutMs,
+  type WatchdogSettings,
+} from "../../supervisor/watchdog/timing.ts";
+import { defineKey } from "../key.ts";
+import type { SettingResolver } from "../setting_resolver.ts";
+import { parseDuration } from "../values/duration.ts";
+
+/** Self-fencing. */
+export const KEYS = {
+  watchdog: defineKey("masterd.jobmanager.watchdog", parseDevice, {
+    description:
+      "Watchdog device, such as /dev/watchdog, that resets the leader's host if it cannot stop the service before its lease ends.",
+  }),
+  watchdogTimeout: defineKey("masterd.jobmanager.watchdog-timeout", parseSeconds, {
+    description:
+      "Timeout of the watchdog. It must outlast the cleanup after a crash, and is reserved twice in the lease. Default: 3 s, plus after-stop-timeout if there is that hook.",
+  }),
+};
+
+export function resolveWatchdog(
+  resolver: SettingResolver,
+  { isZooKeeper, afterStopMs = 0 }: { isZooKeeper: boolean; afterStopMs?: number },
+): WatchdogSettings | undefined {
+  const path = resolver.get(KEYS.watchdog);
+  const timeoutMs = resolver.getOr(KEYS.watchdogTimeout, defaultTimeoutMs(afterStopMs));
+  if (!resolver.isSet(KEYS.watchdog)) {
+    resolver.warnOfUnused([KEYS.watchdogTimeout], KEYS.watchdog.name);
+  }
+  if (path === undefined) return undefined;
+  // Without a session file, nobody would disarm it after a crash.
+  if (!isZooKeeper) {
+    resolver.addProblem(KEYS.watchdog, "needs a lease; write high-availability: zookeeper");
+  }
+  const shortestMs = shortestTimeoutMs(afterStopMs);
+  if (timeoutMs < shortestMs) {
+    resolver.addProblem(
+      KEYS.watchdogTimeout,
+      `${timeoutMs / 1000} s could reset the host during the cleanup after a crash; ` +
+        `write at least ${shortestMs / 1000} s`,
+    );
+  }
+  return { path, timeoutMs };
+}
+
+function parseDevice(text: string): string {
+  if (isWatchdogPath(text.trim())) return text.trim();
+  throw invalidText(text, "is not a watchdog device; write /dev/watchdog, /dev/watchdog1 or so on");
+}
+
+function parseSeconds(text: string): number {
+  const ms = parseDuration(text, { minMs: 1000, maxMs: 600_000 });
+  if (ms % 1000 === 0) return ms;
+  throw invalidText(text, "is not a whole number of seconds; write for example 5 s");
+}

@@ -1,0 +1,73 @@
+import { monotonicNow } from "../../../src/base/clock.ts";
+import { type WatchdogSystem, WDIOC } from "../../../src/supervisor/watchdog/device.ts";
+
+const [EIO, EBUSY] = [5, 16];
+
+/** Behaves like a watchdog device of Linux, but only tells when it would reset the host. */
+export class FakeWatchdog implements WatchdogSystem {
+  exists = true;
+  nowayout = false;
+  hasMagicClose = true;
+  openErrno = 0;
+  failingRequest: number | undefined;
+  /** With this, it accepts no other timeout. */
+  fixedTimeoutS: number | undefined;
+  isOpen = false;
+  /** Infinity while it is disarmed. */
+  resetsAt = Infinity;
+  #timeoutS = 30;
+
+  get isArmed(): boolean {
+    return this.resetsAt !== Infinity;
+  }
+
+  get hasReset(): boolean {
+    return monotonicNow() >= this.resetsAt;
+  }
+
+  read(path: string): string | undefined {
+    if (!this.exists) return undefined;
+    if (path.endsWith("/nowayout")) return `${Number(this.nowayout)}\n`;
+    return this.isArmed ? "active\n" : "inactive\n";
+  }
+
+  open(): number {
+    if (this.openErrno || this.isOpen) return -(this.openErrno || EBUSY);
+    this.isOpen = true;
+    if (!this.isArmed) this.#restart();
+    return 3;
+  }
+
+  ioctl(_: number, request: number, argument: Int32Array): number {
+    if (request === this.failingRequest || !this.isOpen) return -EIO;
+    switch (request) {
+      case WDIOC.GETSUPPORT:
+        argument[0] = this.hasMagicClose ? 0x8180 : 0x8080;
+        break;
+      case WDIOC.SETTIMEOUT:
+        this.#timeoutS = this.fixedTimeoutS ?? argument[0]!;
+        break;
+      case WDIOC.GETTIMEOUT:
+        argument[0] = this.#timeoutS;
+        break;
+      case WDIOC.KEEPALIVE:
+        if (this.isArmed) this.#restart();
+        break;
+      case WDIOC.SETOPTIONS:
+        if (argument[0] === 2) this.#restart();
+        else if (this.nowayout) return -EBUSY;
+        else if (!this.hasReset) this.resetsAt = Infinity;
+    }
+    return 0;
+  }
+
+  /** The death of the holder has the same effect. */
+  close(): void {
+    this.isOpen = false;
+    if (this.isArmed) this.#restart();
+  }
+
+  #restart(): void {
+    if (!this.hasReset) this.resetsAt = monotonicNow() + 1000 * this.#timeoutS;
+  }
+}
