@@ -28,19 +28,8 @@
  * node, after which its versions would repeat.
  * @module
  */
-import {
-  ChangeListener,
-  isFinal,
-  isZkError,
-  joinPath,
-  orGone,
-  retryOnConnectionLoss,
-  type TransactionStep,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
-import { sleep } from "../base/async/delay.ts";
-import { asError, type Logger } from "../base/log/logger.ts";
+import { isZkError, joinPath, orGone, type TransactionStep, type ZooKeeper } from "zookeeper";
+import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { readChildren } from "./candidates.ts";
 import type { FailsafeMember } from "./failsafe/member.ts";
@@ -49,12 +38,7 @@ import { latchQueue } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { readPausedLeader } from "./pause.ts";
 import { decodeLeaseMs, readRegistrations } from "./registration.ts";
-import { notifyAt } from "./switchover/candidate.ts";
-
-export interface Watching {
-  watch: Watcher;
-  signal: AbortSignal;
-}
+import { keepWatching, type Round, warnOnce, type Watching } from "./watch_loop.ts";
 
 /** The first candidate of a latch, which another process represents by heartbeats. */
 export interface LeaseHolder {
@@ -85,7 +69,6 @@ export interface EvictionOptions {
 
 /** ZooKeeper answers a session in order, so the requests of a failover go first. */
 const SETTLE_MS = 50;
-const RETRY_MS = 1000;
 /** A version that has wrapped around to this value would match any other. */
 const ANY_VERSION = -1;
 
@@ -95,28 +78,19 @@ export async function evictWhenSilent(
   options: EvictionOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  using evictor = new Evictor(zk, options);
-  let problem: string | undefined;
-  while (!signal.aborted && !isFinal(zk.state)) {
-    try {
-      await retryOnConnectionLoss(() => evictor.step(signal), { signal });
-    } catch (error) {
-      if (signal.aborted || isFinal(zk.state)) return;
-      if (problem !== String(error)) {
-        options.logger.warn("cannot evict a silent leader; its session would have to expire", {
-          error: asError(error),
-        });
-      }
-      problem = String(error);
-      await sleep(RETRY_MS, signal);
-    }
-  }
+  const evictor = new Evictor(zk, options);
+  const failure = "cannot evict a silent leader; its session would have to expire";
+  await keepWatching(zk, (round) => evictor.step(round), {
+    settleMs: () => evictor.knowsHolder ? 0 : SETTLE_MS,
+    onError: warnOnce(options.logger, failure),
+    signal,
+  });
 }
 
-class Evictor implements Disposable {
+class Evictor {
   readonly #zk: ZooKeeper;
   readonly #options: EvictionOptions;
-  readonly #changes: ChangeListener;
+  #wake = (): void => {};
   /** Undefined when it has to be found again. */
   #found: Promise<LeaseHolder | undefined> | undefined;
   /** The last write of the holder, and when it was first seen. It outlasts connections. */
@@ -125,34 +99,30 @@ class Evictor implements Disposable {
   constructor(zk: ZooKeeper, options: EvictionOptions) {
     this.#zk = zk;
     this.#options = options;
-    this.#changes = new ChangeListener(zk);
   }
 
-  /** Reads the heartbeat, evicts if that is due, and waits for the next change. */
-  async step(signal: AbortSignal): Promise<void> {
-    this.#changes.reset();
+  get knowsHolder(): boolean {
+    return this.#found !== undefined;
+  }
+
+  /** Reads the heartbeat, and evicts if that is due. */
+  async step({ watch, wakeAt, signal }: Round): Promise<void> {
+    this.#wake = watch;
     try {
       const holder = await (this.#found ??= this.#options.findHolder({
         watch: this.#onHolderChange,
         signal,
       }));
-      const dueAt = holder && await this.#examine(holder, { watch: this.#changes.notify, signal });
-      using _ = notifyAt(this.#changes, dueAt === Infinity ? undefined : dueAt);
-      await this.#changes.next(signal);
+      wakeAt(holder && await this.#examine(holder, { watch, signal }));
     } catch (error) {
       this.#found = undefined;
       throw error;
     }
-    if (this.#found === undefined) await sleep(SETTLE_MS, signal);
-  }
-
-  [Symbol.dispose](): void {
-    this.#changes[Symbol.dispose]();
   }
 
   readonly #onHolderChange = (): void => {
     this.#found = undefined;
-    this.#changes.notify();
+    this.#wake();
   };
 
   /** Returns when to call this again at the latest. */

@@ -1,6 +1,5 @@
 import {
   type Acl,
-  ChangeListener,
   isFinal,
   isZkError,
   joinPath,
@@ -11,6 +10,7 @@ import {
 import { candidatePrefix, latchQueue } from "./latch_order.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import { readChildren } from "./candidates.ts";
+import { eachChange, type Round } from "./watch_loop.ts";
 
 /** A candidate's ephemeral node in the queue. */
 export interface LatchNode {
@@ -89,9 +89,7 @@ export async function waitForTurn<T>(
   { readNext, ...options }: LatchOptions & { readNext: () => Promise<T> },
 ): Promise<T> {
   const { latch, signal } = options;
-  using changes = new ChangeListener(zk);
-  while (true) {
-    changes.reset();
+  for await (const round of eachChange(zk, { signal })) {
     // A server answers the requests of a session in order, so that both need only one round trip.
     const [children, next] = await retryOnConnectionLoss(
       () => Promise.all([readChildren(zk, latch, { signal }), readNext()]),
@@ -106,14 +104,14 @@ export async function waitForTurn<T>(
       candidates.slice(0, position).find((name) => name.includes(markOf(zk)));
     if (restored) {
       await leaveLatch(zk, { path: joinPath(latch, restored) }, signal);
+      round.watch();
       continue;
     }
     const predecessor = candidates[position - 1];
     if (predecessor === undefined) return next;
-    if (await watchData(zk, joinPath(latch, predecessor), changes, signal)) {
-      await changes.next(signal);
-    }
+    await watchData(zk, joinPath(latch, predecessor), round);
   }
+  throw signal.reason;
 }
 
 /**
@@ -152,20 +150,13 @@ async function findOwn(
 }
 
 // Watches by reading the data: a watch set by `exists` would remain if the node is gone.
-// Returns false if the node is gone or the connection was lost: the queue has to be read again
-// immediately.
-async function watchData(
-  zk: ZooKeeper,
-  path: string,
-  changes: ChangeListener,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function watchData(zk: ZooKeeper, path: string, round: Round): Promise<void> {
   try {
-    await zk.getData(path, { watch: changes.notify, signal });
-    return true;
+    await zk.getData(path, round);
   } catch (error) {
-    if (isZkError(error, "NoNode", "ConnectionLoss")) return false;
-    throw error;
+    if (!isZkError(error, "NoNode", "ConnectionLoss")) throw error;
+    // No watch is set, so the queue has to be read again immediately.
+    round.watch();
   }
 }
 

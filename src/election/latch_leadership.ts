@@ -1,5 +1,4 @@
 import {
-  ChangeListener,
   isFinal,
   isZkError,
   retryOnConnectionLoss,
@@ -10,7 +9,7 @@ import {
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { DeadlineTimer } from "../base/async/deadline_timer.ts";
-import { delay, sleep } from "../base/async/delay.ts";
+import { delay } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
@@ -26,6 +25,7 @@ import {
 import { isPublished, publish, type Publisher, withdraw } from "./leader_publication.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import type { SwitchoverCandidate } from "./switchover/candidate.ts";
+import { keepWatching, warnOnce } from "./watch_loop.ts";
 
 /** Delays, so that writers that correct each other do not exhaust ZooKeeper's transaction ids. */
 const CORRECTION_PAUSE = { initialMs: 100, maxMs: 30_000 };
@@ -189,29 +189,14 @@ export class LatchLeadership implements Leadership {
    */
   async #keepPublished(newest: () => Publication): Promise<void> {
     const { publisher, logger } = this.#options;
-    using changes = new ChangeListener(publisher.zk);
-    for (const pauseMs of backoff(CORRECTION_PAUSE)) {
-      try {
-        await this.#publishedUntilChanged(newest, changes);
-        logger.warn("another client has changed the leader information, publishing it again");
-        await delay(pauseMs, { signal: this.lost });
-        await this.#publish(newest(), this.lost);
-      } catch (error) {
-        if (this.lost.aborted) return;
-        logger.warn("cannot check the published leader information", { error: error as Error });
-        await sleep(pauseMs, this.lost);
-      }
-    }
-  }
-
-  async #publishedUntilChanged(newest: () => Publication, changes: ChangeListener): Promise<void> {
-    while (true) {
-      changes.reset();
-      const options = { watch: changes.notify, signal: this.lost };
-      const check = () => isPublished(this.#options.publisher, newest(), options);
-      if (!await retryOnConnectionLoss(check, options)) return;
-      await changes.next(this.lost);
-    }
+    const pauses = backoff(CORRECTION_PAUSE);
+    const onError = warnOnce(logger, "cannot check the published leader information");
+    await keepWatching(publisher.zk, async (round) => {
+      if (await isPublished(publisher, newest(), round)) return;
+      logger.warn("another client has changed the leader information, publishing it again");
+      await delay(pauses.next().value, round);
+      await this.#publish(newest(), this.lost);
+    }, { onError, signal: this.lost });
   }
 
   async #release(): Promise<void> {

@@ -1,11 +1,4 @@
-import {
-  ChangeListener,
-  getDataIfExists,
-  isFinal,
-  isZkError,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
+import { getDataIfExists, isFinal, isZkError, type Watcher, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
@@ -15,6 +8,7 @@ import {
   type PublishedLeader,
 } from "./leader_format.ts";
 import type { LeaderInformation } from "./leadership.ts";
+import { eachChange } from "./watch_loop.ts";
 
 const NOTHING = new Uint8Array();
 
@@ -35,28 +29,24 @@ export async function* followLeader(
   },
 ): AsyncGenerator<LeaderInformation | undefined, void, void> {
   const { tolerateSuspendedConnections = true, signal } = options;
-  using changes = new ChangeListener(zk);
   const onCorrupt = corruptionReport(options);
   let last: string | undefined;
-  while (true) {
-    changes.reset();
-    const leader = await readLeader(zk, { ...options, watch: changes.notify, onCorrupt });
+  for await (const { watch, hasChanged } of eachChange(zk, { signal })) {
+    const leader = await readLeader(zk, { ...options, watch, onCorrupt });
     if (signal.aborted) return;
     // Throws the reason for the end of the session: there will be no more changes to wait for.
     if (isFinal(zk.state)) await zk.connected({ signal });
     // One of the two nodes was read before a change, the other one after it: read both again.
-    const isInconsistent = changes.hasChanged && leader !== undefined &&
+    const isInconsistent = hasChanged() && leader !== undefined &&
       leader.details === undefined;
     if (isInconsistent) continue;
     // Without a connection, this does not mean that there is no leader.
-    const isUnknown = leader === undefined && (changes.hasChanged || zk.state.kind === "suspended");
+    const isUnknown = leader === undefined && (hasChanged() || zk.state.kind === "suspended");
     if (!isUnknown || !tolerateSuspendedConnections || last === undefined) {
       const key = leaderKey(leader);
       if (key !== last) yield leader;
       last = key;
     }
-    // It rejects only when the signal aborts, which ends the loop.
-    await changes.next(signal).catch(() => {});
   }
 }
 

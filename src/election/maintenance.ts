@@ -1,16 +1,10 @@
 import * as v from "valibot";
-import {
-  ChangeListener,
-  getDataIfExists,
-  isZkError,
-  retryOnConnectionLoss,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
+import { getDataIfExists, isZkError, type Watcher, type ZooKeeper } from "zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { NonEmpty, orNull, Printable, tryParse, validItems } from "../base/schema.ts";
 import { shortText } from "../base/text/printable.ts";
 import type { ElectionLayout } from "./layout.ts";
+import { watchUntil } from "./watch_loop.ts";
 
 const FORMAT = 1;
 const MAX_ENTRIES = 500;
@@ -85,13 +79,9 @@ export async function waitForEndOfMaintenance(
     signal: AbortSignal;
   },
 ): Promise<void> {
-  using changes = new ChangeListener(zk);
-  while (true) {
-    changes.reset();
-    const read = () => readMaintenance(zk, { layout, watch: changes.notify, signal });
-    const own = findMaintenance(await retryOnConnectionLoss(read, { signal }), participant);
+  await watchUntil(zk, async ({ watch }) => {
+    const own = findMaintenance(await readMaintenance(zk, { layout, watch, signal }), participant);
     onMaintenance(own);
-    if (own === undefined) return;
-    await changes.next(signal);
-  }
+    if (own === undefined) return "ended";
+  }, { signal });
 }

@@ -1,6 +1,5 @@
 import {
   type Acl,
-  ChangeListener,
   isZkError,
   joinPath,
   orGone,
@@ -17,6 +16,7 @@ import type { LeaderInformation } from "./leadership.ts";
 import { encodePause, type Pause, readPause } from "./pause.ts";
 import { readLeader } from "./leader_retrieval.ts";
 import { type Candidate, isLeader, readCandidates } from "./candidates.ts";
+import { watchUntil } from "./watch_loop.ts";
 
 export interface PauseOptions {
   layout: ElectionLayout;
@@ -77,10 +77,8 @@ async function untilPaused(
 ): Promise<PauseOutcome> {
   const { layout, isForced, obstacle, signal } = options;
   await createParents(zk, layout, options);
-  using changes = new ChangeListener(zk);
-  while (true) {
-    changes.reset();
-    const state = await readElection(zk, layout, { watch: changes.notify, signal });
+  return await watchUntil<PauseOutcome>(zk, async (round) => {
+    const state = await readElection(zk, layout, round);
     const { pause, leader } = state;
     if (pause !== undefined) return { kind: "paused", pause, isNew: pause.id === own.id, leader };
     const first = publishedCandidate(state) ?? (isForced ? "any" : undefined);
@@ -90,8 +88,8 @@ async function untilPaused(
       obstacle.last = undefined;
       obstacle.last = await attempt(zk, own, { ...options, first });
     }
-    if (obstacle.last !== "changed") await changes.next(signal);
-  }
+    if (obstacle.last === "changed") round.watch();
+  }, { signal });
 }
 
 /** Resumes failovers; returns the ended pause, or undefined if there was none. */

@@ -3,13 +3,14 @@ import { joinPath, orGone, parentPath, retryOnConnectionLoss, type ZooKeeper } f
 import { inParallel } from "../base/async/in_parallel.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { readChildren } from "../election/candidates.ts";
-import { evictWhenSilent, type LeaseHolder, type Watching } from "../election/eviction.ts";
+import { evictWhenSilent, type LeaseHolder } from "../election/eviction.ts";
 import { latchQueue } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { SessionSource } from "../coordination/services.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import { decodeLease, leasesPath } from "./jobmanager_lease.ts";
+import type { Watching } from "../election/watch_loop.ts";
 
 export interface EvictorOptions {
   sessions: SessionSource;

@@ -1,5 +1,4 @@
 import {
-  ChangeListener,
   getDataIfExists,
   isFinal,
   isZkError,
@@ -35,6 +34,7 @@ import {
 } from "./pointer.ts";
 import { type FoundPointer, readPointer, readPointers } from "./pointers.ts";
 import { startReading, verified } from "./verified_content.ts";
+import { eachChange } from "../election/watch_loop.ts";
 
 /** Maximum number of attempts when each pointer that is read refers to another missing blob. */
 const MAX_ATTEMPTS = 5;
@@ -135,11 +135,11 @@ export class StateReader {
     { signal }: { signal: AbortSignal },
   ): AsyncGenerator<Entry | undefined, void, void> {
     checkName(name);
-    using changes = new ChangeListener(this.zk);
-    using watch = this.#watches.listen(joinPath(this.layout.entries, name), changes.notify);
     let last: bigint | string | undefined;
-    while (!signal.aborted) {
-      changes.reset();
+    let onChange = () => {};
+    using watch = this.#watches.listen(joinPath(this.layout.entries, name), () => onChange());
+    for await (const round of eachChange(this.zk, { signal })) {
+      onChange = round.watch;
       const found = await this.#readNewest(name, { watch: watch.watcher, signal });
       if (signal.aborted) return;
       const version = found.kind === "entry" ? found.entry.version : found.kind;
@@ -147,8 +147,6 @@ export class StateReader {
         yield found.kind === "entry" ? found.entry : undefined;
         last = version;
       }
-      // It rejects only when the signal aborts, which ends the loop.
-      await changes.next(signal).catch(() => {});
     }
   }
 

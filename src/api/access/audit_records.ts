@@ -14,7 +14,7 @@ import { electionLayout } from "../../election/layout.ts";
 import { createLogger, type Logger } from "../../base/log/logger.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import { currentUser, localUser } from "../../config/local_host.ts";
-import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
+import { watchUntil } from "../../election/watch_loop.ts";
 
 /** Who acts: the name of a token and an IP address, or a user and a host. */
 export type Actor = {
@@ -120,7 +120,7 @@ export class AuditRecordReader {
 
   /** Runs until the session ends or the signal aborts. */
   async follow(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
-    await readAtEachChange(zk, (options) => this.#readNew(zk, options), signal);
+    await watchUntil(zk, (round) => this.#readNew(zk, round), { signal });
   }
 
   async #readNew(

@@ -1,5 +1,4 @@
 import {
-  ChangeListener,
   isZkError,
   joinPath,
   retryOnConnectionLoss,
@@ -36,38 +35,29 @@ const MAX_DATA = 10_000;
  * Reads the candidates of an election repeatedly with one session. The content of latch nodes and
  * registrations never changes, so each node is read only once.
  */
-export class ElectionReader implements Disposable {
+export class ElectionReader {
   readonly #zk: ZooKeeper;
   readonly #layout: ElectionLayout;
   // Shared by all reads: a new watcher for each read would stay registered until the next change.
-  readonly #listener: ChangeListener;
+  readonly #watch = (): void => this.#onChange?.();
+  #onChange: (() => void) | undefined;
   #latchNodes: Nodes = new Map();
   #masterNodes: Nodes = new Map();
 
   constructor(zk: ZooKeeper, layout: ElectionLayout) {
     this.#zk = zk;
     this.#layout = layout;
-    this.#listener = new ChangeListener(zk);
   }
 
-  /** Reads all nodes and sets the watches for `changed()`. */
-  async read(signal: AbortSignal): Promise<Candidates> {
+  /** Reads all nodes. Until the next read, `onChange` is called when one of them changes. */
+  async read(signal: AbortSignal, onChange?: () => void): Promise<Candidates> {
+    this.#onChange = onChange;
     return await retryOnConnectionLoss(() => this.#read(signal), { signal });
   }
 
-  /** Resolves when something has changed since the start of the last read. */
-  changed(signal: AbortSignal): Promise<void> {
-    return this.#listener.next(signal);
-  }
-
-  [Symbol.dispose](): void {
-    this.#listener[Symbol.dispose]();
-  }
-
   async #read(signal: AbortSignal): Promise<Candidates> {
-    this.#listener.reset();
     const { latch, masters, connectionInfo, history: historyPath } = this.#layout;
-    const options = { watch: this.#listener.notify, signal };
+    const options = { watch: this.#watch, signal };
     const refusals: Refusal[] = [];
     const [latchNames, masterNames, information, history, maintenance, programStop] = await Promise
       .all([

@@ -1,4 +1,4 @@
-import { ChangeListener, isZkError, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { isZkError, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../coordination/open.ts";
@@ -12,6 +12,7 @@ import { ElectionReader } from "./election_reader.ts";
 import type { Election, ElectionFacts } from "../snapshot.ts";
 import { failureText } from "../text.ts";
 import { shortText } from "../../base/text/printable.ts";
+import { type Round, watchUntil } from "../../election/watch_loop.ts";
 
 /** Leaves time to try another server if one does not answer. */
 const MAX_CONNECT_MS = 2000;
@@ -60,7 +61,6 @@ export class ElectionSource implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#reading?.[Symbol.dispose]();
     await this.#services?.[Symbol.asyncDispose]();
   }
 
@@ -72,34 +72,31 @@ export class ElectionSource implements AsyncDisposable {
     const zk = await services.zookeeper.connected(signal);
     // The server of this session may lag behind the others.
     await retryOnConnectionLoss(() => zk.sync(this.#layout.latch, { signal }), { signal });
-    if (this.#reading?.zk !== zk) {
-      this.#reading?.[Symbol.dispose]();
-      this.#reading = new Reading(zk, this.#layout);
-    }
+    if (this.#reading?.zk !== zk) this.#reading = new Reading(zk, this.#layout);
     return await this.#reading.read(signal);
   }
 }
 
 /** Reads everything about an election with one session. */
-class Reading implements Disposable {
+class Reading {
   readonly zk: ZooKeeper;
   readonly #layout: ElectionLayout;
   readonly #candidates: ElectionReader;
   // Shared by all reads: a new watcher for each read would stay registered until the next change.
-  readonly #leaderChange: ChangeListener;
+  readonly #watch = (): void => this.#onLeaderChange?.();
+  #onLeaderChange: (() => void) | undefined;
 
   constructor(zk: ZooKeeper, layout: ElectionLayout) {
     this.zk = zk;
     this.#layout = layout;
     this.#candidates = new ElectionReader(zk, layout);
-    this.#leaderChange = new ChangeListener(zk);
   }
 
   async read(signal: AbortSignal): Promise<ElectionFacts> {
     const { pause: path } = this.#layout;
     const [candidates, published, pause] = await Promise.all([
       this.#candidates.read(signal),
-      this.#readLeader(signal),
+      watchUntil(this.zk, (round) => this.#readLeader(round), { signal }),
       retryOnConnectionLoss(() => readPause(this.zk, path, { watch: () => {}, signal }), {
         signal,
       }),
@@ -112,37 +109,28 @@ class Reading implements Disposable {
     };
   }
 
-  [Symbol.dispose](): void {
-    this.#candidates[Symbol.dispose]();
-    this.#leaderChange[Symbol.dispose]();
-  }
-
   async #readLeader(
-    signal: AbortSignal,
-  ): Promise<Pick<ElectionFacts, "leader" | "damage" | "refusals">> {
-    const change = this.#leaderChange;
-    while (true) {
-      change.reset();
-      let damage: string | undefined;
-      const onCorrupt = (error: Error) => damage = shortText(error.message);
-      const options = { layout: this.#layout, watch: change.notify, onCorrupt, signal };
-      let leader: LeaderInformation | undefined;
-      try {
-        leader = await readLeader(this.zk, options);
-      } catch (error) {
-        if (!isZkError(error, "NoAuth")) throw error;
-        return { refusals: [{ act: "read", path: this.#layout.connectionInfo }] };
-      }
-      signal.throwIfAborted();
-      // After a change or a lost connection, this may be neither the old nor the new leader.
-      const isDisturbed = change.hasChanged || this.zk.state.kind !== "connected";
-      if (leader?.details !== undefined || !isDisturbed) {
-        return {
-          ...(leader && { leader: printableLeader(leader) }),
-          ...(damage !== undefined && { damage }),
-        };
-      }
-      await this.zk.connected({ signal });
+    { watch, hasChanged, signal }: Round,
+  ): Promise<Pick<ElectionFacts, "leader" | "damage" | "refusals"> | undefined> {
+    this.#onLeaderChange = watch;
+    let damage: string | undefined;
+    const onCorrupt = (error: Error) => damage = shortText(error.message);
+    const options = { layout: this.#layout, watch: this.#watch, onCorrupt, signal };
+    let leader: LeaderInformation | undefined;
+    try {
+      leader = await readLeader(this.zk, options);
+    } catch (error) {
+      if (!isZkError(error, "NoAuth")) throw error;
+      return { refusals: [{ act: "read", path: this.#layout.connectionInfo }] };
+    }
+    signal.throwIfAborted();
+    // After a change or a lost connection, this may be neither the old nor the new leader.
+    const isDisturbed = hasChanged() || this.zk.state.kind !== "connected";
+    if (leader?.details !== undefined || !isDisturbed) {
+      return {
+        ...(leader && { leader: printableLeader(leader) }),
+        ...(damage !== undefined && { damage }),
+      };
     }
   }
 }

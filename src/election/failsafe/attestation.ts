@@ -1,5 +1,4 @@
-import { ChangeListener, isFinal, joinPath, type Watcher, type ZooKeeper } from "zookeeper";
-import { delay, sleep } from "../../base/async/delay.ts";
+import { joinPath, type ZooKeeper } from "zookeeper";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -7,19 +6,14 @@ import { type Candidate, readCandidates } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readPausedLeader } from "../pause.ts";
 import { readRegistrations } from "../registration.ts";
-import { notifyAt } from "../switchover/candidate.ts";
 import type { FailsafeMember } from "./member.ts";
 import { encodeRecord, type FailsafeRecord, isSameMember, readRecord } from "./record.ts";
+import { keepWatching, type Watching } from "../watch_loop.ts";
 
 export interface AttestationOptions {
   layout: ElectionLayout;
   member: FailsafeMember;
   logger: Logger;
-}
-
-interface Watching {
-  watch: Watcher;
-  signal: AbortSignal;
 }
 
 /** ZooKeeper answers a session in order, so the requests of a failover go first. */
@@ -37,22 +31,18 @@ export async function attestWhenNeeded(
   signal: AbortSignal,
 ): Promise<void> {
   const { member } = options;
-  using changes = new ChangeListener(zk);
   // Without ZooKeeper, the leader needs this master's promises, and nobody can take over.
   const unsubscribe = zk.onStateChange(() => member.isAttesting = false);
-  while (!signal.aborted && !isFinal(zk.state)) {
-    try {
-      await zk.connected({ signal });
-      changes.reset();
-      using _ = notifyAt(changes, await update(zk, options, { watch: changes.notify, signal }));
-      await changes.next(signal);
-      await delay(CHECK_DELAY_MS, { signal });
-    } catch {
-      // A conflict, a lost connection, or a problem that the campaign reports.
-      member.isAttesting = false;
-      if (!isFinal(zk.state)) await sleep(RETRY_MS, signal);
-    }
-  }
+  await keepWatching(zk, async (round) => {
+    await zk.connected({ signal });
+    round.wakeAt(await update(zk, options, round));
+  }, {
+    settleMs: () => CHECK_DELAY_MS,
+    // A conflict, or a problem that the campaign reports.
+    onError: () => member.isAttesting = false,
+    signal,
+  });
+  member.isAttesting = false;
   unsubscribe();
 }
 

@@ -1,4 +1,4 @@
-import { type Acl, ChangeListener, isFinal, isZkError, type TransactionStep } from "zookeeper";
+import { type Acl, isZkError, type TransactionStep } from "zookeeper";
 import { sleep } from "../../base/async/delay.ts";
 import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -6,7 +6,6 @@ import { readCandidates } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeadershipFence } from "../leadership.ts";
 import { readRegistrations } from "../registration.ts";
-import { notifyAt } from "../switchover/candidate.ts";
 import type { Promises } from "./promises.ts";
 import {
   encodeRecord,
@@ -17,6 +16,7 @@ import {
 } from "./record.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
+import { keepWatching, type Watching } from "../watch_loop.ts";
 
 export interface RecordKeeperOptions {
   layout: ElectionLayout;
@@ -45,7 +45,7 @@ export class RecordKeeper {
   readonly #options: RecordKeeperOptions;
   /** When each absent member will be removed. */
   #removals = new Map<string, number>();
-  #changes: ChangeListener | undefined;
+  #wake = (): void => {};
   #written = NOBODY;
   #problem: string | undefined;
 
@@ -60,7 +60,7 @@ export class RecordKeeper {
 
   /** Writes a new revision if promises were requested, so that they cannot delay a failover. */
   releaseMembers(): void {
-    if (this.#options.promises.wereRequested) this.#changes?.notify();
+    if (this.#options.promises.wereRequested) this.#wake();
   }
 
   /** Runs until the signal aborts or the session ends. Never rejects. */
@@ -68,36 +68,27 @@ export class RecordKeeper {
     if (this.#options.promises.terms.serial === 0) {
       await sleep(START_DELAY_MS, signal);
     }
-    using changes = this.#changes = new ChangeListener(fence.zk);
     await runTogether([
-      (signal) => this.#keepUpdated(fence, changes, signal),
+      (signal) => this.#keepUpdated(fence, signal),
       async (signal) => {
         const { masterCount } = this.#options;
         while (true) {
           const known = masterCount.value;
           await masterCount.until((count) => count !== known, { signal });
-          changes.notify();
+          this.#wake();
         }
       },
     ], signal);
   }
 
-  async #keepUpdated(
-    fence: LeadershipFence,
-    changes: ChangeListener,
-    signal: AbortSignal,
-  ): Promise<void> {
-    while (!signal.aborted && !isFinal(fence.zk.state)) {
-      changes.reset();
-      const nextAt = await this.#update(fence, { watch: changes.notify, signal }).catch((error) => {
-        const isPassing = isZkError(error, "ConnectionLoss", "SessionExpired", "BadVersion");
-        if (!isPassing && !signal.aborted) this.#report(asError(error).message);
-        return monotonicNow() + RETRY_MS;
-      });
-      using _ = notifyAt(changes, nextAt);
-      // It rejects only when the signal aborts, which ends the loop.
-      await changes.next(signal).catch(() => {});
-    }
+  async #keepUpdated(fence: LeadershipFence, signal: AbortSignal): Promise<void> {
+    const onError = (error: unknown) => {
+      if (!isZkError(error, "SessionExpired", "BadVersion")) this.#report(asError(error).message);
+    };
+    await keepWatching(fence.zk, async (round) => {
+      this.#wake = round.watch;
+      round.wakeAt(await this.#update(fence, round));
+    }, { onError, signal });
   }
 
   /** Lets any master take over immediately. The command must have stopped. If this fails, members still can. */
@@ -113,7 +104,7 @@ export class RecordKeeper {
   /** Returns when to update again at the latest. */
   async #update(
     fence: LeadershipFence,
-    options: { watch: () => void; signal: AbortSignal },
+    options: Watching,
   ): Promise<number | undefined> {
     const { layout, promises, isEnabled, dropPromises } = this.#options;
     const { record, version } = await readRecord(fence.zk, layout.failsafe, options);
@@ -137,7 +128,7 @@ export class RecordKeeper {
   async #plan(
     { zk }: LeadershipFence,
     { members, incompatible, known }: Membership,
-    options: { watch: () => void; signal: AbortSignal },
+    options: Watching,
   ): Promise<Membership & { problem?: string }> {
     const { layout, isEnabled, own: leader, masterCount: { value: masterCount } } = this.#options;
     if (!isEnabled) return { members: [], incompatible, known };

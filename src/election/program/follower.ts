@@ -1,14 +1,4 @@
-import {
-  type Acl,
-  ChangeListener,
-  isFinal,
-  isZkError,
-  joinPath,
-  orGone,
-  retryOnConnectionLoss,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
+import { type Acl, isZkError, joinPath, orGone, type Watcher, type ZooKeeper } from "zookeeper";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
@@ -24,6 +14,7 @@ import {
   type ProgramRequest,
   readProgramStop,
 } from "./records.ts";
+import { type Watching, watchUntil } from "../watch_loop.ts";
 
 export interface FollowerOptions {
   layout: ElectionLayout;
@@ -78,12 +69,12 @@ export class ProgramFollower {
   /** Runs until the signal aborts; rejects when the session ends. */
   async followStop(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
     const { layout, onWanted, logger } = this.#options;
-    using changes = new ChangeListener(zk);
-    const watch = () => {
-      if (this.#current.value === zk) this.#current.set(undefined);
-      changes.notify();
-    };
-    await repeatAtEachChange(zk, changes, async () => {
+    let watch: Watcher | undefined;
+    await watchUntil(zk, async (round) => {
+      watch ??= () => {
+        if (this.#current.value === zk) this.#current.set(undefined);
+        round.watch();
+      };
       const stop = await readProgramStop(zk, { layout, watch, signal });
       if (stop && !this.#isStopped) {
         logger.warn("an operator has stopped the program", {
@@ -93,30 +84,29 @@ export class ProgramFollower {
       } else if (!stop && this.#isStopped) logger.info("the program may run again");
       this.#isStopped = stop !== undefined;
       onWanted(stop ? "stopped" : "running");
-      if (!changes.hasChanged) this.#current.set(zk);
-    }, signal);
+      if (!round.hasChanged()) this.#current.set(zk);
+    }, { signal });
   }
 
   /** Runs until the signal aborts; rejects when the session ends. */
   async followRequests(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
     const { hasCommand } = this.#options;
-    using changes = new ChangeListener(zk);
-    this.#onReply = changes.notify;
     let written: string | undefined;
-    await repeatAtEachChange(zk, changes, async () => {
-      await this.#readRequests(zk, { watch: changes.notify, signal });
+    await watchUntil(zk, async (round) => {
+      this.#onReply = round.watch;
+      await this.#readRequests(zk, round);
       const replies = [...this.#tasks].flatMap(([id, { session, reply }]) =>
         reply ? [{ id, session, ...reply }] : []
       );
       const ids = replies.map(({ id }) => id).join();
       if (ids !== written) await this.#write(zk, encodeRecord({ hasCommand, replies }), signal);
       written = ids;
-    }, signal);
+    }, { signal });
   }
 
   async #readRequests(
     zk: ZooKeeper,
-    watching: { watch: Watcher; signal: AbortSignal },
+    watching: Watching,
   ): Promise<void> {
     const { requests } = this.#options.layout.program;
     const { signal } = watching;
@@ -177,20 +167,5 @@ export class ProgramFollower {
     if (await orGone(zk.setData(path, data, { signal }))) return;
     await zk.createPath(masters, { acl, signal });
     await zk.create(path, data, { acl, signal });
-  }
-}
-
-async function repeatAtEachChange(
-  zk: ZooKeeper,
-  changes: ChangeListener,
-  update: () => Promise<void>,
-  signal: AbortSignal,
-): Promise<void> {
-  while (true) {
-    changes.reset();
-    await retryOnConnectionLoss(update, { signal });
-    // Throws if the session has ended, because its watches no longer exist.
-    if (isFinal(zk.state)) await zk.connected({ signal });
-    await changes.next(signal);
   }
 }

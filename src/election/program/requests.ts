@@ -1,18 +1,17 @@
 import {
   type Acl,
-  ChangeListener,
   getDataIfExists,
   isZkError,
   joinPath,
   orGone,
   retryOnConnectionLoss,
-  type Watcher,
   type ZooKeeper,
 } from "zookeeper";
 import { readCandidates } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readRegistrations, type RegisteredMaster } from "../registration.ts";
 import { decodeReplies, encodeRecord, type ProgramAction, type ProgramReply } from "./records.ts";
+import { watchUntil } from "../watch_loop.ts";
 
 export interface RequestOptions {
   layout: ElectionLayout;
@@ -84,7 +83,7 @@ async function waitForAnswers(
 ): Promise<Answer[]> {
   const answers = new Map<RegisteredMaster, Answer>();
   const missing = () => masters.filter((master) => !answers.has(master));
-  const read = async (watching: { watch: Watcher; signal: AbortSignal }) => {
+  return await watchUntil(zk, async (watching) => {
     // In this order, because a master may reply and then exit.
     const running = await readRegistrations(zk, layout.masters, watching);
     await Promise.all(
@@ -100,13 +99,7 @@ async function waitForAnswers(
         if (reply || isGone) answers.set(master, { ...master, reply });
       }),
     );
-  };
-  using changes = new ChangeListener(zk);
-  while (true) {
-    changes.reset();
-    await retryOnConnectionLoss(() => read({ watch: changes.notify, signal }), { signal });
     onWait(missing().map(({ participant }) => participant));
     if (missing().length === 0) return masters.map((master) => answers.get(master)!);
-    await changes.next(signal);
-  }
+  }, { signal });
 }

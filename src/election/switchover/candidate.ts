@@ -1,9 +1,8 @@
 import {
   type Acl,
-  ChangeListener,
+  type ChangeListener,
   isFinal,
   isZkError,
-  retryOnConnectionLoss,
   type TransactionStep,
   type ZooKeeper,
 } from "zookeeper";
@@ -17,6 +16,7 @@ import { type Eligibility, type LeaveReason, watchPlace } from "../queue_place.t
 import { decideAction, mustStepAside, type SwitchoverState } from "./protocol.ts";
 import { encodeReady, type SwitchoverRequest } from "./documents.ts";
 import type { SwitchoverReader } from "./state_reader.ts";
+import { keepWatching, type Round, warnOnce, watchUntil } from "../watch_loop.ts";
 
 export interface SwitchoverCandidateOptions {
   layout: ElectionLayout;
@@ -42,17 +42,15 @@ export class SwitchoverCandidate implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #stepAside = new AbortController();
   readonly #handover = new AbortController();
-  readonly #changes: ChangeListener;
   readonly #following: Promise<unknown>;
   #stage: "waiting" | "leading" | "published" = "waiting";
   #confirmed: { timeoutMs: number; deadline: number } | undefined;
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
-  #lastProblem: string | undefined;
+  #wake = (): void => {};
 
   constructor(zk: ZooKeeper, options: SwitchoverCandidateOptions) {
     this.#zk = zk;
     this.#options = options;
-    this.#changes = new ChangeListener(zk);
     const { eligibility } = options;
     const onLeave = (reason: LeaveReason) => this.#leave(reason);
     this.#following = Promise.all([
@@ -75,7 +73,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   onLeading(): void {
     this.#stage = "leading";
     this.#startTimeout();
-    this.#changes.notify();
+    this.#wake();
   }
 
   /** The leader is published: a switchover to it has succeeded. */
@@ -88,24 +86,23 @@ export class SwitchoverCandidate implements AsyncDisposable {
     this.#stop.abort(new Error("The candidate has left the queue"));
     clearTimeout(this.#lateTimer);
     await this.#following;
-    this.#changes[Symbol.dispose]();
   }
 
   async #follow(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted && !isFinal(this.#zk.state)) {
-      this.#changes.reset();
-      const deadline = await this.#update(signal).catch((error) => this.#failed(error, signal));
-      using _ = notifyAt(this.#changes, deadline);
-      // It rejects only when the signal aborts, which ends the loop.
-      await this.#changes.next(signal).catch(() => {});
-    }
+    const warn = warnOnce(this.#options.logger, "switchovers cannot be followed");
+    const onError = (error: unknown) => {
+      // A conflict triggers the watch, which starts another attempt.
+      if (!isZkError(error, "NoNode", "BadVersion", "NodeExists")) warn(error);
+    };
+    await keepWatching(this.#zk, (round) => this.#update(round), { onError, signal });
   }
 
-  /** Reads the request and acts on it; returns when to check again at the latest. */
-  async #update(signal: AbortSignal): Promise<number | undefined> {
+  /** Reads the request and acts on it. */
+  async #update({ watch, wakeAt, signal }: Round): Promise<void> {
+    this.#wake = watch;
     const { reader, node, participant } = this.#options;
-    const state = await reader.read({ watch: this.#changes.notify, signal });
-    if (state === undefined) return undefined;
+    const state = await reader.read({ watch, signal });
+    if (state === undefined) return;
     const isLeading = this.#stage !== "waiting";
     switch (decideAction({ participant, latchName: node.name, isLeading }, state)) {
       case "confirm":
@@ -117,7 +114,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
       case "hand-over":
         this.#abort(this.#handover, state.request, "releasing leadership for a switchover");
     }
-    return reader.deadlineOf(state.request);
+    wakeAt(reader.deadlineOf(state.request));
   }
 
   #abort(controller: AbortController, { target, id }: SwitchoverRequest, event: string): void {
@@ -166,17 +163,6 @@ export class SwitchoverCandidate implements AsyncDisposable {
     this.#options.logger.warn("the switchover was not completed in time, releasing leadership");
     this.#handover.abort(new Error("The switchover was not completed in time"));
   }
-
-  // These errors need no report. After a lost connection the state of the session changes, and
-  // after a conflict the watch is triggered: both start another attempt.
-  #failed(error: unknown, signal: AbortSignal): undefined {
-    if (signal.aborted || isFinal(this.#zk.state)) return;
-    if (isZkError(error, "ConnectionLoss", "NoNode", "BadVersion", "NodeExists")) return;
-    const problem = String(error);
-    if (problem === this.#lastProblem) return;
-    this.#lastProblem = problem;
-    this.#options.logger.warn("switchovers cannot be followed", { error: error as Error });
-  }
 }
 
 /** Notifies the listener at a time on the clock of monotonicNow(), until disposed. */
@@ -197,18 +183,12 @@ export async function waitForSwitchover(
   options: { participant: string; reader: SwitchoverReader; logger: Logger; signal: AbortSignal },
 ): Promise<void> {
   const { participant, reader, logger, signal } = options;
-  using changes = new ChangeListener(zk);
-  while (true) {
-    changes.reset();
-    const state = await retryOnConnectionLoss(
-      () => reader.read({ watch: changes.notify, signal }),
-      { signal },
-    ).catch((error) => {
-      if (signal.aborted || isFinal(zk.state)) throw error;
-      logger.warn("switchovers cannot be followed", { error });
-    });
-    if (state === undefined || !mustStepAside(participant, state)) return;
-    using _ = notifyAt(changes, reader.deadlineOf(state.request));
-    await changes.next(signal);
-  }
+  await watchUntil(zk, async (round) => {
+    const state = await reader.read(round);
+    if (state === undefined || !mustStepAside(participant, state)) return "may join";
+    round.wakeAt(reader.deadlineOf(state.request));
+  }, { signal }).catch((error) => {
+    if (signal.aborted || isFinal(zk.state)) throw error;
+    logger.warn("switchovers cannot be followed", { error });
+  });
 }

@@ -1,5 +1,4 @@
 import {
-  ChangeListener,
   formatServer,
   getDataIfExists,
   isFinal,
@@ -15,6 +14,7 @@ import { readLeader } from "../leader_retrieval.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { decodeReady } from "./documents.ts";
 import type { SwitchoverPlan } from "./plan.ts";
+import { watchUntil } from "../watch_loop.ts";
 
 /** The progress of a switchover. */
 export interface Progress {
@@ -52,9 +52,9 @@ export class SwitchoverObserver implements Disposable {
   readonly #requestId: string;
   readonly #targetPath: string;
   readonly #meter: GapMeter;
-  readonly #changes: ChangeListener;
   readonly #unsubscribe: () => void;
   #wasReady = false;
+  #wake = (): void => {};
 
   constructor(
     zk: ZooKeeper,
@@ -69,7 +69,6 @@ export class SwitchoverObserver implements Disposable {
     this.#requestId = requestId;
     this.#targetPath = joinPath(layout.latch, plan.target.name);
     this.#meter = new GapMeter(layout.connectionInfo);
-    this.#changes = new ChangeListener(zk);
     this.#unsubscribe = zk.onStateChange(() => this.#meter.reset());
   }
 
@@ -91,21 +90,16 @@ export class SwitchoverObserver implements Disposable {
     decide: (progress: Progress) => T | undefined,
     signal: AbortSignal,
   ): Promise<T> {
-    while (true) {
-      this.#changes.reset();
+    return await watchUntil(this.#zk, async ({ watch, hasChanged }) => {
+      this.#wake = watch;
       const progress = await this.#readProgress(signal);
       signal.throwIfAborted();
-      if (isFinal(this.#zk.state)) await this.#zk.connected({ signal });
-      // If anything changed during the reads, their results may be inconsistent.
-      const result = progress && !this.#changes.hasChanged ? decide(progress) : undefined;
-      if (result !== undefined) return result;
-      await this.#changes.next(signal);
-    }
+      return progress && !hasChanged() ? decide(progress) : undefined;
+    }, { signal });
   }
 
   [Symbol.dispose](): void {
     this.#unsubscribe();
-    this.#changes[Symbol.dispose]();
   }
 
   /** Undefined without a connection; after a reconnection the progress is read again. */
@@ -129,7 +123,7 @@ export class SwitchoverObserver implements Disposable {
 
   readonly #watch: Watcher = (event) => {
     this.#meter.note(event);
-    this.#changes.notify();
+    this.#wake();
   };
 }
 

@@ -1,19 +1,17 @@
-import { isFinal, type ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "zookeeper";
 import { aborted } from "../../base/async/abortable.ts";
-import { backoff } from "../../base/async/backoff.ts";
-import { delay, sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { type Candidates, ElectionReader } from "../../diagnosis/collect/election_reader.ts";
 import { AuditRecordReader } from "../../api/access/audit_records.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
 import { type Pause, readPause } from "../../election/pause.ts";
-import { describeError, type Logger } from "../../base/log/logger.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import type { SessionSource } from "../../coordination/services.ts";
-import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import type { AuditLog } from "../access/audit_log.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import { whileTrue } from "./viewers.ts";
+import { followByEachSession, watchUntil } from "../../election/watch_loop.ts";
 
 export interface ElectionWatchOptions {
   layout: ElectionLayout;
@@ -28,7 +26,7 @@ export interface ElectionWatchOptions {
 const MIN_PAUSE_MS = 50;
 
 /** Watches the pause, the requests of operators and, while there are viewers, the candidates of the election. */
-export class ElectionWatch implements MasterObserver, Disposable {
+export class ElectionWatch implements MasterObserver {
   /** Undefined while there are no viewers. */
   readonly candidates = new LatestValue<Candidates | undefined>(undefined);
   readonly #options: ElectionWatchOptions;
@@ -48,19 +46,15 @@ export class ElectionWatch implements MasterObserver, Disposable {
     ], signal);
   }
 
-  [Symbol.dispose](): void {
-    this.#reader?.reader[Symbol.dispose]();
-  }
-
   async #watchPause(source: SessionSource, signal: AbortSignal): Promise<void> {
     const { layout: { pause: path }, pause, logger } = this.#options;
     await followByEachSession({
       source,
       follow: (zk, signal) =>
-        readAtEachChange(zk, async (options) => {
+        watchUntil(zk, async (options) => {
           const found = await readPause(zk, path, options);
           pause.set(unlessSame(pause.value, found));
-        }, signal),
+        }, { signal }),
       failure: "cannot watch whether failovers are paused",
       logger,
     }, signal);
@@ -95,19 +89,14 @@ export class ElectionWatch implements MasterObserver, Disposable {
 
   async #readContinuously(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
     const reader = this.#readerOf(zk);
-    while (true) {
-      this.candidates.set(await reader.read(signal));
-      // Throws if the session has ended, because its watches no longer exist.
-      if (isFinal(zk.state)) await zk.connected({ signal });
-      await reader.changed(signal);
-      await delay(MIN_PAUSE_MS, { signal });
-    }
+    await watchUntil(zk, async ({ watch }) => {
+      this.candidates.set(await reader.read(signal, watch));
+    }, { settleMs: () => MIN_PAUSE_MS, signal });
   }
 
   // One reader per session, because each new one would add watchers that stay registered.
   #readerOf(zk: ZooKeeper): ElectionReader {
     if (this.#reader?.zk !== zk) {
-      this.#reader?.reader[Symbol.dispose]();
       this.#reader = { zk, reader: new ElectionReader(zk, this.#options.layout) };
     }
     return this.#reader.reader;
@@ -123,43 +112,4 @@ function unlessSame(
   const { since, by, reason } = found;
   const isSame = before?.since === since && before.by === by && before.reason === reason;
   return isSame ? before : { since, by, reason };
-}
-
-export interface EachSessionOptions {
-  source: SessionSource;
-  /** Runs until the signal aborts; may throw. */
-  follow: (zk: ZooKeeper, signal: AbortSignal) => Promise<void>;
-  /** The log message for failures; repeated failures are logged once. */
-  failure: string;
-  logger: Logger;
-  /** Pauses after failures. */
-  pauses?: { initialMs: number; maxMs: number };
-}
-
-/** Runs `follow` with the current session, and again with each new one, until the signal aborts. */
-export async function followByEachSession(
-  options: EachSessionOptions,
-  signal: AbortSignal,
-): Promise<void> {
-  const { source, follow, failure, logger } = options;
-  const { pauses = { initialMs: 500, maxMs: 30_000 } } = options;
-  let pause = backoff(pauses);
-  let lastProblem: string | undefined;
-  while (!signal.aborted) {
-    let zk: ZooKeeper | undefined;
-    try {
-      zk = await source.connected(signal);
-      await follow(zk, signal);
-    } catch (error) {
-      if (signal.aborted) return;
-      if (zk !== undefined && isFinal(zk.state)) {
-        pause = backoff(pauses);
-        continue;
-      }
-      const problem = describeError(error);
-      if (problem !== lastProblem) logger.warn(failure, { error: error as Error });
-      lastProblem = problem;
-      await sleep(pause.next().value, signal);
-    }
-  }
 }

@@ -78,7 +78,6 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
       audit[Symbol.dispose]();
       // An open stream would prevent the server from closing, even before the master runs.
       hub[Symbol.dispose]();
-      election?.watch[Symbol.dispose]();
       await election?.recorder[Symbol.asyncDispose]();
     },
   };

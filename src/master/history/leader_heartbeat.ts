@@ -5,9 +5,8 @@ import type { SessionSource } from "../../coordination/services.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
-import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";
+import { followByEachSession, type Watching, watchUntil } from "../../election/watch_loop.ts";
 
 export interface LeaderHeartbeatOptions {
   source: SessionSource;
@@ -81,18 +80,17 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
   async #follow(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
     let isDeleted = false;
     let ownWatch: Watcher | undefined;
-    await readAtEachChange(zk, async ({ watch }) => {
+    await watchUntil(zk, async ({ watch }) => {
       ownWatch ??= (event) => {
         isDeleted ||= event.kind === "deleted";
-        watch(event);
+        watch();
       };
-      if (isDeleted) await delay(AFTER_DELETION_MS, { signal });
       isDeleted = false;
       await this.#update(zk, { watch: ownWatch, signal });
-    }, signal);
+    }, { settleMs: () => isDeleted ? AFTER_DELETION_MS : 0, signal });
   }
 
-  async #update(zk: ZooKeeper, options: { watch: Watcher; signal: AbortSignal }): Promise<void> {
+  async #update(zk: ZooKeeper, options: Watching): Promise<void> {
     const { state: connection } = zk;
     const pausedFor = this.#pausedFor;
     this.#pausedFor = undefined;

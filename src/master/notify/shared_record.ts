@@ -1,25 +1,15 @@
 import * as v from "valibot";
-import {
-  type Acl,
-  isZkError,
-  joinPath,
-  orGone,
-  parentPath,
-  type Watcher,
-  type ZooKeeper,
-} from "zookeeper";
+import { type Acl, isZkError, joinPath, orGone, parentPath, type ZooKeeper } from "zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { orAbsent, tryParse, validItems } from "../../base/schema.ts";
 import type { SessionSource } from "../../coordination/services.ts";
-import { readAtEachChange } from "../../zookeeper/client/change_listener.ts";
 import { nextVersion } from "../../zookeeper/wire/constants.ts";
-import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import { Announced, NOTHING_ANNOUNCED } from "./changes.ts";
 import { NotifyEvent, randomToken } from "./event.ts";
 import { MAX_WAITING } from "./outbox.ts";
+import { followByEachSession, type Watching, watchUntil } from "../../election/watch_loop.ts";
 
 const FORMAT = 1;
 const WRITE_LIMIT_MS = 2000;
@@ -96,8 +86,9 @@ export class SharedRecord {
   /** Keeps this master a member and `view` current, until the signal aborts. */
   async follow(signal: AbortSignal): Promise<void> {
     const { source, logger } = this.#options;
+    const settleMs = () => READ_DELAY_MS;
     const follow = (zk: ZooKeeper, signal: AbortSignal) =>
-      readAtEachChange(zk, (options) => this.#read(zk, options), signal).catch((error) => {
+      watchUntil(zk, (round) => this.#read(zk, round), { settleMs, signal }).catch((error) => {
         if (!signal.aborted) this.#view = undefined;
         throw error;
       });
@@ -132,10 +123,9 @@ export class SharedRecord {
     return true;
   }
 
-  async #read(zk: ZooKeeper, options: { watch: Watcher; signal: AbortSignal }): Promise<void> {
+  async #read(zk: ZooKeeper, options: Watching): Promise<void> {
     const { path, master } = this.#options;
     const { signal } = options;
-    if (this.#view?.zk === zk) await delay(READ_DELAY_MS, { signal });
     await zk.connected({ signal });
     const own = `${master}@${zk.credentials.id.toString(16)}`;
     while (true) {

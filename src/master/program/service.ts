@@ -7,9 +7,9 @@ import type { LeaderAddress } from "../../election/leadership.ts";
 import { ProgramFollower } from "../../election/program/follower.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
-import { followByEachSession } from "../cluster_feed/election_watch.ts";
 import type { LeaderCommand } from "../leader_command.ts";
 import { actOn } from "./actions.ts";
+import { followByEachSession } from "../../election/watch_loop.ts";
 
 export interface ProgramServiceOptions {
   configuration: Configuration;

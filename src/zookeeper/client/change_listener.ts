@@ -1,8 +1,6 @@
 import type { ZooKeeper } from "./client.ts";
 import type { NodeData } from "./client_options.ts";
 import { orGone } from "./errors.ts";
-import { retryOnConnectionLoss } from "./retry.ts";
-import { isFinal } from "./session_state.ts";
 import type { Watcher } from "./watches.ts";
 
 /**
@@ -51,22 +49,6 @@ export class ChangeListener implements Disposable {
   /** Stops listening to the session. */
   [Symbol.dispose](): void {
     this.#unsubscribe();
-  }
-}
-
-/** Calls `read` now, and again after each change that it watches. Rejects when the session ends. */
-export async function readAtEachChange(
-  zk: ZooKeeper,
-  read: (options: { watch: Watcher; signal: AbortSignal }) => Promise<void>,
-  signal: AbortSignal,
-): Promise<void> {
-  using changes = new ChangeListener(zk);
-  while (!signal.aborted) {
-    changes.reset();
-    await retryOnConnectionLoss(() => read({ watch: changes.notify, signal }), { signal });
-    // Throws if the session has ended, because its watches no longer exist.
-    if (isFinal(zk.state)) await zk.connected({ signal });
-    await changes.next(signal);
   }
 }
 

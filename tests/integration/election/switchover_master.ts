@@ -43,7 +43,7 @@ export class Master implements AsyncDisposable {
     const candidate = await election.candidate(`localhost:${port}`);
     const master = new Master(candidate, port, leaderships, faults);
     const signal = AbortSignal.timeout(LIMIT_MS);
-    using reader = new ElectionReader(election.observer, layout);
+    const reader = new ElectionReader(election.observer, layout);
     await until(
       () => reader.read(signal),
       ({ registrations }) =>

@@ -25,7 +25,7 @@ Deno.test("ElectionReader returns the queue in order, the masters and the histor
     .put(`${layout.latch}/${latch(1)}`, { ...node("a:8081", 1n), czxid: 2n })
     .put(`${layout.masters}/x`, node(master("a:8081"), 1n))
     .put(layout.history, node(encodeHistory([led("7")]), 0n));
-  using reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
+  const reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
   const { queue, registrations, history } = await reader.read(signal);
   assert.deepEqual(queue.map(({ participant, session, epoch }) => [participant, session, epoch]), [
     ["a:8081", "0x1", 2n],
@@ -43,12 +43,13 @@ Deno.test("ElectionReader reads each node once, and reports changes", async () =
     .put(`${layout.masters}/x`, node(master("a:8081")))
     .put(`${layout.masters}/garbage`, node("x".repeat(100_000)));
   const zk = new FakeZooKeeper(nodes);
-  using reader = new ElectionReader(zk.asZooKeeper, layout);
+  const reader = new ElectionReader(zk.asZooKeeper, layout);
   await reader.read(signal);
-  const changed = reader.changed(signal);
+  const changed = Promise.withResolvers<void>();
+  await reader.read(signal, changed.resolve);
   assert.equal(zk.watcherCount, 1);
   nodes.put(`${layout.latch}/${latch(2)}`, node("b:8082"));
-  await changed;
+  await changed.promise;
   zk.requests.length = 0;
   const { queue } = await reader.read(signal);
   assert.deepEqual(queue.map(({ participant }) => participant), ["a:8081", "b:8082"]);
@@ -60,7 +61,7 @@ Deno.test("ElectionReader reads each node once, and reports changes", async () =
 
 Deno.test("ElectionReader reads an empty cluster, and ignores nodes of other programs", async () => {
   const empty = new FakeEnsemble();
-  using nobody = new ElectionReader(new FakeZooKeeper(empty).asZooKeeper, layout);
+  const nobody = new ElectionReader(new FakeZooKeeper(empty).asZooKeeper, layout);
   assert.deepEqual(await nobody.read(signal), {
     ...{ queue: [], registrations: [], history: [], refusals: [] },
   });
@@ -69,7 +70,7 @@ Deno.test("ElectionReader reads an empty cluster, and ignores nodes of other pro
     nodes.put(`${layout.masters}/${index}`, node(text));
   }
   nodes.put(`${layout.masters}/odd`, node(master("c".repeat(5000), { pid: "x", version: {} })));
-  using reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
+  const reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
   const { registrations } = await reader.read(signal);
   assert.deepEqual(
     registrations.map(({ participant, pid, version }) => [participant, pid, version]),
@@ -86,7 +87,7 @@ Deno.test("ElectionReader limits how much it reads", async () => {
     nodes.put(`${layout.masters}/${number}`, node(master(`m${number}:1`)));
   }
   nodes.put(layout.history, node(new Uint8Array(1_000_000), 0n));
-  using reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
+  const reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
   const { queue, registrations, history } = await reader.read(signal);
   assert.deepEqual([queue.length, registrations.length, history.length], [200, 200, 0]);
   assert.equal(queue[0]!.participant.length, 255);
@@ -101,7 +102,7 @@ Deno.test("ElectionReader returns the newest registration of a restarted master"
         node(master("a:8081", { pid: Number(path) }), BigInt(path)),
       );
     }
-    using reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
+    const reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
     const { registrations } = await reader.read(signal);
     assert.deepEqual(registrations.map(({ pid }) => pid), [Number(paths[1])]);
   }
@@ -114,7 +115,7 @@ Deno.test("ElectionReader reads the nodes it may, and reports those it may not",
     node(master("a:8081")),
   );
   nodes.forbidden.add(path);
-  using reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
+  const reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
   const { queue, registrations, refusals } = await reader.read(signal);
   assert.deepEqual(refusals, [{ act: "read", path }]);
   assert.deepEqual(queue.map(({ participant, session }) => [participant, session]), [[
@@ -132,7 +133,7 @@ Deno.test("ElectionReader recognizes Flink, but takes no master for another prog
     .put(`${layout.latch}/${latch(4)}`, node("unreadable:8081", 4n))
     .put(`${layout.masters}/x`, node(master("a:8081"), 1n));
   nodes.forbidden.add(`${layout.latch}/${latch(4)}`);
-  using reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
+  const reader = new ElectionReader(new FakeZooKeeper(nodes).asZooKeeper, layout);
   const { queue } = await reader.read(signal);
   // The last two have not registered yet.
   assert.deepEqual(queue.map(({ isForeign }) => isForeign), [
