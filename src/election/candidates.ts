@@ -1,10 +1,12 @@
 import { joinPath, orGone, type Watcher, type ZooKeeper } from "zookeeper";
-import { latchQueue } from "./latch_order.ts";
+import { type LatchQueue, latchQueue } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
-import { leaderAddress, type LeaderDetails } from "./leadership.ts";
 
 /** Starts the name of a candidate that only blocks elections while it changes the state. */
 export const STATE_COMMAND = "masterd state ";
+
+type Latch = Pick<ElectionLayout, "latch">;
+type QueueOptions = { watch?: Watcher; signal: AbortSignal };
 
 /** A candidate in the queue of the election. */
 export interface Candidate {
@@ -29,37 +31,85 @@ export function isForeign(participant: string): boolean {
   return !/:\d+$/.test(participant);
 }
 
-/** Whether this is the published leader. In failsafe mode it keeps its epoch with a younger node. */
-export function isLeader({ czxid, participant }: Candidate, details: LeaderDetails): boolean {
-  return czxid === details.epoch ||
-    czxid > details.epoch && leaderAddress(details).endsWith(`//${participant}`);
+/**
+ * Whether a candidate is published: the session of its latch node owns the leader's node, too. Unlike the epoch, this
+ * also holds for other programs, and for a leader that has continued on a new session in failsafe mode.
+ */
+export function isPublisher(owner: bigint | undefined, publisher: bigint | undefined): boolean {
+  // A persistent node has the owner 0.
+  return owner !== undefined && owner !== 0n && owner === publisher;
+}
+
+/** All candidates, and the first of them if it is published. The watch is set on both. */
+export async function readElection(
+  zk: ZooKeeper,
+  layout: ElectionLayout,
+  options: QueueOptions,
+): Promise<{ queue: Candidate[]; leader: Candidate | undefined }> {
+  const [queue, published] = await Promise.all([
+    readCandidates(zk, layout, options),
+    zk.exists(layout.connectionInfo, options),
+  ]);
+  const [first] = queue;
+  return {
+    queue,
+    leader: isPublisher(first?.owner, published?.ephemeralOwner) ? first : undefined,
+  };
 }
 
 /** All candidates in the order in which they will lead; the watch is set on the queue. */
 export async function readCandidates(
   zk: ZooKeeper,
   layout: ElectionLayout,
-  options: { watch?: Watcher; signal: AbortSignal },
+  options: QueueOptions,
 ): Promise<Candidate[]> {
-  const [children, masters] = await Promise.all([
-    readChildren(zk, layout.latch, options),
+  const [nodes, masters] = await Promise.all([
+    readLatchNodes(zk, layout, options),
     readMasterSessions(zk, layout, options.signal),
   ]);
-  const nodes = await Promise.all(
-    latchQueue(children).candidates.map(async (name) => {
-      const node = await orGone(
-        zk.getData(joinPath(layout.latch, name), { signal: options.signal }),
-      );
-      return node && { name, ...node };
-    }),
-  );
-  return nodes.filter((node) => node !== undefined).map(({ name, data, stat }) => ({
-    name,
-    participant: new TextDecoder().decode(data) || joinPath(layout.latch, name),
-    czxid: stat.czxid,
-    owner: stat.ephemeralOwner,
-    isMaster: masters.has(stat.ephemeralOwner),
+  return nodes.map((node) => ({ ...node, isMaster: masters.has(node.owner) }));
+}
+
+/** Like `readCandidates()`, without the requests for the registrations of masters. */
+export async function readLatchNodes(
+  zk: ZooKeeper,
+  layout: Latch,
+  options: QueueOptions,
+): Promise<Omit<Candidate, "isMaster">[]> {
+  const { candidates } = await readQueue(zk, layout, options);
+  const nodes = await Promise.all(candidates.map(async (name) => {
+    const path = joinPath(layout.latch, name);
+    const node = await orGone(zk.getData(path, { signal: options.signal }));
+    return node && {
+      name,
+      participant: new TextDecoder().decode(node.data) || path,
+      czxid: node.stat.czxid,
+      owner: node.stat.ephemeralOwner,
+    };
   }));
+  return nodes.filter((node) => node !== undefined);
+}
+
+/** The first candidate, without requests for the others; the watch is set on the queue. */
+export async function readFirst(
+  zk: ZooKeeper,
+  layout: Latch,
+  options: QueueOptions & { needsSuccessor?: boolean },
+): Promise<{ latchPath: string; owner: bigint } | undefined> {
+  const { candidates: [first, second] } = await readQueue(zk, layout, options);
+  if (first === undefined || options.needsSuccessor && second === undefined) return undefined;
+  const latchPath = joinPath(layout.latch, first);
+  const stat = await zk.exists(latchPath, { signal: options.signal });
+  return stat && { latchPath, owner: stat.ephemeralOwner };
+}
+
+/** The names of the latch nodes in their order, in one request. */
+export async function readQueue(
+  zk: ZooKeeper,
+  { latch }: Latch,
+  options: QueueOptions,
+): Promise<LatchQueue> {
+  return latchQueue(await readChildren(zk, latch, options));
 }
 
 async function readMasterSessions(

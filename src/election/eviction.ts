@@ -28,13 +28,12 @@
  * node, after which its versions would repeat.
  * @module
  */
-import { isZkError, joinPath, orGone, type TransactionStep, type ZooKeeper } from "zookeeper";
+import { isZkError, orGone, type TransactionStep, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { readChildren } from "./candidates.ts";
+import { readFirst } from "./candidates.ts";
 import type { FailsafeMember } from "./failsafe/member.ts";
 import { isSameMember, readRecord } from "./failsafe/record.ts";
-import { latchQueue } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { readPausedLeader } from "./pause.ts";
 import { decodeLeaseMs, readRegistrations } from "./registration.ts";
@@ -201,11 +200,9 @@ async function findFirstMaster(
 ): Promise<LeaseHolder | undefined> {
   // A missing node cannot have a watch on its children.
   await Promise.all([layout.latch, layout.masters].map((path) => zk.exists(path, watching)));
-  const [first] = latchQueue(await readChildren(zk, layout.latch, watching)).candidates;
-  if (first === undefined) return undefined;
-  const latchPath = joinPath(layout.latch, first);
-  const owner = (await zk.exists(latchPath, { signal: watching.signal }))?.ephemeralOwner;
-  if (owner === undefined || owner === zk.credentials.id) return undefined;
+  const first = await readFirst(zk, layout, watching);
+  if (first === undefined || first.owner === zk.credentials.id) return undefined;
+  const { latchPath, owner } = first;
   const masters = await readRegistrations(zk, layout.masters, watching);
   const master = masters.find((master) => master.owner === owner);
   return master && {

@@ -7,9 +7,9 @@ import {
   type Stat,
   type ZooKeeper,
 } from "zookeeper";
-import { candidatePrefix, latchQueue } from "./latch_order.ts";
+import { candidatePrefix } from "./latch_order.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
-import { readChildren } from "./candidates.ts";
+import { readChildren, readQueue } from "./candidates.ts";
 import { eachChange, type Round } from "./watch_loop.ts";
 
 /** A candidate's ephemeral node in the queue. */
@@ -91,11 +91,10 @@ export async function waitForTurn<T>(
   const { latch, signal } = options;
   for await (const round of eachChange(zk, { signal })) {
     // A server answers the requests of a session in order, so that both need only one round trip.
-    const [children, next] = await retryOnConnectionLoss(
-      () => Promise.all([readChildren(zk, latch, { signal }), readNext()]),
+    const [{ candidates, foreign }, next] = await retryOnConnectionLoss(
+      () => Promise.all([readQueue(zk, { latch }, { signal }), readNext()]),
       { signal },
     );
-    const { candidates, foreign } = latchQueue(children);
     if (foreign.length > 0) options.onForeign(foreign);
     const position = candidates.indexOf(node.name);
     if (position < 0) throw new LatchNodeGoneError(`Latch node ${node.path} was deleted`);

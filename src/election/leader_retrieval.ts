@@ -1,4 +1,4 @@
-import { getDataIfExists, isFinal, isZkError, type Watcher, type ZooKeeper } from "zookeeper";
+import { getDataIfExists, isFinal, isZkError, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
@@ -8,7 +8,12 @@ import {
   type PublishedLeader,
 } from "./leader_format.ts";
 import type { LeaderInformation } from "./leadership.ts";
-import { eachChange } from "./watch_loop.ts";
+import { eachChange, type Watching } from "./watch_loop.ts";
+
+interface LeaderReadOptions extends Watching {
+  layout: ElectionLayout;
+  onCorrupt: (error: CorruptLeaderInformationError) => void;
+}
 
 const NOTHING = new Uint8Array();
 
@@ -56,13 +61,16 @@ export async function* followLeader(
  */
 export async function readLeader(
   zk: ZooKeeper,
-  options: {
-    layout: ElectionLayout;
-    watch: Watcher;
-    onCorrupt: (error: CorruptLeaderInformationError) => void;
-    signal: AbortSignal;
-  },
+  options: LeaderReadOptions,
 ): Promise<LeaderInformation | undefined> {
+  return (await readPublication(zk, options))?.leader;
+}
+
+/** Like `readLeader()`, with the session that has published it. */
+export async function readPublication(
+  zk: ZooKeeper,
+  options: LeaderReadOptions,
+): Promise<{ leader: LeaderInformation; publisher: bigint } | undefined> {
   if (zk.state.kind === "suspended") return undefined;
   const { layout, onCorrupt, signal } = options;
   try {
@@ -70,9 +78,13 @@ export async function readLeader(
       getDataIfExists(zk, layout.connectionInfo, options),
       getDataIfExists(zk, layout.details, options),
     ]);
-    const leader = decodeLeaderInformation(information?.data ?? NOTHING);
+    if (information === undefined) return undefined;
+    const leader = decodeLeaderInformation(information.data);
     if (leader === undefined) return undefined;
-    return { ...leader, ...detailsOf(leader, document?.data ?? NOTHING) };
+    return {
+      leader: { ...leader, ...detailsOf(leader, document?.data ?? NOTHING) },
+      publisher: information.stat.ephemeralOwner,
+    };
   } catch (error) {
     // The lost connection changes the state of the session, after which the leader is read again.
     if (signal.aborted || isZkError(error, "ConnectionLoss")) return undefined;

@@ -11,7 +11,7 @@ import {
 import { abandonAfter } from "../base/async/abortable.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { type Candidate, readCandidates } from "./candidates.ts";
+import { type Candidate, readElection } from "./candidates.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
   decodeMaintenance,
@@ -129,17 +129,15 @@ export function readMaintenanceState(
 ): Promise<MaintenanceState> {
   const read = async (signal: AbortSignal) => {
     await zk.sync(layout.maintenance, { signal });
-    const [node, queue, published, registrations] = await Promise.all([
+    const [node, election, registrations] = await Promise.all([
       orGone(zk.getData(layout.maintenance, { signal })),
-      readCandidates(zk, layout, { signal }),
-      zk.exists(layout.connectionInfo, { signal }),
+      readElection(zk, layout, { signal }),
       readRegistrations(zk, layout.masters, { signal }),
     ]);
     return {
       entries: decodeMaintenance(node?.data),
       version: node?.stat.version,
-      queue,
-      leader: published?.ephemeralOwner === queue[0]?.owner ? queue[0] : undefined,
+      ...election,
       masters: registrations.map(({ participant }) => participant),
     };
   };

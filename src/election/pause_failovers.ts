@@ -7,7 +7,6 @@ import {
   retryOnConnectionLoss,
   TransactionError,
   type TransactionStep,
-  type Watcher,
   type ZooKeeper,
 } from "zookeeper";
 import { abandonAfter, isTimeoutError } from "../base/async/abortable.ts";
@@ -15,8 +14,8 @@ import type { ElectionLayout } from "./layout.ts";
 import type { LeaderInformation } from "./leadership.ts";
 import { encodePause, type Pause, readPause } from "./pause.ts";
 import { readLeader } from "./leader_retrieval.ts";
-import { type Candidate, isLeader, readCandidates } from "./candidates.ts";
-import { watchUntil } from "./watch_loop.ts";
+import { type Candidate, readElection } from "./candidates.ts";
+import { type Watching, watchUntil } from "./watch_loop.ts";
 
 export interface PauseOptions {
   layout: ElectionLayout;
@@ -78,10 +77,10 @@ async function untilPaused(
   const { layout, isForced, obstacle, signal } = options;
   await createParents(zk, layout, options);
   return await watchUntil<PauseOutcome>(zk, async (round) => {
-    const state = await readElection(zk, layout, round);
+    const state = await readState(zk, layout, round);
     const { pause, leader } = state;
     if (pause !== undefined) return { kind: "paused", pause, isNew: pause.id === own.id, leader };
-    const first = publishedCandidate(state) ?? (isForced ? "any" : undefined);
+    const first = state.first ?? (isForced ? "any" : undefined);
     if (first === undefined) {
       obstacle.last = "no-leader";
     } else {
@@ -110,42 +109,24 @@ export async function resumeFailovers(
 interface ElectionState {
   pause: Pause & { id: string | undefined } | undefined;
   leader: LeaderInformation | undefined;
-  /** The session that has published the leader. */
-  publisher: bigint | undefined;
-  queue: readonly Candidate[];
+  /** The first candidate, if it is the published leader: then no failover is in progress. */
+  first: Candidate | undefined;
 }
 
-async function readElection(
+async function readState(
   zk: ZooKeeper,
   layout: ElectionLayout,
-  options: { watch: Watcher; signal: AbortSignal },
+  watching: Watching,
 ): Promise<ElectionState> {
-  return await retryOnConnectionLoss(async () => {
-    // The connected server may lag behind other servers.
-    await zk.sync(layout.latch, options);
-    const [pause, leader, information, queue] = await Promise.all([
-      readPause(zk, layout.pause, options),
-      readLeader(zk, { ...options, layout, onCorrupt: () => {} }),
-      zk.exists(layout.connectionInfo, options),
-      readCandidates(zk, layout, options),
-      zk.exists(layout.switchover.request, options),
-    ]);
-    return { pause, leader, publisher: information?.ephemeralOwner, queue };
-  }, options);
-}
-
-/**
- * The first candidate, if it is the published leader: then no failover is in progress. If the
- * leader has no details, it is another program, or was just published: then the session is
- * compared.
- */
-function publishedCandidate(
-  { leader, publisher, queue: [first] }: ElectionState,
-): Candidate | undefined {
-  if (leader === undefined || first === undefined) return undefined;
-  const { details } = leader;
-  const isPublished = details === undefined ? publisher === first.owner : isLeader(first, details);
-  return isPublished ? first : undefined;
+  // The connected server may lag behind other servers.
+  await zk.sync(layout.latch, watching);
+  const [pause, leader, election] = await Promise.all([
+    readPause(zk, layout.pause, watching),
+    readLeader(zk, { ...watching, layout, onCorrupt: () => {} }),
+    readElection(zk, layout, watching),
+    zk.exists(layout.switchover.request, watching),
+  ]);
+  return { pause, leader, first: leader && election.leader };
 }
 
 /**

@@ -2,9 +2,8 @@
 import { joinPath, orGone, parentPath, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { readChildren } from "../election/candidates.ts";
+import { readChildren, readFirst } from "../election/candidates.ts";
 import { evictWhenSilent, type LeaseHolder } from "../election/eviction.ts";
-import { latchQueue } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { SessionSource } from "../coordination/services.ts";
 import { monotonicNow } from "../base/clock.ts";
@@ -67,11 +66,9 @@ async function findLeader(
   const [{ latch }, leases] = [electionLayout(namespace), leasesPath(namespace)];
   // A missing node cannot have a watch on its children.
   await Promise.all([latch, leases].map((path) => zk.exists(path, watching)));
-  const [first, second] = latchQueue(await readChildren(zk, latch, watching)).candidates;
-  if (first === undefined || second === undefined) return undefined;
-  const latchPath = joinPath(latch, first);
-  const owner = (await zk.exists(latchPath, { signal }))?.ephemeralOwner;
-  if (owner === undefined || isOwn(formatSessionId(owner))) return undefined;
+  const first = await readFirst(zk, { latch }, { ...watching, needsSuccessor: true });
+  if (first === undefined || isOwn(formatSessionId(first.owner))) return undefined;
+  const { latchPath, owner } = first;
   const paths = await childPaths(zk, leases, watching);
   const findLease = async (options: { signal: AbortSignal }) => {
     for (const heartbeatPath of paths) {

@@ -1,4 +1,4 @@
-import { joinPath, orGone, resolveHost, type ZooKeeper } from "zookeeper";
+import { orGone, resolveHost, type ZooKeeper } from "zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { poll } from "../base/async/delay.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
@@ -8,7 +8,6 @@ import { isLoopback } from "../net/locality.ts";
 import { stateOf } from "../diagnosis/ensemble/server_state.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
 import { failureText, isSameName } from "../diagnosis/text.ts";
-import { latchQueue } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import { decodeLeaderInformation, type PublishedLeader } from "../election/leader_format.ts";
 import type { HighAvailabilityServices } from "../coordination/services.ts";
@@ -29,6 +28,7 @@ import {
 import { tlsRemedy } from "./review.ts";
 import { readReports, type SupervisorReport, unsharedStorage } from "./supervisor_report.ts";
 import { shortText } from "../base/text/printable.ts";
+import { isPublisher, readLatchNodes } from "../election/candidates.ts";
 
 /** A Flink cluster at one moment. It has none of masterd's masters, but the same facts about ZooKeeper. */
 export interface FlinkSnapshot extends ClusterSnapshot {
@@ -318,19 +318,14 @@ async function readElection(
   options: { signal: AbortSignal },
 ): Promise<FlinkElection> {
   const { latch, connectionInfo } = electionLayout(namespace);
-  const { children = [] } = await orGone(zk.getChildren(latch, options)) ?? {};
   const [nodes, published, reports, record] = await Promise.all([
-    Promise.all(
-      latchQueue(children).candidates.map((name) =>
-        orGone(zk.getData(joinPath(latch, name), options))
-      ),
-    ),
+    readLatchNodes(zk, { latch }, options),
     orGone(zk.getData(connectionInfo, options)),
     readReports(zk, namespace, options),
     readApplication(zk, namespace, options),
   ]);
-  const queue = nodes.flatMap((node) => node ? [formatSessionId(node.stat.ephemeralOwner)] : []);
-  const leader = published && queue.length > 0
+  const queue = nodes.map(({ owner }) => formatSessionId(owner));
+  const leader = published && isPublisher(nodes[0]?.owner, published.stat.ephemeralOwner)
     ? decodeLeaderInformation(published.data)
     : undefined;
   const application = record && { jobId: record.application.jobId, end: record.application.end };

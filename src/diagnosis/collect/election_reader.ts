@@ -7,7 +7,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { inParallel } from "../../base/async/in_parallel.ts";
-import { isForeign } from "../../election/candidates.ts";
+import { isForeign, isPublisher } from "../../election/candidates.ts";
 import { readHistory } from "../../election/history_node.ts";
 import { parseObject } from "../../base/json_document.ts";
 import { latchQueue } from "../../election/latch_order.ts";
@@ -85,7 +85,7 @@ export class ElectionReader {
         epoch,
         ...(owner === 0n ? {} : { session: formatSessionId(owner) }),
         isMaster: owner !== 0n && sessions.has(owner),
-        isPublished: owner !== 0n && owner === information?.ephemeralOwner,
+        isPublished: isPublisher(owner, information?.ephemeralOwner),
         ...(owner !== 0n && text !== undefined && isForeign(text) ? { isForeign: true } : {}),
       }];
     });

@@ -9,6 +9,7 @@ import {
 } from "../../election/leader_format.ts";
 import { latchQueue } from "../../election/latch_order.ts";
 import { electionLayout } from "../../election/layout.ts";
+import { isPublisher } from "../../election/candidates.ts";
 
 /** The number of registered masters and of state entries. */
 export interface ClusterSize {
@@ -56,7 +57,7 @@ async function readNodes(reads: BoundedReads, path: string): Promise<OwnNodes> {
   ]);
   const masters = registrations.filter(isSession).length;
   const leader = currentLeader(information);
-  const isFirst = candidates[0] === information?.stat.ephemeralOwner;
+  const isFirst = isPublisher(candidates[0], information?.stat.ephemeralOwner);
   return { candidates, masters, entries: entries?.numChildren ?? 0, leader, isFirst };
 }
 

@@ -7,7 +7,7 @@ import {
   retryOnConnectionLoss,
   type ZooKeeper,
 } from "zookeeper";
-import { readCandidates } from "../candidates.ts";
+import { readElection } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readRegistrations, type RegisteredMaster } from "../registration.ts";
 import { decodeReplies, encodeRecord, type ProgramAction, type ProgramReply } from "./records.ts";
@@ -41,13 +41,12 @@ export function readMasters(
 ): Promise<Masters> {
   return retryOnConnectionLoss(async () => {
     await zk.sync(layout.masters, { signal });
-    const [[first], published, all] = await Promise.all([
-      readCandidates(zk, layout, { signal }),
-      zk.exists(layout.connectionInfo, { signal }),
+    const [{ queue: [first], leader }, all] = await Promise.all([
+      readElection(zk, layout, { signal }),
       readRegistrations(zk, layout.masters, { signal }),
     ]);
     const elected = all.find(({ owner }) => owner === first?.owner);
-    const isPublished = elected !== undefined && elected.owner === published?.ephemeralOwner;
+    const isPublished = elected !== undefined && leader !== undefined;
     return { all, elected, isPublished };
   }, { signal });
 }

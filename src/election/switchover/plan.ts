@@ -1,6 +1,6 @@
 import { rankOf } from "../latch_order.ts";
 import type { LeaderInformation } from "../leadership.ts";
-import { type Candidate, isLeader } from "../candidates.ts";
+import { type Candidate, isPublisher } from "../candidates.ts";
 
 /** The current and the new leader of a switchover. */
 export interface SwitchoverPlan {
@@ -36,9 +36,11 @@ export type SwitchoverCheck =
 
 /** Decides whether a switchover is possible, and which standby becomes the leader. */
 export function planSwitchover(
-  { queue, leader, to }: {
+  { queue, leader, publisher, to }: {
     queue: readonly Candidate[];
-    leader: LeaderInformation | undefined;
+    leader?: LeaderInformation;
+    /** The session that has published the leader. */
+    publisher?: bigint;
     to: string | undefined;
   },
 ): SwitchoverCheck {
@@ -47,7 +49,7 @@ export function planSwitchover(
   if (leader.details === undefined) {
     return refused({ kind: "foreign-leader", address: leader.address });
   }
-  if (!isLeader(from, leader.details)) return refused({ kind: "changing" });
+  if (!isPublisher(from.owner, publisher)) return refused({ kind: "changing" });
   if (to === from.participant) return { kind: "leads-already", leader };
   const standbys = others.filter(({ isMaster }) => isMaster);
   const target = to === undefined

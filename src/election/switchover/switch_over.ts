@@ -11,7 +11,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
-import { readLeader } from "../leader_retrieval.ts";
+import { readPublication } from "../leader_retrieval.ts";
 import { readCandidates } from "../candidates.ts";
 import {
   CONFIRMATION_LIMIT_MS,
@@ -78,11 +78,11 @@ export async function prepareSwitchover(
   options: { layout: ElectionLayout; to: string | undefined; signal: AbortSignal },
 ): Promise<SwitchoverCheck> {
   const ignore = () => {};
-  const [leader, queue] = await Promise.all([
-    readLeader(zk, { ...options, watch: ignore, onCorrupt: ignore }),
+  const [publication, queue] = await Promise.all([
+    readPublication(zk, { ...options, watch: ignore, onCorrupt: ignore }),
     readCandidates(zk, options.layout, { signal: options.signal }),
   ]);
-  return planSwitchover({ leader, queue, to: options.to });
+  return planSwitchover({ ...publication, queue, to: options.to });
 }
 
 /**

@@ -5,8 +5,8 @@ import { readRecord } from "../../../election/failsafe/record.ts";
 import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { StartError } from "../../../base/start_error.ts";
 import { shortText } from "../../../base/text/printable.ts";
-import { STATE_COMMAND } from "../../../election/candidates.ts";
-import { candidatePrefix, latchQueue } from "../../../election/latch_order.ts";
+import { readQueue, STATE_COMMAND } from "../../../election/candidates.ts";
+import { candidatePrefix } from "../../../election/latch_order.ts";
 import { electionLayout } from "../../../election/layout.ts";
 import { asStateError } from "../../../state/failure.ts";
 import type { Fence } from "../../../state/fence.ts";
@@ -68,6 +68,6 @@ async function blockElections(
     new TextEncoder().encode(STATE_COMMAND + command),
     { mode: "ephemeralSequential", acl, signal },
   );
-  const [first] = latchQueue((await zk.getChildren(latch, { signal })).children).candidates;
+  const { candidates: [first] } = await readQueue(zk, { latch }, { signal });
   return path.endsWith(`/${first}`) ? { path, epoch: stat.czxid } : undefined;
 }

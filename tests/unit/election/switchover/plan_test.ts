@@ -14,7 +14,8 @@ function plan(
   to?: string,
   leader: LeaderInformation | undefined = LEADER,
 ) {
-  return planSwitchover({ queue: queueOf(...names), leader, to });
+  const queue = queueOf(...names);
+  return planSwitchover({ queue, leader, publisher: queue[0]?.owner, to });
 }
 
 function refusal(kind: string, details = {}) {
@@ -44,8 +45,11 @@ Deno.test("planSwitchover() refuses without a leader", () => {
 });
 
 Deno.test("planSwitchover() refuses if the published leader is not first in the queue", () => {
-  const details = { ...LEADER.details!, epoch: 99n };
-  assert.deepEqual(plan(["A", "B"], "B", { ...LEADER, details }), refusal("changing"));
+  const queue = queueOf("A", "B");
+  assert.deepEqual(
+    planSwitchover({ queue, leader: LEADER, publisher: queue[1]!.owner, to: "B" }),
+    refusal("changing"),
+  );
 });
 
 Deno.test("planSwitchover() refuses if the leader is not a master of masterd", () => {
