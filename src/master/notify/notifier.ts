@@ -19,9 +19,9 @@ import {
   type Observation,
   SETTLE_MS,
 } from "./changes.ts";
-import { createEvent, randomToken, testEvent } from "./event.ts";
+import { createEvent, type NotifyEvent, randomToken, testEvent } from "./event.ts";
 import { runNotifyCommand } from "./notify_command.ts";
-import { Outbox } from "./outbox.ts";
+import { MAX_WAITING, Outbox, TOO_MANY } from "./outbox.ts";
 import {
   masterOf,
   newRecord,
@@ -29,6 +29,7 @@ import {
   type RecordView,
   SharedRecord,
 } from "./shared_record.ts";
+import { assignEvents, isOutdated } from "./pending_events.ts";
 
 export interface NotifierOptions {
   /** As last loaded. */
@@ -62,6 +63,8 @@ export class Notifier {
   #hasWriteFailed = false;
   /** What this master has announced since it lost the record, and how often each subject. */
   #alone: { token: string; announced: Announced; counts: Map<string, number> } | undefined;
+  /** The first pending event with its member, and when this master saw that first. */
+  #first: { key: string; since: number } | undefined;
   #isTestDue = false;
 
   constructor(options: NotifierOptions, values: FollowedValues) {
@@ -128,16 +131,24 @@ export class Notifier {
     const event = createEvent({ ...this.#source, ...facts, id: `${token}-${subject}` });
     if (view !== undefined) {
       const pending = [...view.record.pending, { member: view.own, event }];
+      const lost = pending.length > MAX_WAITING ? pending.splice(1, 1)[0]!.event : undefined;
       const record = { ...view.record, token: randomToken(), announced, pending };
       if (!await this.#write(view, record, signal)) return;
-      this.#outbox.add(event);
+      if (lost) {
+        this.#options.logger.error("notification lost", {
+          id: lost.id,
+          text: lost.message,
+          problem: TOO_MANY,
+        });
+      }
+      this.#deliverFirst({ ...view, record });
     } else {
       const counts = this.#alone?.counts ?? new Map<string, number>();
       const count = (counts.get(subject) ?? 0) + 1;
       this.#alone = { token, announced, counts: counts.set(subject, count) };
       const mayBeDuplicate = this.#options.configuration().highAvailability.mode.kind !== "none";
       const id = count === 1 ? event.id : `${event.id}.${count}`;
-      this.#outbox.add({ ...event, id, mayBeDuplicate });
+      this.#deliverAlone({ ...event, id, mayBeDuplicate });
     }
     this.#detector.reported(kind, announced, now);
   }
@@ -147,7 +158,7 @@ export class Notifier {
     const read = this.#shared?.view;
     if (read === undefined) return undefined;
     const merged = this.#withOwnAnnouncements(read.record);
-    const pending = this.#unfinished(read);
+    const pending = this.#unfinished({ ...read, record: merged });
     const isCurrent = merged === read.record && pending.length === merged.pending.length &&
       pending.every((entry, index) => entry === merged.pending[index]);
     const needsWrite = !isCurrent || this.#hasWriteFailed;
@@ -155,15 +166,35 @@ export class Notifier {
     const view = this.#shared?.view;
     if (view === undefined || this.#hasWriteFailed) return undefined;
     this.#sharedAt = monotonicNow();
-    if (isDone) {
-      this.#endOwnAlarm(view.record);
-      [this.#record, this.#alone] = [view.record, undefined];
+    if (!isDone) return view;
+    for (const { event } of merged.pending) {
+      const isDropped = !pending.some((entry) => entry.event.id === event.id);
+      if (isDropped && !this.#outbox.isFinished(event.id)) this.#logOutdated(event);
     }
+    this.#endOwnAlarm(view.record);
+    [this.#record, this.#alone] = [view.record, undefined];
     // This includes an event whose write has succeeded without a reply.
-    for (const { member, event } of view.record.pending) {
-      if (member === view.own) this.#outbox.add(event);
-    }
+    this.#deliverFirst(view);
     return view;
+  }
+
+  #deliverFirst({ record: { pending: [first] }, own }: RecordView): void {
+    if (first?.member !== own) return;
+    this.#outbox.add(first.event, (signal) => this.#shared!.isNext(first.event, signal));
+  }
+
+  /** Others do not wait for an event that is not in the record. Once that is readable again, it must agree. */
+  #deliverAlone(event: NotifyEvent): void {
+    this.#outbox.add(event, () => {
+      const announced = this.#alone ? undefined : this.#record?.announced;
+      if (announced === undefined || !isOutdated(event, announced)) return true;
+      this.#logOutdated(event);
+      return false;
+    });
+  }
+
+  #logOutdated({ id, message: text }: NotifyEvent): void {
+    this.#options.logger.warn("notification replaced by a newer one", { id, text });
   }
 
   /** Adds what this master has announced alone, so that the recovery is reported, too. */
@@ -189,16 +220,19 @@ export class Notifier {
     const observation = { leadership, findings: undefined, problems: [], reportsVerdict: false };
     const { subject, facts } = describeChange("leader", observation, announced);
     const id = `${token}-${subject}`;
-    this.#outbox.add(createEvent({ ...this.#source, ...facts, id, mayBeDuplicate: true }));
+    this.#deliverAlone(createEvent({ ...this.#source, ...facts, id, mayBeDuplicate: true }));
   }
 
-  /** Takes over the events of members that have left. Their command may have succeeded. */
-  #unfinished({ record, members, own }: RecordView): NotifyRecord["pending"] {
-    return record.pending.filter(({ event }) => !this.#outbox.isFinished(event.id)).map((entry) =>
-      members.includes(entry.member)
-        ? entry
-        : { member: own, event: { ...entry.event, mayBeDuplicate: true } }
-    );
+  #unfinished(view: RecordView): NotifyRecord["pending"] {
+    const pending = view.record.pending.filter(({ event }) => !this.#outbox.isFinished(event.id));
+    const [first] = pending;
+    if (first === undefined) return [];
+    const key = `${first.event.id} ${first.member}`;
+    if (this.#first?.key !== key) this.#first = { key, since: monotonicNow() };
+    return assignEvents({ ...view, record: { ...view.record, pending } }, {
+      isFailing: this.#outbox.isPausing(first.event.id),
+      ageMs: monotonicNow() - this.#first.since,
+    });
   }
 
   async #write(view: RecordView, record: NotifyRecord, signal: AbortSignal): Promise<boolean> {

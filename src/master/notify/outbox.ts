@@ -12,17 +12,28 @@ export interface OutboxOptions {
   retryPausesMs?: readonly number[];
 }
 
+/** Is asked before each run. If not, the event leaves the outbox unfinished, and can be added again. */
+type IsDue = (signal: AbortSignal) => boolean | Promise<boolean>;
+
+interface Delivery {
+  event: NotifyEvent;
+  isDue: IsDue;
+  state: "active" | "pausing" | "withdrawn" | "finished";
+  runs: number;
+}
+
 /** Beyond this number, the oldest waiting event is dropped. */
 export const MAX_WAITING = 20;
+export const TOO_MANY = "too many events are waiting";
 const RETRY_PAUSES_MS = [1000, 4000, 15_000];
 const REMEMBERED_IDS = 200;
 
 /** Delivers the events of this master in order, each with a few retries. */
 export class Outbox {
   readonly #options: OutboxOptions;
-  readonly #waiting = new LatestValue<readonly NotifyEvent[]>([]);
-  /** Whether each recent event is finished. */
-  readonly #known = new Map<string, boolean>();
+  readonly #waiting = new LatestValue<readonly Delivery[]>([]);
+  /** Recent events by their ID. */
+  readonly #known = new Map<string, Delivery>();
   #problem: string | undefined;
 
   constructor(options: OutboxOptions) {
@@ -35,51 +46,64 @@ export class Outbox {
   }
 
   isFinished(id: string): boolean {
-    return this.#known.get(id) === true;
+    return this.#known.get(id)?.state === "finished";
   }
 
-  /** Ignores an event that was added before. */
-  add(event: NotifyEvent): void {
-    if (this.#known.has(event.id)) return;
-    this.#known.set(event.id, false);
+  /** Whether the event has failed, and its next run has not begun. */
+  isPausing(id: string): boolean {
+    return this.#known.get(id)?.state === "pausing";
+  }
+
+  /** Ignores an event that is waiting or finished. */
+  add(event: NotifyEvent, isDue: IsDue = () => true): void {
+    const before = this.#known.get(event.id);
+    if (before !== undefined && before.state !== "withdrawn") return;
+    const delivery: Delivery = { event, isDue, state: "active", runs: before?.runs ?? 0 };
+    this.#known.set(event.id, delivery);
     if (this.#known.size > REMEMBERED_IDS) this.#known.delete(this.#known.keys().next().value!);
-    const waiting = [...this.#waiting.value, event];
-    if (waiting.length > MAX_WAITING) this.#giveUp(waiting.shift()!, "too many events are waiting");
+    const waiting = [...this.#waiting.value, delivery];
+    if (waiting.length > MAX_WAITING) this.#giveUp(waiting.shift()!, TOO_MANY);
     this.#waiting.set(waiting);
   }
 
   async run(signal: AbortSignal): Promise<void> {
     while (true) {
       await this.#waiting.until(({ length }) => length > 0, { signal });
-      const [event, ...rest] = this.#waiting.value;
+      const [delivery, ...rest] = this.#waiting.value;
       this.#waiting.set(rest);
-      await this.#deliver(event!, signal);
+      await this.#deliver(delivery!, signal);
     }
   }
 
-  async #deliver(event: NotifyEvent, signal: AbortSignal): Promise<void> {
+  async #deliver(delivery: Delivery, signal: AbortSignal): Promise<void> {
     const { send, logger, retryPausesMs = RETRY_PAUSES_MS } = this.#options;
-    for (let attempt = 0;; attempt++) {
+    const { event, isDue } = delivery;
+    while (await isDue(signal)) {
       // A run that failed may have delivered the event nevertheless.
-      const mayBeDuplicate = event.mayBeDuplicate || attempt > 0;
+      const mayBeDuplicate = event.mayBeDuplicate || delivery.runs > 0;
       this.#problem = await send({ ...event, mayBeDuplicate }, signal);
-      if (this.#problem === undefined) break;
-      const pauseMs = retryPausesMs[attempt];
-      if (pauseMs === undefined) return this.#giveUp(event, this.#problem);
+      if (this.#problem === undefined) {
+        logger.info("notification sent", { id: event.id, text: event.message });
+        return this.#finish(delivery);
+      }
+      const pauseMs = retryPausesMs[delivery.runs++];
+      if (pauseMs === undefined) return this.#giveUp(delivery, this.#problem);
       logger.warn("the notify command failed", { id: event.id, problem: this.#problem, pauseMs });
+      delivery.state = "pausing";
       await delay(pauseMs, { signal });
+      delivery.state = "active";
     }
-    logger.info("notification sent", { id: event.id, text: event.message });
-    this.#finish(event);
+    delivery.state = "withdrawn";
   }
 
-  #giveUp(event: NotifyEvent, problem: string): void {
-    this.#options.logger.error("notification lost", { id: event.id, text: event.message, problem });
-    this.#finish(event);
+  #giveUp(delivery: Delivery, problem: string): void {
+    const { id, message: text } = delivery.event;
+    this.#options.logger.error("notification lost", { id, text, problem });
+    this.#finish(delivery);
   }
 
-  #finish({ id }: NotifyEvent): void {
-    this.#known.set(id, true);
+  #finish(delivery: Delivery): void {
+    delivery.state = "finished";
     this.#options.onFinished();
   }
 }

@@ -12,7 +12,7 @@ import { MAX_WAITING } from "./outbox.ts";
 import { followByEachSession, type Watching, watchUntil } from "../../election/watch_loop.ts";
 
 const FORMAT = 1;
-const WRITE_LIMIT_MS = 2000;
+const REQUEST_LIMIT_MS = 2000;
 /** A crash changes the list of members. Reading it must not compete with the requests of the failover. */
 const READ_DELAY_MS = 200;
 
@@ -23,7 +23,7 @@ const NotifyRecord = v.object({
   announced: Announced,
   /** The token with which masters last reported the lack of a leader alone, once that is part of `announced`. */
   leaderlessToken: orAbsent(v.string()),
-  /** Events that are not finished, and the member that delivers each. */
+  /** Events that are not finished, in their order, and the member that delivers each. */
   pending: validItems(v.object({ member: v.string(), event: NotifyEvent }), MAX_WAITING),
 });
 
@@ -102,8 +102,24 @@ export class SharedRecord {
     if (this.#view === undefined) return;
     const { zk, own } = this.#view;
     const remove = (signal: AbortSignal) => orGone(zk.delete(joinPath(path, own), { signal }));
-    await abandonAfter(remove, { act: "Writing to ZooKeeper", timeoutMs: WRITE_LIMIT_MS })
+    await abandonAfter(remove, { act: "Writing to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS })
       .catch((error) => logger.warn("cannot leave the masters that notify", { error }));
+  }
+
+  /** Whether ZooKeeper confirms that this master delivers the event next. After a freeze, `view` is out of date. */
+  async isNext({ id }: NotifyEvent, signal: AbortSignal): Promise<boolean> {
+    if (this.view === undefined) return false;
+    const { zk, own } = this.view;
+    const read = async (signal: AbortSignal) => {
+      const [first] = decodeRecord((await zk.getData(this.#options.path, { signal })).data).pending;
+      return first?.member === own && first.event.id === id;
+    };
+    // The event stays in the record, and follow() reports what is wrong with that.
+    return await abandonAfter(read, {
+      act: "Reading from ZooKeeper",
+      timeoutMs: REQUEST_LIMIT_MS,
+      signal,
+    }).catch(() => false);
   }
 
   /** Returns false if another master has written first. If this rejects, the next read shows the outcome. */
@@ -112,7 +128,7 @@ export class SharedRecord {
     const set = (signal: AbortSignal) =>
       zk.setData(this.#options.path, encodeRecord(record), { version, signal });
     try {
-      await abandonAfter(set, { act: "Writing to ZooKeeper", timeoutMs: WRITE_LIMIT_MS, signal });
+      await abandonAfter(set, { act: "Writing to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal });
     } catch (error) {
       if (isZkError(error, "BadVersion", "NoNode")) return false;
       throw error;

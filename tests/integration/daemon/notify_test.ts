@@ -89,9 +89,8 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   );
   const [, ...later] = await events("leader");
   assert.deepEqual(
-    later.map(({ id, leader, mayBeDuplicate }) => [id === unfinished!.id, leader, mayBeDuplicate])
-      .sort(),
-    [[false, `localhost:${b.port}`, false], [true, `localhost:${a.port}`, true]],
+    later.map(({ id, leader, mayBeDuplicate }) => [id === unfinished!.id, leader, mayBeDuplicate]),
+    [[true, `localhost:${a.port}`, true], [false, `localhost:${b.port}`, false]],
   );
 
   await cluster.setAfter("echo no route; exit 7");
@@ -104,4 +103,25 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   await cluster.setAfter("");
   await sees("test", 1);
   await until(() => b.status(), (status) => !("notifyProblem" in status));
+});
+
+Deno.test("neither a slow run nor a retry of a former leader arrives after the event of the new one", async () => {
+  await using cluster = await start();
+  const { masters: [a, b], shared, sees, events } = cluster;
+  for (const master of [a, b]) await master.configure(cluster.notify);
+  await cluster.setAfter(
+    `[ $MASTERD_REPORTED_BY = localhost:${a.port} ] || exit 0; ` +
+      "while [ -e after ] && [ ! -e fail ]; do sleep 0.1; done; exit 1",
+  );
+  a.start();
+  await sees("leader", 1);
+  b.start();
+  await b.becomes("standby");
+  await cluster.bothQueued();
+  await a.home.run("switchover");
+  const record = async () => decodeRecord((await cluster.zk.getData(RECORD)).data);
+  await until(record, ({ announced }) => announced.leader?.name === `localhost:${b.port}`);
+  await Deno.writeTextFile(`${shared}/fail`, "");
+  await until(record, ({ pending }) => pending.length === 0);
+  assert.equal((await events("leader")).at(-1)!.leader, `localhost:${b.port}`);
 });

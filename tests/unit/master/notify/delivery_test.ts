@@ -105,6 +105,26 @@ Deno.test("Outbox repeats a failed event a few times, marks the repeats, and is 
   assert.deepEqual([runs.length, outbox.problem], [MAX_WAITING + 2, undefined]);
 });
 
+Deno.test("Outbox does not repeat an event that is no longer due, until it is added again", async () => {
+  const steps: (boolean | string)[] = [];
+  const outbox = new Outbox({
+    send: (event) => Promise.resolve(steps.push(event.mayBeDuplicate) === 1 ? "down" : undefined),
+    onFinished: () => {},
+    logger: SILENT_LOGGER,
+    retryPausesMs: [1],
+  });
+  outbox.add(EVENT, () => steps.length === 0 || !steps.push("withdrawn"));
+  const addAgain = () => {
+    outbox.add(EVENT);
+    return outbox.isFinished(EVENT.id);
+  };
+  await runTogether(
+    [(signal) => outbox.run(signal), () => until(addAgain, Boolean)],
+    testTimeout(),
+  );
+  assert.deepEqual(steps, [false, "withdrawn", true]);
+});
+
 Deno.test("the stored record keeps its format, and invalid data is replaced", () => {
   const stored = '{"format":1,"token":"t","announced":{"leader":{"sessionId":"s","name":"a:1",' +
     '"epoch":"7"},"isLeaderless":false,"verdict":{"name":"well","severity":"ok","problems":[]}},"pending":' +
