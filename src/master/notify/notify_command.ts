@@ -2,7 +2,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { trySignal } from "../../os/processes.ts";
 import type { Argv } from "../../supervisor/command_options.ts";
-import { CheckOutput } from "../../supervisor/health/check_output.ts";
+import { CheckOutput } from "../../supervisor/workload/script_output.ts";
 import { eventEnvironment, type NotifyEvent } from "./event.ts";
 
 export interface NotifyCommand {

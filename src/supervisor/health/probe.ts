@@ -2,7 +2,7 @@ import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import type { Argv } from "../command_options.ts";
 import { confined, type Confinement } from "../launch/confinement.ts";
-import { CheckOutput } from "./check_output.ts";
+import { CheckOutput } from "../workload/script_output.ts";
 import {
   type NetworkProbeOptions,
   type PortTarget,
