@@ -1,4 +1,4 @@
-import { abandonAfter } from "../../base/async/abortable.ts";
+import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { backoff } from "../../base/async/backoff.ts";
 import { sleep } from "../../base/async/delay.ts";
@@ -7,6 +7,7 @@ import type { Logger } from "../../base/log/logger.ts";
 import { CommandStartError } from "../command_state.ts";
 import { GuardLink } from "./guard_link.ts";
 import type { GuardSystem } from "./guard_system.ts";
+import { StartLimit } from "./start_limit.ts";
 import type { Workload } from "../workload/workload.ts";
 
 /** Several answers make the estimate of the guard's clock more exact. */
@@ -39,6 +40,7 @@ export class GuardPool implements AsyncDisposable {
   readonly #stop = new AbortController();
   /** The guards whose processes may still exist. */
   readonly #links = new Set<GuardLink>();
+  readonly #startLimit: StartLimit;
   readonly #filling: Promise<void>;
   #hasCgroup: boolean | undefined;
   #lastError: unknown;
@@ -46,6 +48,7 @@ export class GuardPool implements AsyncDisposable {
 
   constructor(options: GuardPoolOptions) {
     this.#options = options;
+    this.#startLimit = new StartLimit(options.system.limits);
     this.#filling = this.#keepFilled();
   }
 
@@ -67,9 +70,9 @@ export class GuardPool implements AsyncDisposable {
 
   /** Waits for a guard that is ready and responds. */
   async acquire(signal: AbortSignal): Promise<ReadyGuard> {
-    const { system: { limits } } = this.#options;
+    const { ms } = this.#startLimit;
     const late = new AbortController();
-    const timer = setTimeout(() => late.abort(this.#notReady()), limits.readyMs);
+    const timer = setTimeout(() => late.abort(this.#notReady(ms)), ms);
     using any = new AnySignal([signal, this.#stop.signal, late.signal]);
     try {
       while (true) {
@@ -140,13 +143,14 @@ export class GuardPool implements AsyncDisposable {
   }
 
   async #getReady(link: GuardLink, signal: AbortSignal): Promise<Workload> {
-    const limit = { limitMs: this.#options.system.limits.readyMs, signal };
+    const limit = { limitMs: this.#startLimit.ms, signal };
     try {
       const workload = await link.ready(limit);
       for (let count = 0; count < CLOCK_REQUESTS; count++) await link.requestClock(limit);
       this.#hasCgroup = workload.cgroup !== undefined;
       return workload;
     } catch (error) {
+      if (isTimeoutError(error)) this.#startLimit.double();
       link.kill();
       throw error;
     }
@@ -208,8 +212,7 @@ export class GuardPool implements AsyncDisposable {
     }
   }
 
-  #notReady(): CommandStartError {
-    const { limits: { readyMs } } = this.#options.system;
+  #notReady(readyMs: number): CommandStartError {
     return new CommandStartError(
       `Cannot start the command: no guard process was ready within ${readyMs} ms`,
       { problem: "guard", cause: this.#lastError },

@@ -2,10 +2,12 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { readLines } from "../../base/text/lines.ts";
 import { signalChild } from "../../os/processes.ts";
 import { type GuardProcess, HOST } from "../guard/guard_system.ts";
+import { StartLimit } from "../guard/start_limit.ts";
 import type { AddressOrder, AddressReply } from "./address_guard.ts";
 
 /** A guard that takes longer is considered frozen. */
 const REPLY_LIMIT_MS = 2000;
+const startLimit = new StartLimit(HOST.limits);
 
 export class AddressGuardGoneError extends Error {
   override readonly name = "AddressGuardGoneError";
@@ -47,9 +49,12 @@ export class AddressGuardLink implements AsyncDisposable {
   async add(order: AddressOrder & { kind: "add" }): Promise<number> {
     const replied = new Promise<AddressReply | undefined>((resolve) => this.#waiting.push(resolve));
     this.send(order);
-    const timeoutMs = this.#hasReplied ? REPLY_LIMIT_MS : HOST.limits.readyMs;
+    const timeoutMs = this.#hasReplied ? REPLY_LIMIT_MS : startLimit.ms;
     const reply = await abandonAfter(() => replied, { act: "The address guard", timeoutMs })
-      .catch(() => this.kill());
+      .catch(() => {
+        if (!this.#hasReplied) startLimit.double();
+        this.kill();
+      });
     if (!reply) throw new AddressGuardGoneError("The address guard has exited or does not reply");
     if ("error" in reply) throw new Error(reply.error);
     return reply.lifetimeS;

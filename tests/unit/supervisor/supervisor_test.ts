@@ -206,6 +206,16 @@ Deno.test("start() reports why no guard becomes ready", async () => {
   assert.equal(error.problem, "guard");
 });
 
+Deno.test("a guard gets more time to start after each one that was too slow", async () => {
+  await using own = supervised();
+  const first = await own.system.guard(0);
+  await first.asked(3);
+  own.system.limits.readyMs = 5;
+  own.system.onSpawn = (guard) => guard.isFrozen.set(true);
+  first.end();
+  await own.log.line(/took longer than 40 ms/);
+});
+
 Deno.test("Supervisor replaces a guard that is killed while it waits", async () => {
   await using own = supervised();
   const guard = await own.system.guard(0);
