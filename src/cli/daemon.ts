@@ -12,6 +12,8 @@ import { checkProtection } from "../diagnosis/preflight/security_warnings.ts";
 import { reviewConfiguration } from "../diagnosis/preflight/start_review.ts";
 import { warnOfProcessOne } from "../os/process_one.ts";
 import { ServiceManager } from "../os/systemd/service_manager.ts";
+import { ownProgram } from "../os/own_program.ts";
+import { ScriptKiller } from "../supervisor/workload/script_killer.ts";
 import { VERSION } from "../base/version.ts";
 import { createLogger, type Fields, type Logger } from "../base/log/logger.ts";
 import { findDirectories, loadFor, sourceFor } from "./configuration_files.ts";
@@ -95,6 +97,7 @@ export async function runDaemonProcess(
     log.flushSync();
   });
   await using serviceManager = new ServiceManager(context.environment, logger);
+  await using _scripts = new ScriptKiller(ownProgram());
   const isReady = new LatestValue(false);
   const service = await daemon({
     configuration,

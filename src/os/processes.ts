@@ -7,22 +7,20 @@ export interface ProcessStatus {
   readonly parent: number;
   readonly group: number;
   readonly session: number;
-  /** In clock ticks since the boot. It tells processes with the same PID apart. */
-  readonly startTime: number;
   /** False for a zombie. */
   readonly isAlive: boolean;
   /** The first thread can exit before the others. */
   readonly hasFirstThread: boolean;
-  readonly isKernelThread: boolean;
+  /** False for a thread of the kernel, and for a process that is exiting. */
+  readonly hasMemory: boolean;
 }
 
-const PF_KTHREAD = 0x200000;
 const [PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER] = [1, 36];
 const SIGURG = 23n;
 const RLIMIT_NOFILE = 7;
 const RLIMIT_LOCKS = 10;
 const WNOHANG = 1;
-const EPERM = 1;
+const [EPERM, ESRCH] = [1, 3];
 const PRLIMIT_TIMEOUT_MS = 5000;
 
 /** The processes that this user may see, in ascending order. Throws rather than return an unreliable list. */
@@ -42,36 +40,43 @@ export function listChildren(): number[] {
   return listProcesses().filter((pid) => readProcess(pid)?.parent === Deno.pid);
 }
 
-/** Undefined if the process is gone or hidden. */
+/**
+ * Undefined if the process is gone or hidden. Unlike `stat`, `cmdline` and `environ`, the file `status` needs no lock
+ * that a process can hold while it waits for a disk.
+ */
 export function readProcess(pid: number): ProcessStatus | undefined {
-  const stat = readKernelFile(`/proc/${pid}/stat`);
-  if (!stat) return undefined;
-  // The name may contain any character.
-  const nameEnd = stat.lastIndexOf(")");
-  const fields = stat.slice(nameEnd + 2).split(" ", 20);
-  const hasFirstThread = !"ZX".includes(fields[0]!);
+  const status = readKernelFile(`/proc/${pid}/status`);
+  const [group, session] = [libc().getpgid(pid), libc().getsid(pid)];
+  if (!status || session < 0 && libc().errno() === ESRCH) return undefined;
+  // Line breaks in the name, which is the first field, are escaped.
+  const field = (label: string): string => {
+    const start = status.indexOf(label) + label.length;
+    return status.slice(start, status.indexOf("\n", start));
+  };
+  const hasFirstThread = !"ZX".includes(field("\nState:\t")[0]!);
   return {
     pid,
-    name: stat.slice(stat.indexOf("(") + 1, nameEnd),
-    parent: Number(fields[1]),
-    group: Number(fields[2]),
-    session: Number(fields[3]),
-    startTime: Number(fields[19]),
-    isAlive: hasFirstThread || Number(fields[17]) > 1,
+    name: field("Name:\t"),
+    parent: Number(field("\nPPid:\t")),
+    group,
+    session,
+    isAlive: hasFirstThread || Number(field("\nThreads:\t")) > 1,
     hasFirstThread,
-    isKernelThread: (Number(fields[6]) & PF_KTHREAD) !== 0,
+    hasMemory: status.includes("\nVmSize:"),
   };
+}
+
+/** In clock ticks since the boot. It tells processes with the same PID apart. */
+export function readStartTime(pid: number): number | undefined {
+  const stat = readKernelFile(`/proc/${pid}/stat`);
+  // The name may contain any character.
+  return stat ? Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]) : undefined;
 }
 
 /** The same text for processes that see the same addresses, processes and cgroups. */
 export function ownNamespaces(): string {
   return ["net", "pid", "cgroup"].map((kind) => readKernelLink(`/proc/self/ns/${kind}`)).join(" ")
     .trim();
-}
-
-/** Whether the initial environment of a process still contains this `NAME=VALUE`. */
-export function hasVariable(pid: number, entry: string): boolean {
-  return `\0${readKernelFile(`/proc/${pid}/environ`)}`.includes(`\0${entry}\0`);
 }
 
 /** The soft RLIMIT_LOCKS of a process of any user; undefined if the process is gone. */

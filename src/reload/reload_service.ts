@@ -4,7 +4,7 @@ import type { LatestValue } from "../base/async/latest_value.ts";
 import { asError, describeError, type Logger } from "../base/log/logger.ts";
 import { replaceInBackground } from "../os/background_file.ts";
 import { FileUpdates } from "../os/file_updates.ts";
-import { readProcess } from "../os/processes.ts";
+import { readStartTime } from "../os/processes.ts";
 import type { LiveConfiguration } from "./live_configuration.ts";
 import {
   pidOfReloadFile,
@@ -22,7 +22,7 @@ export async function serveReloads(
 ): Promise<void> {
   const { confDir, env: { pidDir } } = live.applied.value.configuration;
   const { pid } = Deno;
-  const daemon = { role: live.origin.role, pid, startTime: readProcess(pid)?.startTime, confDir };
+  const daemon = { role: live.origin.role, pid, startTime: readStartTime(pid), confDir };
   const path = reloadFile(pidDir, pid);
   const updates = new FileUpdates(path);
   const write = (progress: Pick<ReloadRecord, "serial" | "result">) =>
@@ -68,6 +68,6 @@ async function removeStaleFiles(pidDir: string): Promise<void> {
   for (const pid of (await readdir(pidDir)).flatMap((name) => pidOfReloadFile(name) ?? [])) {
     const path = reloadFile(pidDir, pid);
     const record = await readReloadFile(path);
-    if (record && record.startTime !== readProcess(pid)?.startTime) await rm(path, { force: true });
+    if (record && record.startTime !== readStartTime(pid)) await rm(path, { force: true });
   }
 }

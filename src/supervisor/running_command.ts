@@ -10,7 +10,7 @@ import type { CommandReport, GuardLink } from "./guard/guard_link.ts";
 import type { ActivateOrder, RunOrder } from "./guard/guard_protocol.ts";
 import { type GuardSystem, killWithLimit } from "./guard/guard_system.ts";
 import { cleanUpWorkload } from "./workload/hooks.ts";
-import type { Workload } from "./workload/workload.ts";
+import type { KillResult, Workload } from "./workload/workload.ts";
 
 const NEVER_RAN: CommandEnd = {
   cause: "stop",
@@ -186,11 +186,15 @@ export class SupervisedCommand implements RunningCommand {
     link.send({ kind: "stop", graceMs });
     if (await this.#endsBefore(system.now() + graceMs + killSlackMs)) return this.ended;
     // If the guard is only slow, it is harmless that the daemon kills the command first.
-    await killWithLimit(this.workload, system)
+    await this.#kill()
       .catch((error) => logger.error("could not kill the command", { error }));
     const hookMs = this.workload.afterStop?.timeoutMs ?? 0;
     if (!await this.#endsWithin(answerMs + hookMs)) await this.#takeOver("guard-frozen");
     return await this.ended;
+  }
+
+  #kill(): Promise<KillResult> {
+    return killWithLimit(this.workload, this.#options.system, { group: this.#pid || undefined });
   }
 
   #renew(): void {
@@ -280,7 +284,7 @@ export class SupervisedCommand implements RunningCommand {
       guardPid: link.pid,
     });
     link.kill();
-    const kill = () => killWithLimit(this.workload, this.#options.system);
+    const kill = () => this.#kill();
     const { left: leftovers = 0, remains } = await cleanUpWorkload(this.workload, { kill, logger });
     // A new guard would have the same bug, so another master gets its turn.
     const limit = { limitMs: this.#options.system.limits.killSlackMs };

@@ -225,7 +225,7 @@ class Guard implements AsyncDisposable {
     const { signal } = this.#killing;
     this.#afterStop = afterStop;
     // Written before the order to the command, and not awaited, because failover waits for this.
-    this.#inBackground(tree.killer.setState("running"));
+    this.#inBackground(tree.killer.setState(`running ${this.#options.command.pid}`));
     // As a part of the workload, the hook cannot continue after the deadline or the after-stop hook.
     const problem = beforeStart && await runHook("before-start", beforeStart, {
       id: tree.workload.id,
@@ -385,6 +385,7 @@ class Guard implements AsyncDisposable {
       cleanUpWorkload({ ...tree.workload, afterStop: this.#afterStop }, {
         kill: () => tree.kill(this.#closing.signal),
         onSpawn: (pid) => tree.exclude(pid),
+        isGuard: true,
         logger,
       });
     // The process group has just got SIGKILL. While it exits, a release can connect, and one search is then enough.

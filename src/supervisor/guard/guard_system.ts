@@ -7,14 +7,14 @@ export interface GuardSystem {
   spawn(argv: readonly string[]): GuardProcess;
   killWorkload(
     workload: Workload,
-    options: { signal: AbortSignal },
+    options: { signal: AbortSignal; group?: number },
   ): Promise<KillResult>;
   now(): number;
   limits: GuardLimits;
 }
 
 export interface GuardLimits {
-  /** Timeout until a guard is ready to run a command. */
+  /** The first timeout until a guard is ready to run a command. */
   readyMs: number;
   /** Timeout of a guard's health check; after two consecutive timeouts, the guard is considered frozen. */
   answerMs: number;
@@ -44,9 +44,13 @@ export const HOST: GuardSystem = {
 };
 
 /** Kills the processes of a workload whose guard cannot do it. */
-export function killWithLimit(workload: Workload, system: GuardSystem): Promise<KillResult> {
+export function killWithLimit(
+  workload: Workload,
+  system: GuardSystem,
+  { group }: { group?: number } = {},
+): Promise<KillResult> {
   return abandonAfter(
-    (signal) => system.killWorkload(workload, { signal }),
+    (signal) => system.killWorkload(workload, { signal, group }),
     { act: "Killing the command", timeoutMs: system.limits.killWorkloadMs },
   );
 }

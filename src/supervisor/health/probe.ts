@@ -1,8 +1,6 @@
-import { abandonAfter, abortable } from "../../base/async/abortable.ts";
-import { describeError } from "../../base/log/logger.ts";
 import type { Argv } from "../command_options.ts";
 import { confined, type Confinement } from "../launch/confinement.ts";
-import { CheckOutput } from "../workload/script_output.ts";
+import { runScript } from "../workload/script.ts";
 import {
   type NetworkProbeOptions,
   type PortTarget,
@@ -62,47 +60,11 @@ function ask(target: ProbeTarget, options: ProbeOptions): Promise<void> {
   }
 }
 
-// A probe that survives SIGKILL for a while must not delay the end of the check.
-const KILL_LIMIT_MS = 1000;
-
-/** Succeeds if the command exits with code 0. When the signal aborts, its process group is killed. */
+/** Succeeds if the command exits with code 0. */
 async function probeCommand(
   argv: Argv,
-  options: ProbeOptions,
+  { environment, timeoutMs, onSurvivor, signal }: ProbeOptions,
 ): Promise<void> {
-  const { environment, signal } = options;
-  signal.throwIfAborted();
-  // This thread waits until the program is loaded, and the script of a check may be on a dead file server.
-  const child = new Deno.Command("sh", {
-    args: ["-c", 'exec "$@"', "masterd-check", ...argv],
-    env: environment,
-    // In its own process group, so that the kill includes the processes that it started.
-    detached: true,
-    stdin: "null",
-    stdout: "piped",
-    stderr: "piped",
-  }).spawn();
-  await using output = new CheckOutput([child.stdout, child.stderr]);
-  try {
-    requireSuccess(await abortable(child.status, signal));
-  } catch (error) {
-    if (signal.aborted) await kill(child, options);
-    const text = await output.end();
-    throw text === "" ? error : new Error(`${describeError(error as Error)}; its output: ${text}`);
-  }
-}
-
-function requireSuccess({ code, signal }: Deno.CommandStatus): void {
-  if (signal !== null) throw new Error(`It was killed by ${signal}`);
-  if (code !== 0) throw new Error(`Its exit code is ${code}`);
-}
-
-async function kill(child: Deno.ChildProcess, { onSurvivor }: ProbeOptions): Promise<void> {
-  try {
-    Deno.kill(-child.pid, "SIGKILL");
-    await abandonAfter(() => child.status, { act: "Killing it", timeoutMs: KILL_LIMIT_MS });
-  } catch {
-    // It has exited or cannot be killed. The check has ended in either case.
-    onSurvivor?.(child.status);
-  }
+  const problem = await runScript({ argv, environment, timeoutMs }, { onSurvivor, signal });
+  if (problem !== undefined) throw new Error(problem[0]!.toUpperCase() + problem.slice(1));
 }

@@ -50,7 +50,10 @@ export class ProcessTree implements AsyncDisposable {
     this.killer = new WorkloadKiller({ id, cgroup }, release);
     this.workload = { id, cgroup: cgroup && createCgroup(cgroup) ? cgroup : undefined };
     this.#outsiders = new Set(listChildren());
-    this.#search = new ProcessSearch(this.workload, this.#children);
+    this.#search = new ProcessSearch(this.workload, {
+      children: this.#children,
+      skipsEnvironments: true,
+    });
     Deno.addSignalListener("SIGCHLD", this.#onChildExit);
   }
 
@@ -73,7 +76,6 @@ export class ProcessTree implements AsyncDisposable {
   /** Adds another child that Deno has started. */
   add(pid: number): void {
     this.#spawned.add(pid);
-    setLockLimit(pid, markOf(this.workload));
   }
 
   /** Keeps a child that Deno has started in a new session out of the workload. */
@@ -169,7 +171,7 @@ export class ProcessTree implements AsyncDisposable {
   async #markAll(signal: AbortSignal): Promise<string | undefined> {
     const mark = markOf(this.workload);
     let reason: string | undefined;
-    for (const { pid, name } of this.#search.find().alive) {
+    for (const { pid, name } of (await this.#search.find()).alive) {
       if (isForbidden(pid)) reason = `this user may not kill its process ${name}`;
       const limit = readLockLimit(pid);
       // Another mark is that of a `masterd run` within the command.

@@ -5,41 +5,63 @@ import { printable } from "../../base/text/printable.ts";
 const MAX_LENGTH = 200;
 /** More than is shown, because white space is removed. */
 const KEPT_LENGTH = 4096;
-/** A process that the check has left behind can keep its pipes open. */
-const END_LIMIT_MS = 200;
+const MAX_LINES = 200;
 
-/** Reads what a check command prints, and keeps the end. Disposing of it closes the pipes. */
-export class CheckOutput implements AsyncDisposable {
-  readonly #readers: readonly ReadableStreamDefaultReader<Uint8Array>[];
-  readonly #reading: Promise<unknown>;
+/** Reads what a script prints as fast as it arrives, and keeps the end. */
+export class ScriptOutput {
+  readonly #reader: ReadableStreamDefaultReader<Uint8Array>;
+  readonly #onLine: ((line: string) => void) | undefined;
+  readonly #reading: Promise<void>;
   #text = "";
+  #unfinishedLine = "";
+  #lines = 0;
 
-  constructor(streams: readonly ReadableStream<Uint8Array>[]) {
-    this.#readers = streams.map((stream) => stream.getReader());
-    this.#reading = Promise.allSettled(this.#readers.map((reader) => this.#read(reader)));
+  /** `onLine` gets the first lines. */
+  constructor(stream: ReadableStream<Uint8Array>, onLine?: (line: string) => void) {
+    this.#reader = stream.getReader();
+    this.#onLine = onLine;
+    // The result of a script does not depend on its output.
+    this.#reading = this.#read().catch(() => {});
   }
 
-  /** The end of the output as one printable line. Call it when the command has exited. */
-  async end(): Promise<string> {
-    // A process that the check has left behind can keep the pipes open.
-    const limit = { act: "Reading the output", timeoutMs: END_LIMIT_MS };
-    await abandonAfter(() => this.#reading, limit).catch(() => {});
-    // deno-lint-ignore no-control-regex
-    const withoutColors = this.#text.replace(/\x1b\[[\d;]*m/g, "");
-    const line = printable(withoutColors.replace(/\s+/g, " ").trim());
+  /** The end of the output as one printable line. */
+  get summary(): string {
+    const line = plain(this.#text);
     return (line.length > MAX_LENGTH ? `…${line.slice(1 - MAX_LENGTH)}` : line).toWellFormed();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.allSettled(this.#readers.map((reader) => reader.cancel()));
+  /** Also returns after the timeout, because a process that the script has left behind can keep the pipe open. */
+  async untilEnd(timeoutMs: number): Promise<void> {
+    await abandonAfter(() => this.#reading, { act: "Reading", timeoutMs }).catch(() => {});
   }
 
-  async #read(reader: ReadableStreamDefaultReader<Uint8Array>): Promise<void> {
+  async close(): Promise<void> {
+    await this.#reader.cancel().catch(() => {});
+  }
+
+  async #read(): Promise<void> {
     const decoder = new TextDecoder();
     while (true) {
-      const { done, value } = await reader.read();
-      if (done) return;
-      this.#text = (this.#text + decoder.decode(value, { stream: true })).slice(-KEPT_LENGTH);
+      const { done, value } = await this.#reader.read();
+      if (done) return this.#passOn("\n");
+      const text = decoder.decode(value, { stream: true });
+      this.#text = (this.#text + text).slice(-KEPT_LENGTH);
+      this.#passOn(text);
     }
   }
+
+  #passOn(text: string): void {
+    if (this.#onLine === undefined || this.#lines > MAX_LINES) return;
+    const lines = (this.#unfinishedLine + text).split("\n");
+    this.#unfinishedLine = lines.pop()!.slice(0, KEPT_LENGTH);
+    for (const line of lines.filter(Boolean)) {
+      if (++this.#lines > MAX_LINES) return this.#onLine("(further lines are left out)");
+      this.#onLine(plain(line.slice(0, KEPT_LENGTH)));
+    }
+  }
+}
+
+function plain(text: string): string {
+  // deno-lint-ignore no-control-regex
+  return printable(text.replace(/\x1b\[[\d;]*m/g, "").replace(/\s+/g, " ").trim());
 }

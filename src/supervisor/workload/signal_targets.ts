@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { readKernelFile } from "../../os/libc.ts";
+import { readKernelFile, readKernelLink } from "../../os/libc.ts";
 import { listProcesses, type ProcessStatus, readProcess } from "../../os/processes.ts";
 
 /** Programs that only start the real one and wait for it. */
@@ -27,9 +27,9 @@ export function findSignalTargets(pid: number, signal: Deno.Signal): ProcessStat
   return search(own, 0);
 }
 
-/** The name of a process that runs a script is that of the script, so the first argument counts, too. */
+/** The name of a process that runs a script is that of the script, so its program counts, too. */
 function isWrapper({ pid, name }: ProcessStatus): boolean {
-  const [program = ""] = (readKernelFile(`/proc/${pid}/cmdline`) ?? "").split("\0", 1);
+  const program = (readKernelLink(`/proc/${pid}/exe`) ?? "").replace(/ \(deleted\)$/, "");
   return WRAPPERS.test(name) || WRAPPERS.test(program.slice(program.lastIndexOf("/") + 1));
 }
 

@@ -4,15 +4,15 @@
  *
  * - A soft RLIMIT_LOCKS that is unique to the workload. Linux has not enforced this limit since 2.4.25, but keeps it
  *   through fork, exec, setsid and a change of user, and shows it to everyone. PAM can reset it, as in `su`.
- * - MASTERD_WORKLOAD_ID in the environment, which a process title overwrites. Health checks, hooks and the commands of
- *   earlier versions have only this mark.
+ * - MASTERD_WORKLOAD_ID in the environment, which a process title overwrites. The commands and hooks of earlier
+ *   versions have only this mark. Reading it can block, so it is used last, and never by a guard for its command.
  * @module
  */
 import { delay } from "../../base/async/delay.ts";
 import { isPopulated, killCgroup, removeCgroup } from "../../os/cgroup.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import { withVariable } from "../../os/process_environments.ts";
 import {
-  hasVariable,
   listProcesses,
   type ProcessStatus,
   readLockLimit,
@@ -59,42 +59,73 @@ export function isWorkloadId(value: unknown): value is string {
   return typeof value === "string" && /^[A-Za-z0-9_][A-Za-z0-9_-]*$/.test(value);
 }
 
+/** The processes of the after-stop hook of a workload, whoever has started it. */
+export function afterStopOf({ id }: Workload): Workload {
+  return { id: `${id}-after-stop` };
+}
+
 const FIRST_MARK = 2 ** 52;
 
 /** The RLIMIT_LOCKS of a workload: the random end of its UUID. Other IDs give NaN, which matches no process. */
 export function markOf({ id }: Workload): number {
-  return FIRST_MARK + parseInt(/-([0-9a-f]{12})$/.exec(id)?.[1] ?? "", 16);
+  const [, digits = "", hook] = /-([0-9a-f]{12})(-after-stop)?$/.exec(id) ?? [];
+  return FIRST_MARK + parseInt(digits, 16) + (hook ? 2 ** 48 : 0);
 }
 
 export function isMark(limit: number): boolean {
   return limit >= FIRST_MARK && Number.isSafeInteger(limit);
 }
 
+/** Heartbeats and deadlines get their turn after this many processes. */
+const SEARCH_BATCH = 500;
+
+interface Found {
+  alive: ProcessStatus[];
+  /** False if a process has exited during the search: it may have started another one. */
+  isComplete: boolean;
+}
+
+/** What a caller knows of a workload, besides its marks. */
+interface Known {
+  /** The children of its subreaper. All other processes descend from them. */
+  children?: () => readonly number[];
+  /** A process group that belongs to it. */
+  group?: number;
+  /** No process has only the mark in the environment. */
+  skipsEnvironments?: boolean;
+}
+
 /** Searches repeatedly for the processes of a workload. Each other process of the host is examined only once. */
 export class ProcessSearch {
   readonly #workload: Workload;
-  readonly #children: () => readonly number[];
+  readonly #known: Known;
+  readonly #mark: number;
   #strangers = new Set<number>();
   #members = new Map<number, ProcessStatus>();
+  /** The strangers whose environment has not been read. */
+  #unread: ProcessStatus[] = [];
 
-  /** `children` returns processes that belong to the workload, whatever their marks. */
-  constructor(workload: Workload, children: () => readonly number[] = () => []) {
+  constructor(workload: Workload, known: Known = {}) {
     this.#workload = workload;
-    this.#children = children;
+    this.#known = known;
+    this.#mark = markOf(workload);
   }
 
-  /** `isComplete` is false if a process has exited during the search: it may have started another one. */
-  find(): { alive: ProcessStatus[]; isComplete: boolean } {
-    const children = new Set(this.#children());
+  /** Reads nothing that can block. Calls `onKnown` first, for the processes that need no search. */
+  async find(onKnown?: (pid: number) => void): Promise<Found> {
+    const children = new Set(this.#known.children?.());
+    for (const pid of children) onKnown?.(pid);
     const pids = listProcesses();
+    const strangers = this.#strangers;
     const members = new Map<number, ProcessStatus>();
     const others: ProcessStatus[] = [];
     let isComplete = true;
+    let examined = 0;
     // The newest first, to catch processes that fork and exit repeatedly.
     for (const pid of pids.toReversed()) {
-      if (pid === Deno.pid || this.#strangers.has(pid) && !children.has(pid)) continue;
+      if (pid === Deno.pid || strangers.has(pid) && !children.has(pid)) continue;
+      if (++examined % SEARCH_BATCH === 0) await new Promise((resolve) => setTimeout(resolve));
       const found = readProcess(pid);
-      if (found?.isKernelThread) continue;
       const isMember = found && (children.has(pid) || this.#isMember(found));
       if (found === undefined || isMember === undefined) isComplete = false;
       else if (isMember) members.set(pid, found);
@@ -107,6 +138,9 @@ export class ProcessSearch {
       if (!isAlive && this.#members.get(pid)?.isAlive !== false) isComplete = false;
     }
     this.#members = members;
+    for (const other of this.#known.skipsEnvironments ? [] : others) {
+      if (other.hasMemory && !members.has(other.pid)) this.#unread.push(other);
+    }
     this.#strangers = new Set(pids.filter((pid) => !members.has(pid)));
     return {
       alive: [...members.values()].filter(({ isAlive }) => isAlive),
@@ -114,13 +148,24 @@ export class ProcessSearch {
     };
   }
 
+  /** Returns whether the environments show further processes, which `find()` then includes. */
+  async readEnvironments(): Promise<boolean> {
+    const unread = new Map(this.#unread.splice(0).map((process) => [process.pid, process]));
+    if (unread.size === 0) return false;
+    const pids = await withVariable([...unread.keys()], `MASTERD_WORKLOAD_ID=${this.#workload.id}`);
+    for (const pid of pids) this.#members.set(pid, unread.get(pid)!);
+    // Their descendants were taken for strangers.
+    if (pids.length > 0) this.#strangers = new Set();
+    return pids.length > 0;
+  }
+
   /** Undefined if the process has just exited. */
-  #isMember({ pid, startTime }: ProcessStatus): boolean | undefined {
-    if (this.#members.get(pid)?.startTime === startTime) return true;
+  #isMember({ pid, group, session }: ProcessStatus): boolean | undefined {
+    if (group === this.#known.group) return true;
+    // A subreaper loses no orphans, and its searches are so far apart that a PID could be reused.
+    if (!this.#known.children && this.#members.get(pid)?.session === session) return true;
     const limit = readLockLimit(pid);
-    if (limit === undefined) return undefined;
-    return limit === markOf(this.#workload) ||
-      hasVariable(pid, `MASTERD_WORKLOAD_ID=${this.#workload.id}`);
+    return limit === undefined ? undefined : limit === this.#mark;
   }
 }
 
@@ -129,23 +174,35 @@ const MAX_PAUSE_MS = 20;
 /** On a slow host, the time limit alone could pass before the first signals have had an effect. */
 const MIN_ROUNDS = 20;
 
-/** Kills all processes of a workload, retrying for about two seconds. Rejects if it cannot search for them. */
+interface KillOptions extends Omit<Known, "children"> {
+  signal: AbortSignal;
+  search?: ProcessSearch;
+}
+
+/**
+ * Kills all processes of a workload, retrying for about two seconds. Rejects if it cannot search for them; its cgroup
+ * and the known processes are killed even then.
+ */
 export async function killProcesses(
   workload: Workload,
-  { signal, search = new ProcessSearch(workload) }: { signal: AbortSignal; search?: ProcessSearch },
+  options: KillOptions,
 ): Promise<KillResult> {
+  const { signal, group, search = new ProcessSearch(workload, options) } = options;
   const cgroup = cgroupOf(workload);
   const killed = new Set<number>();
   const deadline = monotonicNow() + KILL_LIMIT_MS;
+  const kill = (pid: number): void => trySignal(pid, "SIGKILL");
   if (cgroup !== undefined) killCgroup(cgroup);
+  if (group !== undefined) await killGroup(group, search);
   for (let round = 0;; round++) {
-    let found = search.find();
-    if (found.alive.length === 0 && !found.isComplete) found = search.find();
+    let found = await search.find(kill);
+    if (found.alive.length === 0 && !found.isComplete) found = await search.find(kill);
     for (const { pid } of found.alive) {
-      trySignal(pid, "SIGKILL");
+      kill(pid);
       killed.add(pid);
     }
-    const hasHidden = !found.isComplete || cgroup !== undefined && isPopulated(cgroup);
+    const hasHidden = await search.readEnvironments() || !found.isComplete ||
+      cgroup !== undefined && isPopulated(cgroup);
     const left = found.alive.length || Number(hasHidden);
     const isLate = round >= MIN_ROUNDS && monotonicNow() > deadline;
     if (left === 0 || isLate) return { killed: killed.size, left };
@@ -153,16 +210,28 @@ export async function killProcesses(
   }
 }
 
+/** The group is stopped for the search, because a child of `su -` has no mark, and is known only by its parent. */
+async function killGroup(group: number, search: ProcessSearch): Promise<void> {
+  trySignal(-group, "SIGSTOP");
+  await search.find().finally(() => trySignal(-group, "SIGKILL"));
+}
+
 /** Kills the workload of another process, and removes its cgroup. */
 export async function killWorkload(
   workload: Workload,
-  { signal = new AbortController().signal }: { signal?: AbortSignal } = {},
+  { signal = new AbortController().signal, group, ...known }: Partial<KillOptions> = {},
 ): Promise<KillResult> {
   if (!isWorkloadId(workload.id)) {
     throw new TypeError(`Not the id of a workload: ${JSON.stringify(workload.id)}`);
   }
   signal.throwIfAborted();
-  const result = await killProcesses(workload, { signal });
+  // The caller is not the parent of the group's leader, whose PID may have been reused.
+  const isOwn = group && [undefined, markOf(workload)].includes(readLockLimit(group));
+  const result = await killProcesses(workload, {
+    ...known,
+    signal,
+    group: isOwn ? group : undefined,
+  });
   const cgroup = cgroupOf(workload);
   if (cgroup !== undefined) removeCgroup(cgroup);
   return result;

@@ -30,8 +30,11 @@ export class WorkloadKiller implements AsyncDisposable {
     return this.#child.status;
   }
 
-  /** The state must be `running` while the workload can have processes. Has no effect on a dead shell. */
-  async setState(state: "idle" | "running" | "dismissed"): Promise<void> {
+  /**
+   * The state must be `running` while the workload can have processes, with its process group if it has one. Has no
+   * effect on a dead shell.
+   */
+  async setState(state: "idle" | "running" | `running ${number}` | "dismissed"): Promise<void> {
     await this.#input.write(new TextEncoder().encode(`${state}\n`)).catch(() => {});
   }
 

@@ -3,7 +3,9 @@ import { isMark } from "../../../src/supervisor/workload/workload.ts";
 import { readLockLimit } from "../../../src/os/processes.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { alive } from "../../support/process_tree.ts";
+import type { HookCall } from "../../../src/supervisor/command_options.ts";
+import { TestProcess } from "../../support/process.ts";
+import { alive, withEnvironment } from "../../support/process_tree.ts";
 import { TestGuard } from "./test_guard.ts";
 import { asNobody, withoutCgroup } from "../../support/privileges.ts";
 
@@ -81,8 +83,52 @@ Deno.test("hooks that hang are killed after their timeouts", async () => {
   const { error, remains } = await guard.report("not-started");
   assert.match(error, /before-start hook failed: it took longer than 50 ms/);
   assert.match(remains!, /after-stop hook failed: it took longer than 50 ms/);
-  // The hooks have inherited this pipe.
-  await guard.errors;
+  await guard.ended;
+  assert.deepEqual(await guard.marked(), []);
+  assert.deepEqual(await withEnvironment(`MASTERD_WORKLOAD_ID=${guard.id}-after-stop`), []);
+});
+
+function shellHook(script: string): HookCall {
+  return { argv: ["sh", "-c", script], timeoutMs: 60_000, environment: {}, cwd: "/" };
+}
+
+Deno.test("the start of a hook's output is logged, and its end explains a failure", async () => {
+  await using guard = await TestGuard.start();
+  await guard.run("true", { afterStop: shellHook("seq 1000; echo target is busy >&2; exit 32") });
+  assert.match(
+    (await guard.report("ended")).remains!,
+    /is 32; its output: .* 1000 target is busy$/,
+  );
+  assert.match(await guard.errors, /hook=after-stop line=200\n.*further lines are left out/);
+});
+
+Deno.test("hooks do not wait for a blocked log", async () => {
+  // Nobody reads this pipe, and the hooks print more than it holds.
+  const script = 'pipe=$(mktemp -u); mkfifo "$pipe"; exec 2<>"$pipe"; rm "$pipe"; exec "$@"';
+  await using guard = await TestGuard.start({ prefix: ["sh", "-c", script, "sh"] });
+  const hook = shellHook("seq -f %01000g 1000");
+  await guard.run("true", { beforeStart: hook, afterStop: hook });
+  assert.equal((await guard.report("ended")).remains, undefined);
+});
+
+Deno.test("a process whose files in /proc block does not prevent a kill", {
+  ignore: !new Deno.Command("unshare", { args: ["--mount", "true"] }).outputSync().success,
+}, async () => {
+  await using stuck = TestProcess.start("sleep", { args: ["1000"] });
+  // A pipe without a writer blocks like the files of a process that waits for a dead file server.
+  const script = `set -e; pipe=$(mktemp -u); mkfifo "$pipe"
+    for file in environ cmdline stat; do mount --bind "$pipe" /proc/${stuck.pid}/$file; done
+    rm "$pipe"; exec "$@"`;
+  const prefix = ["unshare", "--mount", "sh", "-c", script, "sh", ...withoutCgroup];
+  for (const victim of ["daemon", "guard"]) {
+    await using guard = await TestGuard.start({ prefix });
+    await guard.run(`${TITLED}; exec sleep 1000`, { afterStop: shellHook("true") });
+    const pids = await guard.pids("child");
+    if (victim === "guard") guard.signal("SIGKILL");
+    else await guard.closeInput();
+    await until(() => alive(pids), ({ length }) => length === 0);
+    await guard.errors;
+  }
 });
 
 function run(home: MasterdHome, script: string, prefix = withoutCgroup) {

@@ -2,6 +2,8 @@ import { ConfigError } from "../../../base/config_error.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { testEvent } from "../../../master/notify/event.ts";
 import { runNotifyCommand } from "../../../master/notify/notify_command.ts";
+import { ownProgram } from "../../../os/own_program.ts";
+import { ScriptKiller } from "../../../supervisor/workload/script_killer.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
@@ -21,6 +23,7 @@ export async function notify(context: CommandContext): Promise<number> {
       message: `is not set; write for example ${key}: /etc/masterd/notify`,
     }]);
   }
+  await using _ = new ScriptKiller(ownProgram());
   return await interruptible(context, async (signal) => {
     const event = testEvent({ clusterId, reportedBy: Deno.hostname() });
     const problem = await runNotifyCommand(command, event, signal);
