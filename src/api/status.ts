@@ -1,7 +1,7 @@
 import type { UnconfirmedLeader } from "../election/failsafe/member.ts";
 import type { FailsafeStatus } from "../election/leadership.ts";
 import type { Maintenance } from "../election/maintenance.ts";
-import type { FailbackStatus } from "../election/switchover/failback.ts";
+import type { FailbackStatus } from "../election/move_record.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";

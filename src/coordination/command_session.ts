@@ -3,7 +3,7 @@ import { abandonAfter } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../config/configuration.ts";
 import { electionLayout } from "../election/layout.ts";
-import { holdFailback } from "../election/switchover/failback.ts";
+import { holdFailback } from "../election/move_record.ts";
 import { clientOptions, nodeAcl } from "./zookeeper_access.ts";
 import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";

@@ -14,7 +14,7 @@ import type { Maintenance } from "../election/maintenance.ts";
 import { type Eligibility, rankWith } from "../election/queue_place.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { Evacuation } from "../election/switchover/evacuation.ts";
-import { Failback, type FailbackOptions } from "../election/switchover/failback.ts";
+import { Failback, type FailbackOptions } from "../election/move_record.ts";
 import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
 import { masterEnvironment } from "./command_environment.ts";

@@ -7,7 +7,7 @@ import { readNewestHistory } from "../election/history_node.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import { openZooKeeper } from "../coordination/command_session.ts";
-import { resetFailback } from "../election/switchover/failback.ts";
+import { resetFailback } from "../election/move_record.ts";
 import {
   type FailureTimeouts,
   switchOver,

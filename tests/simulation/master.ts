@@ -10,7 +10,7 @@ import { openZooKeeperServices } from "../../src/coordination/zookeeper.ts";
 import { createLogger, type Logger } from "../../src/base/log/logger.ts";
 import { rankWith } from "../../src/election/queue_place.ts";
 import { Evacuation } from "../../src/election/switchover/evacuation.ts";
-import { Failback } from "../../src/election/switchover/failback.ts";
+import { Failback } from "../../src/election/move_record.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
 import { followProgram } from "../../src/master/program/service.ts";

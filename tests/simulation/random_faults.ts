@@ -1,4 +1,4 @@
-import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/switchover/failback.ts";
+import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/move_record.ts";
 import { Cluster, HOSTS, type Settings } from "./cluster.ts";
 import { BAD_DAYS, type Fault, restarting } from "./bad_days.ts";
 import { SERVERS } from "./ensemble.ts";

@@ -7,7 +7,7 @@ import {
   MAX_FAILBACKS,
   PROBATION_MS,
   resetFailback,
-} from "../../src/election/switchover/failback.ts";
+} from "../../src/election/move_record.ts";
 import { shortOrFull } from "../support/full_run.ts";
 import { type Cluster, HOSTS, layout } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";

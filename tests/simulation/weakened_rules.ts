@@ -153,7 +153,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "has not seen its maintenance",
   },
   "failbacks are not counted": {
-    file: "switchover/failback.ts",
+    file: "move_record.ts",
     replace: ["[...attempts, to]", "attempts"],
     scenario: "fails whenever it leads",
   },

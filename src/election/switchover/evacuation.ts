@@ -7,7 +7,7 @@ import { monotonicNow } from "../../base/clock.ts";
 import { readCandidates } from "../candidates.ts";
 import { FAILING, rankOf, RECOVERING } from "../latch_order.ts";
 import { isHeld } from "../leadership.ts";
-import type { FailbackOptions } from "./failback.ts";
+import type { FailbackOptions } from "../move_record.ts";
 import { bestOf } from "./plan.ts";
 
 export interface EvacuationOptions

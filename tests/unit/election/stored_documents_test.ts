@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { decodeMaintenance, encodeMaintenance } from "../../../src/election/maintenance.ts";
-import { decodeAttempts } from "../../../src/election/switchover/failback.ts";
+import { decodeAttempts } from "../../../src/election/move_record.ts";
 
 // Persistent nodes in format 1. Later versions must still read these bytes.
 const MAINTENANCE = '{"format":1,"hosts":[' +

@@ -7,7 +7,7 @@ import { encodePause } from "../../../src/election/pause.ts";
 import { encodeRecord } from "../../../src/election/program/records.ts";
 import { encodeRegistration } from "../../../src/election/registration.ts";
 import { encodeReady, encodeRequest } from "../../../src/election/switchover/documents.ts";
-import { encodeAttempts } from "../../../src/election/switchover/failback.ts";
+import { encodeAttempts } from "../../../src/election/move_record.ts";
 
 const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>> = {
   registration: [

@@ -1,15 +1,15 @@
 import * as v from "valibot";
 import { type Acl, joinPath, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
-import { abandonAfter } from "../../base/async/abortable.ts";
-import { delay, untilTickMs } from "../../base/async/delay.ts";
-import { encodeJson, parseObject } from "../../base/json_document.ts";
-import { describeError, type Logger } from "../../base/log/logger.ts";
-import { tryParse, validItems } from "../../base/schema.ts";
-import { monotonicNow } from "../../base/clock.ts";
-import { readChildren } from "../candidates.ts";
-import { latchQueue, rankOf } from "../latch_order.ts";
-import type { ElectionLayout } from "../layout.ts";
-import { isHeld, type Leadership } from "../leadership.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
+import { delay, untilTickMs } from "../base/async/delay.ts";
+import { encodeJson, parseObject } from "../base/json_document.ts";
+import { describeError, type Logger } from "../base/log/logger.ts";
+import { tryParse, validItems } from "../base/schema.ts";
+import { monotonicNow } from "../base/clock.ts";
+import { readChildren } from "./candidates.ts";
+import { latchQueue, rankOf } from "./latch_order.ts";
+import type { ElectionLayout } from "./layout.ts";
+import { isHeld, type Leadership } from "./leadership.ts";
 
 /** A standby has a higher priority than the leader. */
 export interface FailbackStatus {
