@@ -129,7 +129,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} gave leadership away because its command failed"
-          description: "It stays out of the election until its cool-down ends, or no other master can lead."
+          description: "It lets the other masters go first until its cool-down ends."
 
       - alert: MasterdSessionSuspended
         expr: |

@@ -625,6 +625,22 @@ components:
           properties:
             kind: { enum: [passing, recovering, failing] }
             error: { type: string, description: Why the latest check has failed }
+        fitness:
+          type: object
+          description: Whether this master can serve, is impaired, or must not lead
+          required: [kind]
+          properties:
+            kind: { enum: [able, impaired, barred] }
+            level: { enum: [recovering, partial, failing, down, barred] }
+            reason: { type: string }
+        moves:
+          type: object
+          description: The recent automatic moves; only on the elected master
+          required: [count]
+          properties:
+            count: { type: integer }
+            reason: { type: string, description: Why leadership has moved last }
+            nextInMs: { type: integer, description: The time until a move that is delayed }
         failback:
           type: object
           description: This leader has a standby with a higher priority, and failback is on

@@ -1,7 +1,7 @@
 import type { UnconfirmedLeader } from "../election/failsafe/member.ts";
 import type { FailsafeStatus } from "../election/leadership.ts";
 import type { Maintenance } from "../election/maintenance.ts";
-import type { FailbackStatus } from "../election/move_record.ts";
+import type { Fitness } from "../election/fitness.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";
@@ -67,7 +67,11 @@ export interface NodeStatus {
   maintenance?: Maintenance;
   /** True while the process of a hot standby is being started or restarted; otherwise absent. */
   isStandbyStarting?: boolean;
-  failback?: FailbackStatus;
+  fitness?: Fitness;
+  /** A standby has a higher priority than this leader. `inMs` is null after too many failbacks that did not last. */
+  failback?: { to: string; inMs: number | null };
+  /** The recent automatic moves, the reason for the last, and the time until one that is delayed; only on the leader. */
+  moves?: { count: number; reason?: string; nextInMs?: number };
   /** Absent without masterd.jobmanager.check. */
   hostCheck?: HostCheckStatus;
 }

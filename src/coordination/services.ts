@@ -3,7 +3,7 @@ import type { LatestValue } from "../base/async/latest_value.ts";
 import type { CampaignOptions } from "../election/campaign.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import type { HeartbeatObserver } from "../election/heartbeat.ts";
-import type { CanAnotherLead, LeaderInformation, Leadership } from "../election/leadership.ts";
+import type { LeaderInformation, Leadership } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 
 /** The connection to ZooKeeper; `none` if ZooKeeper is not used. */
@@ -33,14 +33,10 @@ export interface HighAvailabilityServices extends AsyncDisposable {
   readonly connection: LatestValue<ConnectionState>;
   /** The current session, for other data in ZooKeeper; absent if ZooKeeper is not used. */
   readonly zookeeper?: SessionSource;
-  /** Why ZooKeeper rejects the heartbeats, without which there is no lease. */
+  /** Why the heartbeats give no lease. */
   readonly leaseProblem?: string;
   /** Waits until this candidate is elected. `participant` is its public name, `host:port`. */
   campaign(options: Candidacy): Promise<Leadership>;
-  /** Whether another master leads or could take over. Absent in a module, which cannot tell. */
-  readonly canAnotherLead?: CanAnotherLead;
-  /** Whether no other master is running. Absent without ZooKeeper. */
-  readonly isOnlyMaster?: (signal: AbortSignal) => Promise<boolean>;
   /** The current leader and each change; undefined while there is none. */
   followLeader(options: { signal: AbortSignal }): AsyncIterable<LeaderInformation | undefined>;
 }

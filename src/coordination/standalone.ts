@@ -22,7 +22,6 @@ export function openStandaloneServices(configuration: Configuration): HighAvaila
       signal.throwIfAborted();
       return Promise.resolve(standaloneLeadership(leader));
     },
-    canAnotherLead: () => Promise.resolve(false),
     followLeader: ({ signal }) => leader.changes({ signal }),
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };

@@ -20,7 +20,6 @@ import type { LatchLeadership } from "../election/latch_leadership.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation, Leadership } from "../election/leadership.ts";
 import { followLeader } from "../election/leader_retrieval.ts";
-import { canAnotherLead, isOnlyMaster } from "../election/other_candidates.ts";
 import { asError, type Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
@@ -86,12 +85,6 @@ class ZooKeeperServices implements HighAvailabilityServices {
   get leaseProblem(): string | undefined {
     return this.#heartbeat?.heartbeat.problem;
   }
-
-  readonly isOnlyMaster = (signal: AbortSignal): Promise<boolean> =>
-    isOnlyMaster(this.#session.value, electionLayout(this.#configuration.namespace), signal);
-
-  readonly canAnotherLead = (signal: AbortSignal): Promise<boolean | undefined> =>
-    canAnotherLead(this.#session.value, electionLayout(this.#configuration.namespace), signal);
 
   async campaign(options: Candidacy): Promise<Leadership> {
     const latch = await this.#winLatch(options);

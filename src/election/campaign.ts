@@ -23,6 +23,7 @@ import { ReleaseTimeout } from "./release_timeout.ts";
 import { SwitchoverCandidate, waitForSwitchover } from "./switchover/candidate.ts";
 import { SwitchoverReader } from "./switchover/state_reader.ts";
 import { waitForTakeover, YieldError } from "./takeover.ts";
+import { RANKS } from "./fitness.ts";
 
 export interface CampaignOptions {
   layout: ElectionLayout;
@@ -58,6 +59,7 @@ export interface CampaignOptions {
 }
 
 const YIELD_PAUSE_MS = 500;
+const BARRED_PAUSE_MS = 500;
 
 /**
  * Waits until this candidate leads. The result is valid until its `lost` signal.
@@ -73,6 +75,10 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
     continued?.lost.throwIfAborted();
     if (eligibility && !continued) {
       await waitForEndOfMaintenance(zk, { ...options, ...eligibility });
+      if (eligibility.rank() === RANKS.barred) {
+        await delay(BARRED_PAUSE_MS, options);
+        continue;
+      }
     }
     const node = await joinLatch(zk, participant, { ...latchOptions, rank: eligibility?.rank() });
     options.onQueued?.();
@@ -117,7 +123,8 @@ async function lead(
   latchOptions: LatchOptions,
 ): Promise<LatchLeadership> {
   const { layout, heartbeat, version, continued, onTurn, logger } = options;
-  const ends = [options.signal, switchover.stepAside];
+  const late = new AbortController();
+  const ends = [options.signal, switchover.stepAside, late.signal];
   using either = new AnySignal(continued ? [...ends, continued.lost] : ends);
   const { signal } = either;
   if (continued === undefined) {
@@ -138,9 +145,15 @@ async function lead(
   });
   // Not immediately, because the write that confirms the leadership must be sent first.
   const turn = onTurn && !continued ? setImmediate(onTurn) : undefined;
+  // On a slow link, a session survives although its lease is never long enough.
+  const limit = continued ? undefined : setTimeout(() => {
+    logger.warn("cannot confirm a lease within the session timeout");
+    late.abort(new YieldError("all other candidates"));
+  }, heartbeat.terms.sessionTimeoutMs);
   try {
     await leadership.confirm(signal);
   } finally {
+    clearTimeout(limit);
     clearImmediate(turn);
   }
   return leadership;

@@ -78,8 +78,8 @@ export class Heartbeat implements AsyncDisposable {
   #lease: Lease;
   #encoded: { leaseMs: number; data: Uint8Array } | undefined;
   #latch: HeldLatch | undefined;
-  /** Pending `confirm()` calls. */
-  readonly #confirmations = new Set<PromiseWithResolvers<void>>();
+  /** Pending `confirm()` calls and their times, also those for which nobody waits any more. */
+  readonly #confirmations = new Map<PromiseWithResolvers<void>, number>();
   #lastProblem: string | undefined;
 
   constructor(zk: ZooKeeper, options: HeartbeatOptions) {
@@ -108,9 +108,12 @@ export class Heartbeat implements AsyncDisposable {
     return this.#lease;
   }
 
-  /** Why the last heartbeat was rejected, if it was. */
+  /** Why the heartbeats give no lease, if that is known. */
   get problem(): string | undefined {
-    return this.#lastProblem;
+    const [askedAt = Infinity] = this.#confirmations.values();
+    const isLate = monotonicNow() - askedAt >= this.#lease.sessionTimeoutMs;
+    return this.#lastProblem ??
+      (isLate ? "ZooKeeper answers it too slowly for a lease" : undefined);
   }
 
   /**
@@ -145,7 +148,7 @@ export class Heartbeat implements AsyncDisposable {
     if (isFinal(this.#zk.state)) await this.#zk.connected({ signal });
     this.#stop.signal.throwIfAborted();
     const confirmation = Promise.withResolvers<void>();
-    this.#confirmations.add(confirmation);
+    this.#confirmations.set(confirmation, monotonicNow());
     this.#changes.notify();
     await abortable(confirmation.promise, signal);
   }
@@ -180,7 +183,7 @@ export class Heartbeat implements AsyncDisposable {
    * confirms a switchover.
    */
   async #beat(signal: AbortSignal): Promise<void> {
-    const pending = [...this.#confirmations];
+    const pending = [...this.#confirmations.keys()];
     const { sessionTimeoutMs } = this.#lease;
     const { beatIntervalMs } = leaseBudget(this.#lease);
     if (await this.#write(signal)) this.#confirm(pending, { leftMs: sessionTimeoutMs / 2 });
@@ -284,7 +287,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   #rejectAsked(error: unknown): void {
-    for (const { reject } of this.#confirmations) reject(error);
+    for (const { reject } of this.#confirmations.keys()) reject(error);
     this.#confirmations.clear();
   }
 

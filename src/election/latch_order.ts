@@ -1,21 +1,17 @@
+import { RANKS } from "./fitness.ts";
+
 const MARK = "latch-";
 
 // The server appends ten digits, or after an overflow of its counter a minus sign and nine or ten
 // digits.
 const CANDIDATE = /latch-(?:\d{10}|-\d{9,10})$/;
 
-/** The rank of a master that passes its host check, but has failed it recently. Higher ranks are priorities. */
-export const RECOVERING = -1;
-/** It fails its host check, but could run the command. */
-export const FAILING = -2;
-/** It cannot lead at the moment. */
-export const UNFIT = -3;
-
 /** Older versions know only the last label, and find it in the others, too. */
-const LABELS = new Map([
-  [RECOVERING, "recovering-unfit-"],
-  [FAILING, "failing-unfit-"],
-  [UNFIT, "unfit-"],
+const LABELS = new Map<number, string>([
+  [RANKS.recovering, "recovering-unfit-"],
+  [RANKS.partial, "partial-unfit-"],
+  [RANKS.failing, "failing-unfit-"],
+  [RANKS.down, "unfit-"],
 ]);
 
 /**
@@ -23,7 +19,7 @@ const LABELS = new Map([
  * because older versions compare the data, and so that the list of children shows it.
  */
 export function candidatePrefix(id: string, rank = 0): string {
-  const label = LABELS.get(rank) ?? (rank > 0 ? `priority${rank}-` : "");
+  const label = LABELS.get(Math.max(rank, RANKS.down)) ?? (rank > 0 ? `priority${rank}-` : "");
   return `_c_${id}-${label}${MARK}`;
 }
 

@@ -1,5 +1,6 @@
 import type { ZooKeeper } from "zookeeper";
 import { monotonicNow } from "../base/clock.ts";
+import type { Defect } from "./fitness.ts";
 
 /** The address of a leader, as published for clients. */
 export interface LeaderAddress {
@@ -121,17 +122,7 @@ export class LeadershipLostError extends Error {
 /** Why a leadership ended: it was lost, handed over or the master stops; or another master should lead. */
 export type LeadershipEnd =
   | { kind: "ended"; wasKilled?: boolean }
-  | {
-    kind: "gave-up";
-    reason: string;
-    coolDownMs: number;
-    /** From then on, the cool-down ends when no other master can lead. A refusal to lead has no such time. */
-    retryMs?: number;
-    wasKilled?: boolean;
-  };
-
-/** Resolves to undefined if the answer is not known at the moment. Never rejects. */
-export type CanAnotherLead = (signal: AbortSignal) => Promise<boolean | undefined>;
+  | { kind: "gave-up"; defect: Defect; wasKilled?: boolean };
 
 /**
  * Whether leadership is guaranteed at this moment. Checks the deadline as well as the signal: a process

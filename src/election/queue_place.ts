@@ -2,25 +2,20 @@ import { ChangeListener, isFinal, type Watcher, type ZooKeeper } from "zookeeper
 import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { readChildren } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";
-import { FAILING, latchQueue, rankOf, RECOVERING } from "./latch_order.ts";
+import { latchQueue, rankOf } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "./maintenance.ts";
+import { RANKS } from "./fitness.ts";
 
 /** What decides whether and where a master stands in the queue. */
 export interface Eligibility {
-  /** Its current priority, or a lower rank of latch_order.ts. */
+  /** Its current priority, or a lower rank of fitness.ts. */
   rank: () => number;
   /** Called before it joins the queue, and while it stays out. */
   onMaintenance: (own: Maintenance | undefined) => void;
 }
 
-/** The rank of a master that could run the command. */
-export function rankWith(priority: number, hostCheck: { kind: string } | undefined): number {
-  if (hostCheck?.kind === "failing") return FAILING;
-  return hostCheck?.kind === "recovering" ? RECOVERING : priority;
-}
-
-export type LeaveReason = "maintenance" | "priority";
+export type LeaveReason = "maintenance" | "barred" | "priority";
 
 export interface PlaceOptions {
   layout: ElectionLayout;
@@ -59,6 +54,7 @@ export async function watchPlace(
       rank = eligibility.rank();
       const reason = await reasonToLeave(zk, { ...options, rank }, {
         watch: changes.notify,
+        hasChanged: () => changes.hasChanged,
         signal,
       });
       if (reason !== undefined) onLeave(reason);
@@ -74,23 +70,27 @@ export async function watchPlace(
 async function reasonToLeave(
   zk: ZooKeeper,
   { layout, node, participant, rank }: PlaceOptions & { rank: number },
-  watching: { watch: Watcher; signal: AbortSignal },
+  watching: { watch: Watcher; hasChanged: () => boolean; signal: AbortSignal },
 ): Promise<LeaveReason | undefined> {
   const [entries, children] = await Promise.all([
     readMaintenance(zk, { layout, ...watching }),
     readChildren(zk, layout.latch, watching),
   ]);
   if (findMaintenance(entries, participant)) return "maintenance";
+  if (rank === RANKS.barred) return "barred";
   const { candidates } = latchQueue(children);
   const place = candidates.indexOf(node.name);
   const hasNewRank = rank !== rankOf(node.name);
   const isInPlace = !hasNewRank && candidates.slice(place).every((name) => rankOf(name) <= rank);
   if (place <= 0 || isInPlace) return undefined;
-  // A switchover needs another order, and so do a pause and failsafe mode while there is no leader.
   const [leader, request] = await Promise.all([
     zk.exists(layout.connectionInfo, watching),
     zk.exists(layout.switchover.request, watching),
   ]);
-  // A leader whose command never gets ready is not published, and waits for a standby to show that it is fit.
-  return (leader || hasNewRank) && !request?.ephemeralOwner ? "priority" : undefined;
+  // A switchover needs another order.
+  if (request?.ephemeralOwner) return undefined;
+  if (leader || hasNewRank) return "priority";
+  // So do a pause and failsafe mode until one is elected. A queue at rest may have a leader that never gets ready.
+  await delay(RANK_INTERVAL_MS, watching);
+  return watching.hasChanged() ? undefined : "priority";
 }

@@ -7,7 +7,6 @@ import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { ownProgram } from "../os/own_program.ts";
 import type { RunContext } from "../supervisor/command_options.ts";
 import type { CommandState, RunEnd } from "../supervisor/command_state.ts";
-import { CoolDown } from "../supervisor/cool_down.ts";
 import { takeOverSessionFile } from "../supervisor/release/release_session.ts";
 import type { SessionFile } from "../supervisor/release/session_file.ts";
 import { runWithRestarts } from "../supervisor/restart_loop.ts";
@@ -219,7 +218,6 @@ class FlinkProcess implements AsyncDisposable {
     const restart = (signal: AbortSignal) =>
       runWithRestarts(this.#supervisor, context, {
         restart: () => RESTART,
-        coolDown: new CoolDown(RESTART.maxDelayMs),
         onState: (state) => {
           this.#stateChanged(state, signal);
           if (state.kind === "waiting") onExit(state.lastEnd);

@@ -4,7 +4,7 @@ import { runTogether } from "../base/async/run_together.ts";
 import { followLeader } from "../coordination/leader_follower.ts";
 import { announce } from "../os/lifetime.ts";
 import { reportToServiceManager } from "../os/systemd/service_manager.ts";
-import { Standing, type StandingOptions } from "./standing.ts";
+import { Standing } from "./standing.ts";
 import { statusLine } from "./status_line.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import {
@@ -27,13 +27,21 @@ import { MasterRole } from "./role.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 import type { MasterOptions } from "./options.ts";
 import type { Components } from "./components.ts";
+import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
+import type { AutomaticMoves } from "./automatic_moves.ts";
+import { masterEnvironment } from "./command_environment.ts";
+import { defectsOf, isCommandReady, type Reports } from "./defects.ts";
+import { moveSettings, openMoves, type Placed } from "./open_moves.ts";
 
-interface MasterParts extends MasterOptions, Pick<StandingOptions, "settings"> {
-  address: LeaderAddress;
+interface MasterParts extends MasterOptions, Placed {
   member: FailsafeMember | undefined;
   observer: MasterObserver;
   workers: WorkerRegistry;
   confinement: Confinement;
+}
+
+/** Parts that ask the master for its status, and add to it. */
+interface Reporters {
   /** Measures the memory of the leader's command. */
   commandMemory: Pick<CommandMemory, "of">;
   notifications: Pick<Notifications, "problem">;
@@ -48,9 +56,11 @@ export class BoundMaster {
   readonly leader = new LatestValue<LeaderInformation | undefined>(undefined);
   readonly #options: MasterParts;
   readonly #host: HostWatch;
+  readonly #check: HostCheck;
+  readonly #moves: AutomaticMoves;
   readonly #start = new StartTime();
   #components: Components | undefined;
-  #electionProblem: string | undefined;
+  #reporters: Reporters | undefined;
   #programProblem: Obstacle | undefined;
 
   constructor(options: MasterParts) {
@@ -58,16 +68,29 @@ export class BoundMaster {
     this.address = options.address;
     this.#host = new HostWatch(options);
     this.role = new MasterRole(() => options.observer.roleChanged?.());
-    const isFit = () =>
-      this.#hostProblem() === undefined &&
-      this.#components?.command?.state.value.kind !== "waiting";
-    const isCommandDown = () => {
-      const state = this.#components?.command?.state.value;
-      if (state === undefined || state.kind === "running" && state.isReady) return false;
-      // A command that keeps exiting, perhaps because of the host, could otherwise keep the leader here forever.
-      return !("lastEnd" in state && state.lastEnd?.cause === "exit");
-    };
-    this.standing = new Standing({ ...options, role: this.role, isFit, isCommandDown });
+    const { configuration: { highAvailability, jobmanager, confDir }, logger } = options;
+    this.#check = new HostCheck({
+      settings: () => this.#checkSettings,
+      environment: () => masterEnvironment(options.address, confDir),
+      logger,
+    });
+    this.standing = new Standing({
+      settings: () => moveSettings(options),
+      defects: () => defectsOf(this.#reports),
+      command: () => this.#components?.command,
+      nextStart: () => this.#components?.program?.nextStart,
+      usesModule: highAvailability.mode.kind === "module",
+      logger,
+    });
+    this.#moves = openMoves(options, {
+      role: this.role,
+      standing: this.standing,
+      isCommandReady: jobmanager.command &&
+        (() => isCommandReady(this.#components?.command?.state.value)),
+      retest: (signal) =>
+        Promise.all([this.#check.retest(signal), this.#components?.virtualIps?.retest()]),
+      logger,
+    });
   }
 
   get startedAt(): Date {
@@ -81,34 +104,34 @@ export class BoundMaster {
 
   /** The status of this master, with all its workers or the first `maxWorkers`. */
   status({ maxWorkers }: { maxWorkers?: number } = {}): NodeStatus {
-    const { configuration, workers, commandMemory } = this.#options;
+    const { configuration, workers } = this.#options;
     const { services, command, state } = this.#components ?? {};
-    const cannotLead = this.#cannotLead();
+    const obstacle = this.#obstacle;
+    const hostCheck = this.#check.status.value;
     return describeNode({
       ...this.address,
       start: this.#start,
       clusterId: configuration.highAvailability.clusterId,
-      role: this.role.state,
+      role: this.role.phase,
       leader: this.leader.value,
       connection: services?.connection.value ?? { kind: "connecting" },
       workers: workers.list({ limit: maxWorkers }),
       command: command?.status,
       program: configuration.jobmanager.command?.argv[0],
       virtualIps: configuration.service.virtualIps?.map(({ address }) => address),
-      commandMemory: commandMemory.of(command?.state.value),
+      commandMemory: this.#reporters?.commandMemory.of(command?.state.value),
       state: state?.status ?? null,
       stateAccess: state?.access,
       virtualIpProblem: this.#components?.virtualIps?.problem,
       virtualIpConflicts: this.#components?.virtualIps?.conflicts,
-      cannotLead,
-      cannotLeadAdvice: [this.#obstacle, this.standing.checkFailure].find((one) =>
-        one?.reason === cannotLead
-      )?.advice,
+      missingVirtualIps: this.#components?.virtualIps?.missing,
+      cannotLead: obstacle?.reason,
+      cannotLeadAdvice: obstacle?.advice,
       hostProblems: this.#host.problems,
       droppedLogLines: this.#options.log?.dropped,
-      notifyProblem: this.#options.notifications.problem,
+      notifyProblem: this.#reporters?.notifications.problem,
       unconfirmedLeader: this.#options.member?.unconfirmedLeader,
-      standing: this.standing.status,
+      standing: { ...this.standing.status, ...this.#moves.status, ...(hostCheck && { hostCheck }) },
       hasHotStandby: configuration.jobmanager.command?.standby === "hot",
       startsAtBoot: this.#options.serviceManager?.startsAtBoot,
       rejectedWorkers: workers.rejectedCount,
@@ -121,32 +144,35 @@ export class BoundMaster {
   }
 
   /** Runs all services of a master, until the signal aborts. */
-  async serve(components: Components, signal: AbortSignal): Promise<void> {
+  async serve(components: Components, reporters: Reporters, signal: AbortSignal): Promise<void> {
     const { logger, ready, election, serviceManager, observer, workers } = this.#options;
     const { services, command, state, heartbeat } = components;
     const { address, role, leader } = this;
     const { connection, zookeeper } = services;
     const followed = { leader, connection, zookeeper, heartbeat, command: command?.state };
-    const onProblem = (problem: string | undefined) => this.#electionProblem = problem;
     const candidate = {
       ...components,
       address,
       role,
       workers,
       observer,
-      onProblem,
+      standing: this.standing,
+      moves: this.#moves,
       logger,
       ...election,
     };
     this.#components = components;
-    role.change({ kind: "started" });
+    this.#reporters = reporters;
+    role.enter({ kind: "standby" });
     await runTogether([
       (signal) => takePartInElections(candidate, signal),
       (signal) => followLeader({ services, leader, logger }, signal),
       (signal) => observer.follow(followed, signal),
       (signal) => heartbeat?.follow(signal) ?? aborted(signal),
       (signal) => this.#watchDeadline(signal),
-      (signal) => this.standing.run(signal),
+      (signal) => this.#check.run(signal),
+      (signal) => this.#moveAfterFailedChecks(signal),
+      (signal) => this.#moves.run(signal),
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
@@ -165,10 +191,14 @@ export class BoundMaster {
 
   /** Reading the deadline ends an expired leadership. After a suspend of the host, its own timer is late. */
   async #watchDeadline(signal: AbortSignal): Promise<void> {
-    await watchDeadline(() => {
-      const { state } = this.role;
-      return state.kind === "leading" ? state.leadership.deadline() : Infinity;
-    }, signal);
+    await watchDeadline(() => this.role.term?.leadership.deadline() ?? Infinity, signal);
+  }
+
+  /** Saves the time until the next regular decision. */
+  async #moveAfterFailedChecks(signal: AbortSignal): Promise<void> {
+    for await (const status of this.#check.status.changes({ signal })) {
+      if (status?.kind === "failing") await this.#moves.review();
+    }
   }
 
   #watchProgram(signal: AbortSignal): Promise<void> {
@@ -177,37 +207,40 @@ export class BoundMaster {
     return watchProgram(() => settings().configuration, { user, onResult }, signal);
   }
 
-  /** Without a command or an address, a takeover needs no disk. */
-  get #obstacle(): Obstacle | undefined {
-    const { command, virtualIps } = this.#components ?? {};
-    return ((command ?? virtualIps) && this.#host.obstacle) ?? this.#programProblem;
+  get #checkSettings(): HostCheckSettings | undefined {
+    const { settings, confinement } = this.#options;
+    const { hostCheck } = settings().configuration;
+    if (hostCheck?.target.kind !== "command") return hostCheck;
+    return { ...hostCheck, target: { ...hostCheck.target, confinement } };
   }
 
-  /** Why this standby could not take over, even with a connection to ZooKeeper. */
-  #cannotLead(): string | undefined {
+  get #reports(): Reports {
+    const { services, command, virtualIps, state } = this.#components ?? {};
+    return {
+      isElected: this.role.term !== undefined,
+      command: command?.report,
+      hostCheck: this.#check.status.value,
+      address: virtualIps?.defect,
+      // Without a command or an address, a takeover needs no disk.
+      runDirectory: (command ?? virtualIps) && this.#host.obstacle,
+      requiredFile: this.#programProblem,
+      storage: state?.obstacle,
+      lease: services?.leaseProblem,
+    };
+  }
+
+  /** Why this standby is not ready, apart from its connection. Failsafe mode can hold back a master that is fit. */
+  get #obstacle(): Partial<Obstacle> | undefined {
     if (this.role.name !== "standby") return undefined;
-    const { services, command } = this.#components ?? {};
-    return this.standing.problem ?? this.#obstacle?.reason ?? this.#electionProblem ??
-      command?.problem ?? services?.leaseProblem ?? this.#options.member?.problem ??
-      this.#hostProblem() ?? this.standing.checkFailure?.reason;
-  }
-
-  /** Why the command could not run here after an election. */
-  #hostProblem(): string | undefined {
-    const { state, virtualIps } = this.#components ?? {};
-    // Without required entries or files, a leader runs its command although the state is degraded.
-    const { required, files } = this.#options.configuration.state;
-    const needsState = (required.length > 0 || files !== undefined) && state?.access?.isNeeded;
-    const { kind, problem } = state?.access?.files ?? {};
-    const filesProblem = kind === "unrestorable" ? problem : undefined;
-    return this.#obstacle?.reason ??
-      virtualIps?.fatalProblem ?? filesProblem ?? (needsState ? state?.access?.problem : undefined);
+    const { worst } = this.standing;
+    return worst && worst.level !== "recovering"
+      ? worst
+      : { reason: this.#options.member?.problem };
   }
 
   /** After the deadline, leadership must be reported lost; otherwise, this process is not working correctly. */
   #isHealthy(): boolean {
-    const { state } = this.role;
-    if (state.kind !== "leading") return true;
-    return state.leadership.lost.aborted || isHeld(state.leadership);
+    const { leadership } = this.role.term ?? {};
+    return leadership === undefined || leadership.lost.aborted || isHeld(leadership);
   }
 }

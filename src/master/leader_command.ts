@@ -7,28 +7,23 @@ import { delay, sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import { longestStopGrace } from "../diagnosis/preflight/lease_check.ts";
-import type {
-  CanAnotherLead,
-  LeaderAddress,
-  Leadership,
-  LeadershipEnd,
-} from "../election/leadership.ts";
+import type { LeaderAddress, Leadership } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { Hook, RunContext } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
-import { CoolDown } from "../supervisor/cool_down.ts";
 import { type GuardSystem, HOST } from "../supervisor/guard/guard_system.ts";
 import { findForeignListeners, type HealthOptions } from "../supervisor/health/health_checks.ts";
 import { HotStandby } from "../supervisor/hot_standby.ts";
 import type { Listener } from "../net/listeners.ts";
 import { describeProbe, probe } from "../supervisor/health/probe.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
-import { type RestartLoopEnd, runWithRestarts } from "../supervisor/restart_loop.ts";
+import { type RestartLoopOptions, runWithRestarts } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
 import type { AccessSettings } from "../zookeeper/access/settings.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
 import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
+import type { CommandReport } from "./defects.ts";
 
 export interface LeaderCommandOptions {
   command: JobmanagerCommand;
@@ -60,19 +55,17 @@ export interface LeaderCommandOptions {
 export interface StartedCommand extends AsyncDisposable {
   /** Resolves to true when the command is ready for the first time, or to false if it ends before that. */
   readonly ready: Promise<boolean>;
-  /** Settles when the command has exited and will not be restarted. */
-  readonly end: Promise<LeadershipEnd>;
+  /** Resolves when the signal has aborted and the command has exited. */
+  readonly end: Promise<{ wasKilled?: boolean }>;
 }
 
-export interface StartOptions {
+export interface StartOptions extends Pick<RestartLoopOptions, "pause"> {
   /** The address of this master. */
   address: LeaderAddress;
   /** Additional variables for the command. */
   environment?: Readonly<Record<string, string>>;
   /** The timeout of the session that leadership depends on, if it depends on one. */
   sessionTimeoutMs: number | undefined;
-  canAnotherLead?: CanAnotherLead;
-  isOnlyMaster?: (signal: AbortSignal) => Promise<boolean>;
   signal: AbortSignal;
 }
 
@@ -89,7 +82,9 @@ export class LeaderCommand implements AsyncDisposable {
   /** The variables of the last leadership. */
   #environment: Readonly<Record<string, string>> = {};
   readonly #supervisor: Supervisor;
-  readonly #coolDown: CoolDown;
+  #lastFailure: CommandState & { kind: "waiting" } | undefined;
+  /** Shown instead of the state of a hot standby. */
+  #coolDown: CommandState | undefined;
   #hotStandby: HotStandby | undefined;
   #sessions: readonly SessionCredentials[] = [];
   #foreignListeners: readonly Listener[] = [];
@@ -100,7 +95,7 @@ export class LeaderCommand implements AsyncDisposable {
   #excuses = 0;
 
   constructor(options: LeaderCommandOptions) {
-    const { command: { argv, stopGraceMs, logMaxBytes, coolDownMs, zookeeperPort } } = options;
+    const { command: { argv, stopGraceMs, logMaxBytes, zookeeperPort } } = options;
     const { command: { stopTimeoutMs, stopSignal, beforeStart, afterStop }, unfinished } = options;
     const { quorum, guard, logFile, logKept, logger, system, onWorkload } = options;
     const relay = quorum === undefined || zookeeperPort === undefined
@@ -112,7 +107,6 @@ export class LeaderCommand implements AsyncDisposable {
       this.#wasKilled = false;
       this.#hotStandby?.stop();
     };
-    this.#coolDown = new CoolDown(coolDownMs);
     this.#supervisor = new Supervisor({
       guard,
       command: {
@@ -144,9 +138,8 @@ export class LeaderCommand implements AsyncDisposable {
 
   /** Applies health checks, timeouts and restart rules, also to a running command. */
   reconfigure(command: JobmanagerCommand): void {
-    const { ready: target, readyTimeoutMs, coolDownMs } = command;
+    const { ready: target, readyTimeoutMs } = command;
     this.#options = { ...this.#options, command };
-    this.#coolDown.initialMs = coolDownMs;
     this.#supervisor.reconfigure(command);
     const foreignListeners = this.#health.value?.foreignListeners ?? (() => this.#foreignListeners);
     const health = target && { target, readyTimeoutMs, ...command.health, foreignListeners };
@@ -170,7 +163,7 @@ export class LeaderCommand implements AsyncDisposable {
   get status(): (CommandState | { kind: "stopped" }) & Partial<Protection> {
     const isStopped = this.switch.isStopped && this.state.value.kind === "idle";
     return {
-      ...isStopped ? { kind: "stopped" } : this.state.value,
+      ...isStopped ? { kind: "stopped" } : this.#coolDown ?? this.state.value,
       ...this.#supervisor.protection,
     };
   }
@@ -201,11 +194,6 @@ export class LeaderCommand implements AsyncDisposable {
     return { [Symbol.dispose]: () => void this.#excuses-- };
   }
 
-  /** The next cool-down is the shortest. */
-  forgetFailures(): void {
-    this.#coolDown.reset();
-  }
-
   /** Returns when the command and the hot standby have followed a stop of the switch. */
   async untilStopped(signal: AbortSignal): Promise<void> {
     await this.switch.untilNoRun(signal);
@@ -213,10 +201,9 @@ export class LeaderCommand implements AsyncDisposable {
     await abortable(this.#supervisor.untilSettled(), signal);
   }
 
-  /** Why the command does not work on this host, while that is known. */
-  get problem(): string | undefined {
-    const state = this.state.value;
-    return "reason" in state ? state.reason && REASONS[state.reason] : undefined;
+  get report(): CommandReport {
+    const { unfinished } = this.#supervisor.protection ?? {};
+    return { state: this.state.value, isReloading: this.#excuses > 0, unfinished };
   }
 
   /** Repeats the cleanup of the last command until it succeeds. Until then, this master could not start another. */
@@ -248,7 +235,7 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /**
-   * Starts or activates the command for this leadership, and restarts it until the signal aborts or it gives up.
+   * Starts or activates the command for this leadership, and restarts it until the signal aborts.
    * A command that an operator has stopped counts as ready, so that the cluster has a leader meanwhile.
    */
   start(leadership: Leadership, options: StartOptions): StartedCommand {
@@ -267,7 +254,7 @@ export class LeaderCommand implements AsyncDisposable {
         onReady();
         await this.untilClean(signal);
       },
-    }, ended.signal).then((end): LeadershipEnd => end ?? { kind: "ended" })
+    }, ended.signal).then((end) => end ?? {})
       .finally(() => this.#isLeading = false);
     end.then(() => ready.resolve(false), ready.reject);
     // A caller that fails before it waits for `ready` reports its own error.
@@ -285,14 +272,23 @@ export class LeaderCommand implements AsyncDisposable {
         });
         ended[Symbol.dispose]();
         await this.#untilDead(leadership);
-        if (this.state.value.kind !== "cooling-down") this.endCoolDown();
+        this.state.set({ kind: "idle" });
       },
     };
   }
 
-  /** The status shows a cool-down until this is called. */
+  /** The master has given up because of the last failure. The status shows that until `endCoolDown`. */
+  showCoolDown(coolDownMs: number): void {
+    const { reason, lastEnd, checkError } = this.#lastFailure ?? {};
+    if (reason === undefined || lastEnd === undefined) return;
+    this.#options.logger.error("gave up running the command", { reason, coolDownMs });
+    const failure = { reason, lastEnd, ...(checkError && { checkError }) };
+    this.state.set(this.#coolDown = { kind: "cooling-down", coolDownMs, ...failure });
+  }
+
   endCoolDown(): void {
-    this.state.set({ kind: "idle" });
+    if (this.state.value === this.#coolDown) this.state.set({ kind: "idle" });
+    this.#coolDown = undefined;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -302,26 +298,22 @@ export class LeaderCommand implements AsyncDisposable {
 
   async #run(
     context: RunContext,
-    { canAnotherLead, isOnlyMaster, onReady, signal }: StartOptions & { onReady: () => void },
-  ): Promise<LeadershipEnd> {
-    const end = leadershipEnd(
-      await runWithRestarts(this.#hotStandby ?? this.#supervisor, context, {
-        restart: () => this.#options.command.restart,
-        health: this.#health,
-        coolDown: this.#coolDown,
-        canAnotherLead: canAnotherLead &&
-          (async (signal) => this.#excuses === 0 && await canAnotherLead(signal)),
-        isOnlyMaster,
-        onState: (state) => {
-          this.#show(state);
-          if (state.kind === "running" && state.isReady) onReady();
-        },
-        logger: this.#options.logger,
-        signal,
-      }),
-    );
-    this.#wasKilled = end.wasKilled ?? false;
-    return end;
+    { pause, onReady, signal }: StartOptions & { onReady: () => void },
+  ): Promise<{ wasKilled?: boolean }> {
+    const end = await runWithRestarts(this.#hotStandby ?? this.#supervisor, context, {
+      restart: () => this.#options.command.restart,
+      health: this.#health,
+      pause,
+      onState: (state) => {
+        if (state.kind === "waiting") this.#lastFailure = state;
+        this.#show(state);
+        if (state.kind === "running" && state.isReady) onReady();
+      },
+      logger: this.#options.logger,
+      signal,
+    });
+    this.#wasKilled = end !== undefined && "wasKilled" in end;
+    return this.#wasKilled ? { wasKilled: true } : {};
   }
 
   async #beforeStart(signal: AbortSignal): Promise<void> {
@@ -439,19 +431,4 @@ export class LeaderCommand implements AsyncDisposable {
 function withHook({ workload, reason }: Unfinished, hook: Hook | undefined): Unfinished {
   const afterStop = hook && { environment: {}, ...workload.afterStop, ...hook, cwd: Deno.cwd() };
   return { workload: { ...workload, afterStop }, reason };
-}
-
-const REASONS = {
-  "crash-loop": "its command keeps exiting",
-  "cannot-start": "its command cannot be started",
-  "not-ready": "its command was not ready in time",
-  "unhealthy": "its command failed its health checks",
-} as const;
-
-/** What the end of the restarts means for the leadership. */
-export function leadershipEnd(end: RestartLoopEnd): LeadershipEnd {
-  const killed = end.lastEnd && "wasKilled" in end.lastEnd && { wasKilled: true };
-  if (end.kind === "stopped") return { kind: "ended", ...killed };
-  const { reason, coolDownMs, retryMs } = end;
-  return { kind: "gave-up", reason: REASONS[reason], coolDownMs, retryMs, ...killed };
 }

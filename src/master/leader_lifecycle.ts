@@ -1,7 +1,7 @@
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, sleep } from "../base/async/delay.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { LeaderAddress, Leadership, LeadershipEnd } from "../election/leadership.ts";
 import type { ProgramFollower } from "../election/program/follower.ts";
@@ -9,39 +9,42 @@ import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { asError, describeError, type Logger } from "../base/log/logger.ts";
 import type { LeaderCommand } from "./leader_command.ts";
 import type { MasterObserver } from "./master_observer.ts";
-import type { MasterRole } from "./role.ts";
-import type { FencedLeadership, StateService } from "./state/state_service.ts";
-import { waitUnless } from "../supervisor/cool_down.ts";
+import type { MasterRole, Term } from "./role.ts";
+import type { FencedLeadership, OpenedState, StateService } from "./state/state_service.ts";
 import type { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import type { WorkerRegistry } from "./worker_registry.ts";
+import { GiveUpError } from "../election/fitness.ts";
+import type { AutomaticMoves } from "./automatic_moves.ts";
+import type { Standing } from "./standing.ts";
 
 /** What a master needs to take part in elections. */
 export interface Candidate {
-  services: Pick<
-    HighAvailabilityServices,
-    "campaign" | "connection" | "canAnotherLead" | "isOnlyMaster"
-  >;
+  services: Pick<HighAvailabilityServices, "campaign" | "connection">;
   /** The address of this master; published while it leads. */
   address: LeaderAddress;
-  role: Pick<MasterRole, "change">;
+  role: Pick<MasterRole, "enter" | "phase">;
+  standing: Pick<Standing, "worst" | "onElected" | "onGaveUp" | "onError">;
+  moves: Pick<AutomaticMoves, "review">;
   workers: Pick<WorkerRegistry, "open" | "close">;
   /** Absent where no state is kept. */
   state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare">>;
   /** Absent where no command is configured. */
-  command?: Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start" | "endCoolDown">;
+  command?: Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start">;
   /** Absent without ZooKeeper. */
-  program?: Pick<ProgramFollower, "untilCurrent" | "nextStart">;
+  program?: Pick<ProgramFollower, "untilCurrent">;
   /** Absent where none are configured. */
   virtualIps?: Pick<VirtualIps, "hold">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
-  /** Called with the reason why this master is out of the election, and with undefined when it is back. */
-  onProblem?: (problem: string | undefined) => void;
   logger: Logger;
   /** How long publishing the address, and releasing leadership, may take. */
   stepTimeoutMs?: number;
   /** Pauses after failed attempts. */
   pauses?: { initialMs: number; maxMs: number };
 }
+
+const BARRED_PAUSE_MS = 500;
+/** How long a restart waits for the decision whether another master should run the command. */
+const DECISION_LIMIT_MS = 2000;
 
 /**
  * Takes part in elections, and leads after winning one, until the signal aborts. Delays between attempts occur
@@ -55,51 +58,87 @@ export async function takePartInElections(
   let pause = backoff(pauses);
   while (true) {
     try {
-      const end = await leadOnce(candidate, signal);
+      await leadOnce(candidate, signal);
       pause = backoff(pauses);
-      if (end.kind === "gave-up") await coolDown(end, candidate, signal);
     } catch (error) {
       if (signal.aborted) throw signal.reason;
       const pauseMs = Math.round(pause.next().value);
       logger.warn("could not become leader", { error: error as Error, pauseMs });
-      candidate.onProblem?.(describeError(error));
+      candidate.standing.onError(describeError(error));
       await delay(pauseMs, { signal });
     }
   }
 }
 
 /** Waits until this master is elected, leads, and then releases leadership. */
-async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<LeadershipEnd> {
-  const { role, workers, observer, logger } = candidate;
+async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<void> {
+  const { role, standing, workers, observer, logger } = candidate;
   signal.throwIfAborted();
   const leadership = await standBy(candidate, signal);
-  const { leaderSessionId, epoch, lost, handover } = leadership;
-  using ended = new AnySignal([signal, lost, handover]);
+  const { leaderSessionId, epoch } = leadership;
   logger.info("leadership acquired", { leaderSessionId, epoch });
+  let gaveUp: { reason: string; coolDownMs: number } | undefined;
   try {
+    standing.onElected();
     observer?.elected?.(leadership);
     workers.open(leadership);
-    const end = await lead(leadership, candidate, ended.signal);
+    const end = await serveTerm(leadership, candidate, signal);
     observer?.leadershipEnded?.(leadership, end);
-    return end;
+    if (end.kind === "gave-up") {
+      gaveUp = { reason: end.defect.reason, coolDownMs: standing.onGaveUp(end.defect) };
+    }
   } finally {
     workers.close();
-    role.change({ kind: "leadership-ended" });
+    role.enter({ kind: "releasing" });
     await release(leadership, candidate);
+    role.enter({ kind: "standby" });
+  }
+  if (gaveUp) logger.error("gave up leadership", gaveUp);
+}
+
+/** Leads under one signal, so that whatever ends a leadership ends each of its phases. */
+async function serveTerm(
+  leadership: Leadership,
+  candidate: Candidate,
+  signal: AbortSignal,
+): Promise<LeadershipEnd> {
+  const own = new AbortController();
+  using ended = new AnySignal([signal, leadership.lost, leadership.handover, own.signal]);
+  const term: Term = {
+    leadership,
+    ended: ended.signal,
+    giveUp: (defect) => own.abort(new GiveUpError(defect)),
+  };
+  const { worst } = candidate.standing;
+  if (worst?.level === "barred") return { kind: "gave-up", defect: worst };
+  candidate.role.enter({ kind: "elected", term });
+  try {
+    const stop = await lead(term, candidate).catch((error) => {
+      if (!(error instanceof GiveUpError)) throw error;
+    });
+    const { reason } = term.ended;
+    return reason instanceof GiveUpError
+      ? { kind: "gave-up", defect: reason.defect, ...stop }
+      : { kind: "ended", ...stop };
+  } finally {
+    own.abort();
   }
 }
 
 /** Waits for the election. A hot standby initializes itself meanwhile. */
 async function standBy(
-  { services, address, state, command, onProblem }: Candidate,
+  { services, address, state, command, standing }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
   await command?.untilClean(signal);
   await using _ = command?.standBy(address, signal);
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
-  const onQueued = () => onProblem?.(undefined);
-  // Only ZooKeeper has a queue.
-  if (services.connection.value.kind === "none") onQueued();
+  const onQueued = () => standing.onError(undefined);
+  // Only ZooKeeper has a queue, out of which the campaign keeps a barred master.
+  if (services.connection.value.kind === "none") {
+    while (standing.worst?.level === "barred") await delay(BARRED_PAUSE_MS, { signal });
+    onQueued();
+  }
   // These steps overlap with the write that confirms the leadership.
   const onTurn = (): void => {
     command?.prepare();
@@ -109,67 +148,61 @@ async function standBy(
 }
 
 /**
- * All steps of a leader, in order. Every step ends when the signal aborts. On return the command is stopped
+ * All steps of a leader, in order. Every step ends with the term. On return the command is stopped
  * first, then the other steps are undone; only after that may leadership be released.
  */
 async function lead(
-  leadership: Leadership,
+  term: Term,
   candidate: Candidate,
-  signal: AbortSignal,
-): Promise<LeadershipEnd> {
+): Promise<{ wasKilled?: boolean } | void> {
+  const { leadership, ended: signal } = term;
   const { services, address, role, observer } = candidate;
   await using state = isFenced(leadership) ? candidate.state?.open(leadership) : undefined;
   const recovery = await state?.recover({ address, signal });
-  if (recovery !== undefined && recovery.kind !== "recovered") return recovery;
+  if (recovery?.kind === "refused") return term.giveUp(recovery.defect);
+  if (recovery?.kind === "interrupted") return;
 
   await using ips = candidate.virtualIps?.hold(leadership, signal);
-  if (ips !== undefined && !await ips.ready) return await ips.end;
+  if (ips !== undefined && !await ips.ready) return;
 
   if (candidate.command && candidate.program) {
     await candidate.program.untilCurrent(leadership, signal);
-    if (signal.aborted) return { kind: "ended" };
+    if (signal.aborted) return;
   }
   await using command = candidate.command?.start(leadership, {
     address,
     environment: recovery?.environment,
     sessionTimeoutMs: sessionTimeoutOf(services),
-    canAnotherLead: services.canAnotherLead,
-    isOnlyMaster: services.isOnlyMaster,
+    pause: (ms, signal) => beforeRestart(term, candidate, { state, ms, signal }),
     signal,
   });
-  if (command !== undefined && !await command.ready) return await command.end;
+  const end = command?.end ?? aborted(signal);
+  if (command !== undefined && !await command.ready) return await end;
 
-  const end = command?.end ?? aborted(signal).then((): LeadershipEnd => ({ kind: "ended" }));
-  const ends = [end, ips?.end ?? end];
-  if (recovery?.checked) {
-    // Clients of a published leader find its state checked.
-    const hasEnded = await Promise.race([recovery.checked, ...ends]) !== undefined;
-    if (hasEnded || signal.aborted) return await Promise.race(ends);
-  }
+  // Clients of a published leader find its state checked.
+  if (recovery?.checked) await Promise.race([recovery.checked, end]);
+  if (signal.aborted) return await end;
 
   await publish(leadership, candidate, signal);
-  role.change({ kind: "published", leadership });
+  role.enter({ kind: "leading", term });
   observer?.published?.(leadership);
-  return await Promise.race(ends);
+  return await end;
 }
 
-/** Lets the other masters go first. Unless this one has refused to lead, that ends when none of them can. `program start` always ends it. */
-async function coolDown(
-  { reason, coolDownMs, retryMs }: LeadershipEnd & { kind: "gave-up" },
-  { services, command, program, onProblem, logger }: Candidate,
-  signal: AbortSignal,
+/** The pause between two runs of the command. If this master stays, the next run gets what a takeover provides. */
+async function beforeRestart(
+  term: Term,
+  { moves, role, address }: Candidate,
+  { state, ms, signal }: { state?: OpenedState; ms: number; signal: AbortSignal },
 ): Promise<void> {
-  logger.error("gave up leadership", { reason, coolDownMs });
-  onProblem?.(`it gave up leadership: ${reason}`);
-  const isNeeded = async (signal: AbortSignal) =>
-    retryMs !== undefined && await services.canAnotherLead?.(signal) === false;
-  using ended = new AnySignal(program ? [signal, program.nextStart] : [signal]);
-  const waiting = { ms: coolDownMs, firstCheckMs: retryMs, signal: ended.signal };
-  const isEarly = await waitUnless(isNeeded, waiting);
-  signal.throwIfAborted();
-  if (isEarly) logger.warn("ending the cool-down because no other master can lead");
-  command?.endCoolDown();
-  logger.info("the cool-down has ended: taking part in elections again");
+  const limit = { act: "The decision", timeoutMs: DECISION_LIMIT_MS, signal };
+  // A late decision still takes effect.
+  await Promise.all([sleep(ms, signal), abandonAfter(() => moves.review(), limit).catch(() => {})]);
+  if (term.ended.aborted) return;
+  // After the publication, the files of this host are the newest.
+  const restoresFiles = role.phase.kind === "elected";
+  const defect = await state?.refresh({ address, restoresFiles, signal: term.ended });
+  if (defect) term.giveUp(defect);
 }
 
 async function publish(

@@ -9,7 +9,6 @@ import { leaderConfinement } from "../config/command_confinement.ts";
 import { loadHighAvailability } from "../coordination/open.ts";
 import { statusToken, TokenFile } from "../api/access/token_file.ts";
 import { WebClient } from "../api/client/web_client.ts";
-import type { FailsafeMember } from "../election/failsafe/member.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import { AccessControl } from "./access/access_control.ts";
 import { openClusterWatch } from "./cluster_feed/open.ts";
@@ -20,7 +19,7 @@ import type { MasterMetrics } from "./metrics/master_metrics.ts";
 import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import { Notifications } from "./notify/notifications.ts";
 import { claimRpcServer, claimWebServer, connectionLimits, openCommandServer } from "./ports.ts";
-import { rpcAnswer, webAnswer } from "./routes.ts";
+import { type Answer, rpcAnswer, webAnswer } from "./routes.ts";
 import { openSwitchoverService } from "../switchover/switchover_service.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 import type { MasterOptions } from "./options.ts";
@@ -49,53 +48,16 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   );
   const limits = connectionLimits(configuration.http);
 
-  // These report what the master does, and ask it for its status. They only do so once it exists.
-  const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));
-  const watch = await openClusterWatch({
-    ...options,
-    applied,
-    web: webClient,
-    acceptsSwitchovers: switchovers !== undefined,
-    own: () => master.measure({ maxWorkers: MAX_WORKERS }),
-    role: () => master.role.name,
-  });
-  const notifications = new Notifications({
-    applied,
-    status: () => master.status({ maxWorkers: 0 }),
-    snapshot: watch.snapshot,
-    logger: logger.named("notify"),
-  });
-  const observer = observeTogether([metrics, watch.observer, notifications], logger);
-  const workers = openWorkerRegistry(options, observer);
-  const state = () => master.components?.state;
-  const access = new AccessControl({
-    tokenFile,
-    isReadProtected,
-    isCommandToken: (token): boolean => state()?.isCommandToken(token) ?? false,
-    audit: watch.audit,
-  });
-
   await using stack = new AsyncDisposableStack();
-  // Requests are answered only after the master was created: nothing is awaited until then.
-  const { server: web, host } = claimWebServer({
-    ...options,
-    limits,
-    answer: webAnswer({
-      link: (master) => webClient.link(master),
-      status: (options) => master.status(options),
-      role: () => master.role.name,
-      cluster: watch.calls,
-      metrics: async () => metrics.read(await watch.findings()),
-      switchovers,
-      program: switchovers && { configuration: () => applied.value.configuration, logger, signal },
-      member: () => member,
-      access,
-    }),
-  });
+  // The ports give the master its address, so they come first. Early requests wait for the routes.
+  const routes = new LatestValue<Record<"web" | "rpc", Answer> | undefined>(undefined);
+  const answerOf = (port: "web" | "rpc"): Answer => async (request) =>
+    await (routes.value ?? await routes.until(Boolean, { signal }))![port](request);
+  const { server: web, host } = claimWebServer({ ...options, limits, answer: answerOf("web") });
   stack.use(web);
-  stack.use(watch);
-  stack.use(switchovers);
-  const answer = rpcAnswer({ configuration, workers, state, access });
+  // Closed after the RPC port, and before the web port, which they would keep open.
+  const webParts = stack.use(new AsyncDisposableStack());
+  const answer = answerOf("rpc");
   const rpc = stack.use(claimRpcServer({ ...options, limits, answer }));
   const commandPort = stack.use(openCommandServer({ ...options, limits, answer }))?.port;
   const address: LeaderAddress = {
@@ -106,14 +68,17 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     ...serviceAddressOn(host, configuration.service.address),
   };
   // Promises need no ZooKeeper. During an outage, the steps below can take longer than the leader can wait.
-  const member: FailsafeMember | undefined = openMember({
+  const member = openMember({
     ...options,
     address: { host, port: web.port },
     masters: () => applied.value.masters,
     web: webClient,
     tokenFile,
   });
-  const master: BoundMaster = new BoundMaster({
+  const observers: MasterObserver[] = [];
+  const observer = observeTogether(observers, logger);
+  const workers = openWorkerRegistry(options, observer);
+  const master = new BoundMaster({
     ...options,
     member,
     address,
@@ -121,8 +86,47 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     workers,
     confinement,
     settings: () => applied.value,
-    commandMemory: metrics.commandMemory,
-    notifications,
+  });
+
+  // These report what the master does, and ask it for its status.
+  const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));
+  const watch = await openClusterWatch({
+    ...options,
+    applied,
+    web: webClient,
+    acceptsSwitchovers: switchovers !== undefined,
+    own: () => master.measure({ maxWorkers: MAX_WORKERS }),
+    role: () => master.role.name,
+  });
+  webParts.use(watch);
+  webParts.use(switchovers);
+  const notifications = new Notifications({
+    applied,
+    status: () => master.status({ maxWorkers: 0 }),
+    snapshot: watch.snapshot,
+    logger: logger.named("notify"),
+  });
+  observers.push(metrics, watch.observer, notifications);
+  const state = () => master.components?.state;
+  const access = new AccessControl({
+    tokenFile,
+    isReadProtected,
+    isCommandToken: (token): boolean => state()?.isCommandToken(token) ?? false,
+    audit: watch.audit,
+  });
+  routes.set({
+    web: webAnswer({
+      link: (master) => webClient.link(master),
+      status: (options) => master.status(options),
+      role: () => master.role.name,
+      cluster: watch.calls,
+      metrics: async () => metrics.read(await watch.findings()),
+      switchovers,
+      program: switchovers && { configuration: () => applied.value.configuration, logger, signal },
+      member: () => member,
+      access,
+    }),
+    rpc: rpcAnswer({ configuration, workers, state, access }),
   });
   logger.info("master bound", { ...address });
   using _ = master.role.stopWith(signal);
@@ -151,7 +155,8 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   };
   await runTogether([
     (signal) => applied.follow(reconfigure, signal),
-    (signal) => master.serve(components, signal),
+    (signal) =>
+      master.serve(components, { commandMemory: metrics.commandMemory, notifications }, signal),
     (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
     (signal) => watch.audit.run(signal),
   ], signal);

@@ -12,13 +12,13 @@ import type { LeaderStatus, NodeStatus, WorkerStatus } from "../api/status.ts";
 import type { StateAccess, StateStatus } from "../state/status.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
-import { roleName, type RoleState } from "./role.ts";
+import { type Phase, roleName } from "./role.ts";
 
 /** The data for the status of a master. `rpcPort` is 0 while no port is bound. */
 export interface NodeFacts extends LeaderAddress {
   start: StartTime;
   clusterId: string;
-  role: RoleState;
+  role: Phase;
   /** The published leader. */
   leader: LeaderInformation | undefined;
   connection: ConnectionState;
@@ -36,6 +36,7 @@ export interface NodeFacts extends LeaderAddress {
   startsAtBoot?: boolean;
   rejectedWorkers?: number;
   virtualIpProblem?: string;
+  missingVirtualIps?: readonly string[];
   virtualIpConflicts?: NodeStatus["virtualIpConflicts"];
   cannotLead?: string;
   cannotLeadAdvice?: string;
@@ -43,7 +44,10 @@ export interface NodeFacts extends LeaderAddress {
   droppedLogLines?: number;
   notifyProblem?: string;
   unconfirmedLeader?: NodeStatus["unconfirmedLeader"];
-  standing?: Pick<NodeStatus, "priority" | "maintenance" | "failback" | "hostCheck">;
+  standing?: Pick<
+    NodeStatus,
+    "priority" | "maintenance" | "fitness" | "failback" | "moves" | "hostCheck"
+  >;
   hasHotStandby?: boolean;
 }
 
@@ -51,7 +55,7 @@ export interface NodeFacts extends LeaderAddress {
 export function describeNode(facts: NodeFacts): NodeStatus {
   const { host, webuiPort, rpcPort, start, clusterId, connection, workers, command } = facts;
   const { commandMemory: memory, stateAccess, rejectedWorkers, virtualIpProblem } = facts;
-  const failsafe = facts.role.kind === "leading" && facts.role.leadership.failsafe;
+  const failsafe = facts.role.kind === "leading" && facts.role.term.leadership.failsafe;
   const isStandbyStarting = facts.hasHotStandby && facts.role.kind === "standby" &&
     (command?.kind === "idle" || command?.kind === "waiting");
   return {
@@ -77,6 +81,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(failsafe ? { failsafe } : {}),
     ...(stateAccess ? { stateAccess } : {}),
     ...(virtualIpProblem ? { virtualIpProblem } : {}),
+    ...(facts.missingVirtualIps?.length ? { missingVirtualIps: facts.missingVirtualIps } : {}),
     ...(facts.virtualIpConflicts?.length ? { virtualIpConflicts: facts.virtualIpConflicts } : {}),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
     ...(facts.cannotLeadAdvice && { cannotLeadAdvice: facts.cannotLeadAdvice }),
@@ -93,10 +98,10 @@ export function describeNode(facts: NodeFacts): NodeStatus {
 
 function describeLeader(facts: NodeFacts): LeaderStatus | null {
   const { role, leader } = facts;
-  if (role.kind === "leading" && isHeld(role.leadership)) {
-    const { leaderSessionId, epoch } = role.leadership;
+  if (role.kind === "leading" && isHeld(role.term.leadership)) {
+    const { leaderSessionId, epoch } = role.term.leadership;
     const address = leaderAddress(facts);
-    const leftMs = role.leadership.deadline() - monotonicNow();
+    const leftMs = role.term.leadership.deadline() - monotonicNow();
     const leaseLeftMs = leftMs === Infinity ? null : Math.floor(leftMs);
     return {
       address,

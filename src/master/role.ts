@@ -1,67 +1,68 @@
-import { isHeld, type Leadership } from "../election/leadership.ts";
 import type { Role } from "../api/status.ts";
+import type { Defect } from "../election/fitness.ts";
+import { isHeld, type Leadership } from "../election/leadership.ts";
 
-/** The role of a master. It is the leader from the publication of its address until leadership is lost. */
-export type RoleState =
+/** One leadership of this master, from its election until its command is stopped. */
+export interface Term {
+  leadership: Leadership;
+  /** Aborts on everything that ends it: its loss, a handover, the stop of the master, and `giveUp`. */
+  ended: AbortSignal;
+  giveUp(defect: Defect): void;
+}
+
+/** The phases of a master. ARCHITECTURE.md has their diagram. */
+export type Phase =
   | { kind: "starting" }
+  /** In the queue, unless it is barred. */
   | { kind: "standby" }
-  | { kind: "leading"; leadership: Leadership }
+  /** It recovers the state, adds the addresses and starts the command, but is not published yet. */
+  | { kind: "elected"; term: Term }
+  | { kind: "leading"; term: Term }
+  /** Command and addresses are gone, but it may still have its latch node. */
+  | { kind: "releasing" }
   | { kind: "stopping" };
 
-export type RoleEvent =
-  | { kind: "started" }
-  | { kind: "published"; leadership: Leadership }
-  | { kind: "leadership-ended" }
-  | { kind: "stopped" };
-
-/** The current role of this master. */
+/** The current phase of this master. */
 export class MasterRole {
   readonly #onChange: () => void;
-  #state: RoleState = { kind: "starting" };
+  #phase: Phase = { kind: "starting" };
 
   constructor(onChange: () => void) {
     this.#onChange = onChange;
   }
 
-  get state(): RoleState {
-    return this.#state;
+  get phase(): Phase {
+    return this.#phase;
+  }
+
+  get term(): Term | undefined {
+    return "term" in this.#phase ? this.#phase.term : undefined;
   }
 
   /** The role that is reported. */
   get name(): Role {
-    return roleName(this.#state);
+    return roleName(this.#phase);
   }
 
-  change(event: RoleEvent): void {
-    this.#state = nextRole(this.#state, event);
-    this.#onChange();
+  /** `stopping` is final. */
+  enter(phase: Phase): void {
+    if (this.#phase.kind === "stopping") return;
+    this.#phase = phase;
+    // An elected master is still reported as a standby, and its clients are waiting.
+    if (phase.kind !== "elected") this.#onChange();
   }
 
   /** Shows `stopping` as soon as the signal aborts, while everything else is still being closed. */
   stopWith(signal: AbortSignal): Disposable {
-    const onAbort = () => this.change({ kind: "stopped" });
+    const onAbort = () => this.enter({ kind: "stopping" });
     signal.addEventListener("abort", onAbort, { once: true });
     if (signal.aborted) onAbort();
     return { [Symbol.dispose]: () => signal.removeEventListener("abort", onAbort) };
   }
 }
 
-/** The role after an event; `stopping` is final. */
-export function nextRole(state: RoleState, event: RoleEvent): RoleState {
-  if (state.kind === "stopping") return state;
-  switch (event.kind) {
-    case "started":
-    case "leadership-ended":
-      return { kind: "standby" };
-    case "published":
-      return { kind: "leading", leadership: event.leadership };
-    case "stopped":
-      return { kind: "stopping" };
-  }
-}
-
 /** The role that is reported. It is not `leader` after leadership is lost, even while the command stops. */
-export function roleName(state: RoleState): Role {
-  if (state.kind !== "leading") return state.kind;
-  return isHeld(state.leadership) ? "leader" : "standby";
+export function roleName(phase: Phase): Role {
+  if (phase.kind === "starting" || phase.kind === "stopping") return phase.kind;
+  return phase.kind === "leading" && isHeld(phase.term.leadership) ? "leader" : "standby";
 }

@@ -1,87 +1,86 @@
 import type { NodeStatus } from "../api/status.ts";
-import { runTogether } from "../base/async/run_together.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { Logger } from "../base/log/logger.ts";
-import type { Configuration } from "../config/configuration.ts";
-import { switchoverTimeoutMs } from "../config/sections/leader_command.ts";
-import { formatHostPort } from "../config/values/host_port.ts";
-import type { ConfiguredMaster } from "../diagnosis/collect/configured_cluster.ts";
-import { HOST_CHECK_ADVICE } from "../diagnosis/rules/host_check_rules.ts";
-import { describePause, isSameName } from "../diagnosis/text.ts";
-import { UNFIT } from "../election/latch_order.ts";
-import { electionLayout } from "../election/layout.ts";
-import type { LeaderAddress } from "../election/leadership.ts";
+import { describePause } from "../diagnosis/text.ts";
+import { type Defect, fitnessOf, RANKS, worstOf } from "../election/fitness.ts";
 import type { Maintenance } from "../election/maintenance.ts";
-import { type Eligibility, rankWith } from "../election/queue_place.ts";
-import { nodeAcl } from "../coordination/zookeeper_access.ts";
-import { Evacuation } from "../election/switchover/evacuation.ts";
-import { Failback, type FailbackOptions } from "../election/move_record.ts";
-import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
-import type { Confinement } from "../supervisor/launch/confinement.ts";
-import { masterEnvironment } from "./command_environment.ts";
-import type { Obstacle } from "./program_watch.ts";
-import type { MasterRole } from "./role.ts";
+import type { Eligibility } from "../election/queue_place.ts";
+import { CoolDown } from "../supervisor/cool_down.ts";
+import type { LeaderCommand } from "./leader_command.ts";
 
 export interface StandingOptions {
-  address: LeaderAddress;
-  role: Pick<MasterRole, "state">;
-  /** The configuration and conf/masters, as last loaded. */
-  settings: () => { configuration: Configuration; masters: readonly ConfiguredMaster[] };
-  /** Whether this host could run the command. */
-  isFit: () => boolean;
-  /** Whether there is a command, and it is not ready. */
-  isCommandDown: () => boolean;
-  /** That of the command, which also applies to a host check. */
-  confinement: Confinement;
+  /** As last loaded. */
+  settings: () => { priority: number; coolDownMs?: number };
+  /** What the parts of this master report at the moment. */
+  defects: () => readonly Defect[];
+  command: () => Pick<LeaderCommand, "showCoolDown" | "endCoolDown"> | undefined;
+  /** Aborts at the next `masterd program start`. */
+  nextStart: () => AbortSignal | undefined;
+  /** A module cannot let a master go last, so that one stays out of the election instead. */
+  usesModule?: boolean;
   logger: Logger;
 }
 
-/** The priority, host check and maintenance of this master, and the switchovers from it to a better one. */
+/** A defect for which this master gave up, and that no part reports any more. */
+interface Failure {
+  defect: Defect;
+  barredUntil: number;
+  expiresAt: number;
+  nextStart: AbortSignal | undefined;
+  /** Whether the same part has reported a defect since then. The end of that one ends the failure, too. */
+  isExplained: boolean;
+}
+
+/** Unless the command configures it. */
+const COOL_DOWN_MS = 60_000;
+/** Only another takeover shows whether a master that had to refuse still must not lead. */
+const BARRED_MS = 5000;
+
+/** The fitness of this master: the defects that its parts report, and those that it remembers. */
 export class Standing implements Eligibility {
   readonly #options: StandingOptions;
-  readonly #check: HostCheck;
-  #failback: Failback | undefined;
+  readonly #coolDown = new CoolDown(COOL_DOWN_MS);
+  #failure: Failure | undefined;
   #maintenance: Maintenance | undefined;
+  #error: string | undefined;
 
   constructor(options: StandingOptions) {
     this.#options = options;
-    const environment = () =>
-      masterEnvironment(options.address, options.settings().configuration.confDir);
-    this.#check = new HostCheck({
-      settings: () => this.#checkSettings,
-      environment,
-      logger: options.logger,
-    });
   }
 
-  get status(): Pick<NodeStatus, "priority" | "maintenance" | "failback" | "hostCheck"> {
-    const [priority, maintenance, failback] = [
-      this.#priority,
-      this.#maintenance,
-      this.#failback?.status,
-    ];
-    const hostCheck = this.#check.status.value;
+  get defects(): Defect[] {
+    const [maintenance, error] = [this.#maintenance, this.#error];
+    const defects = [...this.#options.defects()];
+    if (maintenance) {
+      const reason = `it is in maintenance ${describePause(maintenance)}`;
+      defects.unshift({ level: "barred", cause: "host", reason });
+    }
+    if (this.#failure) {
+      const { defect: { cause, reason, advice }, barredUntil } = this.#failure;
+      const level = monotonicNow() < barredUntil ? "barred" : "down";
+      defects.push({ level, cause, reason: `it gave up leadership: ${reason}`, advice });
+    }
+    if (error) defects.push({ level: "down", cause: "host", reason: error });
+    return defects;
+  }
+
+  get worst(): Defect | undefined {
+    return worstOf(this.defects);
+  }
+
+  get status(): Pick<NodeStatus, "priority" | "maintenance" | "fitness"> {
+    const { priority } = this.#options.settings();
     return {
-      ...(hostCheck && { hostCheck }),
+      fitness: fitnessOf(this.worst),
       ...(priority > 0 && { priority }),
-      ...(maintenance && { maintenance }),
-      ...(failback && { failback }),
+      ...(this.#maintenance && { maintenance: this.#maintenance }),
     };
   }
 
-  /** Why this master stays out of the election. */
-  get problem(): string | undefined {
-    return this.#maintenance && `it is in maintenance ${describePause(this.#maintenance)}`;
-  }
-
-  /** Why this master goes last. */
-  get checkFailure(): Obstacle | undefined {
-    const { kind, error } = this.#check.status.value ?? {};
-    if (kind !== "failing") return undefined;
-    return { reason: `it fails its host check (${error})`, advice: HOST_CHECK_ADVICE };
-  }
-
-  readonly rank = (): number =>
-    this.#options.isFit() ? rankWith(this.#priority, this.#check.status.value) : UNFIT;
+  readonly rank = (): number => {
+    const { worst } = this;
+    return worst ? RANKS[worst.level] : this.#options.settings().priority;
+  };
 
   readonly onMaintenance = (own: Maintenance | undefined): void => {
     if (own?.since !== this.#maintenance?.since) {
@@ -93,61 +92,57 @@ export class Standing implements Eligibility {
     this.#maintenance = own;
   };
 
-  /** Checks the host, and switches over when that is due, until the signal aborts. */
-  run(signal: AbortSignal): Promise<void> {
-    const { address: { host, webuiPort: port }, role, settings, logger } = this.#options;
-    const { highAvailability: { mode }, zookeeper } = settings().configuration;
-    if (mode.kind !== "zookeeper") return this.#check.run(signal);
-    const leader = {
-      layout: electionLayout(zookeeper.namespace),
-      leadership: () => role.state.kind === "leading" ? role.state.leadership : undefined,
-      logger,
+  /** Why an attempt to take part in the election has failed; undefined when this master is back in the queue. */
+  onError(error: string | undefined): void {
+    this.#error = error;
+  }
+
+  /** A leader tests everything again. */
+  onElected(): void {
+    this.#endCoolDown("no better master can lead");
+  }
+
+  /** The next cool-down is the shortest. */
+  onStable(): void {
+    this.#coolDown.reset();
+  }
+
+  /** Returns for how long the other masters go first because of this. */
+  onGaveUp(defect: Defect): number {
+    const { settings, command, nextStart, usesModule } = this.#options;
+    const barredMs = defect.level === "barred" ? BARRED_MS : 0;
+    this.#coolDown.initialMs = settings().coolDownMs ?? COOL_DOWN_MS;
+    const coolDownMs = defect.needsCoolDown || usesModule ? this.#coolDown.giveUp() : barredMs;
+    if (coolDownMs === 0) return 0;
+    const now = monotonicNow();
+    this.#failure = {
+      defect,
+      barredUntil: now + (usesModule ? coolDownMs : barredMs),
+      expiresAt: now + coolDownMs,
+      nextStart: nextStart(),
+      isExplained: false,
     };
-    const evacuation = new Evacuation({
-      ...leader,
-      check: this.#check,
-      isCommandDown: this.#options.isCommandDown,
-      switchOver: this.#switchOverBy("host check"),
-    });
-    this.#failback = new Failback({
-      ...leader,
-      acl: nodeAcl(zookeeper),
-      participant: formatHostPort({ host, port }),
-      settings: () => ({
-        priority: this.#priority,
-        delayMs: settings().configuration.highAvailability.failbackDelayMs,
-      }),
-      switchOver: this.#switchOverBy("failback"),
-    });
-    const services = [this.#check, evacuation, this.#failback];
-    return runTogether(services.map((service) => (signal) => service.run(signal)), signal);
+    if (defect.cause === "command") command()?.showCoolDown(coolDownMs);
+    return coolDownMs;
   }
 
-  get #checkSettings(): HostCheckSettings | undefined {
-    const { settings, confinement } = this.#options;
-    const { hostCheck } = settings().configuration;
-    if (hostCheck?.target.kind !== "command") return hostCheck;
-    return { ...hostCheck, target: { ...hostCheck.target, confinement } };
+  /** Ends a cool-down that is no longer needed. Call it regularly. */
+  review(): void {
+    const failure = this.#failure;
+    if (failure === undefined) return;
+    const isReported = this.#options.defects().some(({ cause }) => cause === failure.defect.cause);
+    failure.isExplained ||= isReported;
+    if (failure.nextStart?.aborted) {
+      this.#coolDown.reset();
+      this.#endCoolDown("an operator has started the program");
+    } else if (failure.isExplained && !isReported) this.#endCoolDown("its cause has passed");
+    else if (monotonicNow() >= failure.expiresAt) this.#endCoolDown("its time is over");
   }
 
-  /** With a range of ports, no line has the port that is in use. */
-  get #priority(): number {
-    const { address, settings } = this.#options;
-    const lines = settings().masters.filter(({ host }) => isSameName(host, address.host));
-    return (lines.find(({ linePort }) => linePort === address.webuiPort) ?? lines[0])?.priority ??
-      0;
+  #endCoolDown(reason: string): void {
+    if (this.#failure === undefined) return;
+    this.#failure = undefined;
+    this.#options.command()?.endCoolDown();
+    this.#options.logger.info("the cool-down has ended", { reason });
   }
-
-  readonly #switchOverBy = (by: string): FailbackOptions["switchOver"] => async (to, options) => {
-    const { address, settings, logger } = this.#options;
-    const { configuration } = settings();
-    const { planAndSwitchOver } = await import(
-      "../switchover/planned_switchover.ts"
-    );
-    const { switchoverText } = await import("../switchover/switchover_text.ts");
-    const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
-    const actor = { by, from: address.host };
-    const request = { ...options, to, timeoutMs, isAutomatic: true, actor, logger };
-    return switchoverText(await planAndSwitchOver(configuration, request), timeoutMs);
-  };
 }

@@ -4,18 +4,15 @@ import { sleep } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
-import type { CanAnotherLead } from "../election/leadership.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { RunContext } from "./command_options.ts";
 import {
   type CommandEnd,
   CommandStartError,
   type CommandState,
-  type GiveUpReason,
   type PastRuns,
   type RunEnd,
 } from "./command_state.ts";
-import { type CoolDown, waitUnless } from "./cool_down.ts";
 import {
   becomesReady,
   becomesUnhealthy,
@@ -31,35 +28,25 @@ export interface RestartLoopOptions {
   restart: () => RestartOptions;
   /** Without health checks, a command is ready as soon as it runs, and always healthy. */
   health?: LatestValue<HealthOptions | undefined>;
-  /** Calculates the cool-down after giving up. */
-  coolDown: CoolDown;
-  /** Without it, another master is assumed to be there. */
-  canAnotherLead?: CanAnotherLead;
-  isOnlyMaster?: (signal: AbortSignal) => Promise<boolean>;
+  /** Replaces the wait before a restart; must return soon after the signal aborts. */
+  pause?: (ms: number, signal: AbortSignal) => Promise<void>;
   onState: (state: CommandState) => void;
   logger: Logger;
   signal: AbortSignal;
 }
 
-/** Why the command is no longer restarted. */
-export type RestartLoopEnd =
-  /** The signal aborted; `lastEnd` is undefined if the command was never started. */
-  | { kind: "stopped"; lastEnd: RunEnd | undefined }
-  /** `retryMs` is the delay after which it would have been restarted. */
-  | { kind: "gave-up"; reason: GiveUpReason; lastEnd: RunEnd; coolDownMs: number; retryMs: number };
-
 type Starter = Pick<Supervisor, "start">;
 
 /**
- * Runs the command and restarts it whenever it exits, until the signal aborts or another master
- * should run it. When this settles, also with an error, the command has been stopped.
+ * Runs the command and restarts it whenever it exits, until the signal aborts. When this settles, also with an
+ * error, the command has been stopped. Returns the end of its last run, if it was ever started.
  */
 export async function runWithRestarts(
   supervisor: Starter,
   context: RunContext,
   options: RestartLoopOptions,
-): Promise<RestartLoopEnd> {
-  const { restart, coolDown, onState, logger, signal } = options;
+): Promise<RunEnd | undefined> {
+  const { restart, pause = sleep, onState, logger, signal } = options;
   let past: PastRuns = { restarts: 0, lastEnd: undefined };
   let quickEnds = 0;
   while (!signal.aborted) {
@@ -76,72 +63,19 @@ export async function runWithRestarts(
       ...(reason && { reason }),
       ...(checkError && { checkError }),
     };
-    if (run.ranMs >= restart().stableAfterMs) coolDown.reset();
     if (signal.aborted) break;
-    const showPause = () => {
-      logger.warn("restarting the command after a pause", { pauseMs, quickEnds });
-      onState({ kind: "waiting", pauseMs, ...past, lastEnd });
-    };
-    if (reason === undefined) {
-      showPause();
-      await sleep(pauseMs, signal);
-    } else if (
-      await needsNewLeadership(past, options) ||
-      await findsSuccessor({ reason, pauseMs, showPause }, options)
-    ) {
-      return giveUp({ ...past, reason, lastEnd, retryMs: pauseMs }, options);
-    }
+    logger.warn("restarting the command after a pause", { pauseMs, quickEnds, reason });
+    onState({ kind: "waiting", pauseMs, ...past, lastEnd });
+    await pause(pauseMs, signal);
   }
   onState({ kind: "idle" });
-  return { kind: "stopped", lastEnd: past.lastEnd };
-}
-
-/**
- * A command that was never ready may lack something that only a takeover provides, such as its token or restored
- * files. The only master repeats the takeover once: it serves nobody yet, and the command cannot move to another host.
- */
-async function needsNewLeadership(
-  { reason, restarts }: PastRuns,
-  { coolDown, isOnlyMaster, signal }: RestartLoopOptions,
-): Promise<boolean> {
-  if (reason !== "not-ready" || restarts > 1 || coolDown.hasGivenUp) return false;
-  return await isOnlyMaster?.(signal) ?? false;
-}
-
-/** Whether another master can lead, now or before the next restart is due. */
-async function findsSuccessor(
-  { reason, pauseMs, showPause }: { reason: GiveUpReason; pauseMs: number; showPause: () => void },
-  { canAnotherLead, logger, signal }: RestartLoopOptions,
-): Promise<boolean> {
-  const hasSuccessor = async (signal: AbortSignal) =>
-    canAnotherLead === undefined || await canAnotherLead(signal) === true;
-  if (await hasSuccessor(signal)) return true;
-  if (signal.aborted) return false;
-  logger.error("keeping leadership because no other master can lead", { reason });
-  showPause();
-  return await waitUnless(hasSuccessor, { ms: pauseMs, signal });
-}
-
-function giveUp(
-  { reason, lastEnd, checkError, retryMs }: PastRuns & {
-    reason: GiveUpReason;
-    lastEnd: RunEnd;
-    retryMs: number;
-  },
-  { onState, coolDown, logger }: RestartLoopOptions,
-): RestartLoopEnd {
-  const coolDownMs = coolDown.giveUp();
-  logger.error("gave up running the command", { reason, coolDownMs });
-  onState({ kind: "cooling-down", coolDownMs, reason, lastEnd, ...(checkError && { checkError }) });
-  return { kind: "gave-up", reason, lastEnd, coolDownMs, retryMs };
+  return past.lastEnd;
 }
 
 /** The result of one run of the command, on which the next restart depends. */
 interface Run {
   end: RunEnd;
   outcome: RunOutcome;
-  /** How long it ran; 0 if it did not start, or was not ready in time. */
-  ranMs: number;
   checkError?: string;
 }
 
@@ -161,11 +95,11 @@ async function runOnce(
     const running = await supervisor.start(context, { signal });
     const startedAt = monotonicNow();
     const { verdict: { reason, checkError }, end } = await runUntilEnd(running, context, options);
-    if (reason === "not-ready") return { end, outcome: { kind: reason }, ranMs: 0, checkError };
+    if (reason === "not-ready") return { end, outcome: { kind: reason }, checkError };
     const ranMs = monotonicNow() - startedAt;
     const isLate = reason === "ended" && end.cause === "deadline";
     const outcome: RunOutcome = isLate ? { kind: "out-of-time" } : { kind: reason, ranMs };
-    return { end, outcome, ranMs, checkError };
+    return { end, outcome, checkError };
   } catch (error) {
     if (error instanceof CommandStartError) return notStarted(error, logger);
     if (signal.aborted && error === signal.reason) return undefined;
@@ -266,6 +200,5 @@ function notStarted(error: CommandStartError, logger: Logger): Run {
     outcome: problem === "deadline"
       ? { kind: "out-of-time" }
       : { kind: "not-started", isPermanent },
-    ranMs: 0,
   };
 }

@@ -252,6 +252,8 @@ export class Supervisor implements AsyncDisposable {
 
 // The time that a guard needs to start a command. Each renewal of the lease adds more than that.
 const START_MS = 50;
+/** After about this many leases, a short one is no longer due to a recent election. */
+const SHORT_LEASES = 2;
 
 /**
  * Waits while the deadline is so close that the command would have to stop immediately after its start. This
@@ -265,7 +267,16 @@ async function untilLongEnough(
   const { graceMs, now, signal } = options;
   const leftMs = () => context.deadline() - now();
   const isShort = () => leftMs() > 0 && leftMs() <= graceMs + START_MS;
-  while (isShort()) await renewalWithin(leftMs(), context, signal);
+  const giveUpAt = now() + SHORT_LEASES * (context.maxStopGraceMs ?? Infinity);
+  while (isShort()) {
+    if (now() > giveUpAt) {
+      throw new CommandStartError(
+        "Cannot start the command: ZooKeeper answers too slowly for a lease that covers stop-grace",
+        { problem: "guard", isPermanent: true },
+      );
+    }
+    await renewalWithin(leftMs(), context, signal);
+  }
 }
 
 async function renewalWithin(

@@ -7,7 +7,7 @@ import { readNewestHistory } from "../election/history_node.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import { openZooKeeper } from "../coordination/command_session.ts";
-import { resetFailback } from "../election/move_record.ts";
+import { forgetMoves } from "../election/move_record.ts";
 import {
   type FailureTimeouts,
   switchOver,
@@ -18,6 +18,7 @@ import { recordAction, type RecordOptions } from "../api/access/audit_records.ts
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { StartError } from "../base/start_error.ts";
 import { checkSwitchover, findFilesProblem } from "./target_check.ts";
+import type { MoveCause } from "../election/fitness.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
@@ -25,8 +26,8 @@ export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | 
   timeoutMs: number;
   /** Accepts the loss of files that are not saved, and a target that seems unable to lead. */
   isForced?: boolean;
-  /** The leader itself asks for it, not an operator. */
-  isAutomatic?: boolean;
+  /** Why the leader itself asks for it; absent if an operator does. */
+  cause?: MoveCause;
   /** Called before anything is changed. */
   onPlan: (plan: SwitchoverPlan) => void | Promise<void>;
   /** Called once if the target is not ready yet. */
@@ -51,7 +52,8 @@ export async function planAndSwitchOver(
   configuration: Configuration,
   options: PlannedSwitchoverOptions,
 ): Promise<PlannedSwitchover> {
-  const { to, timeoutMs, isForced, isAutomatic, onPlan, actor, logger, signal } = options;
+  const { to, timeoutMs, isForced, cause, onPlan, actor, logger, signal } = options;
+  const isAutomatic = cause !== undefined;
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") {
     throw new StartError("A switchover requires high-availability: zookeeper in the configuration");
@@ -73,7 +75,7 @@ export async function planAndSwitchOver(
   const failureTimeouts = failureTimeoutsOf(configuration);
   try {
     const acl = nodeAcl(zookeeper);
-    const request = { layout, acl, timeoutMs, isForced, failureTimeouts, signal };
+    const request = { layout, acl, timeoutMs, isForced, cause, failureTimeouts, signal };
     let outcome = await switchOver(zk, plan, request);
     // Standbys change their places soon after their start. A leader repeats its own requests.
     if (outcome.kind === "refused" && outcome.refusal.kind === "changing" && !isAutomatic) {
@@ -94,7 +96,7 @@ export async function planAndSwitchOver(
     if (outcome.kind === "refused") return outcome;
     // The switchover has succeeded, even if these requests fail.
     const history = await abandonAfter(async (signal) => {
-      if (!isAutomatic) await resetFailback(zk, { layout, signal });
+      if (!isAutomatic) await forgetMoves(zk, { layout, signal });
       return await readNewestHistory(zk, layout.history, { signal });
     }, limit).catch(() => []);
     const { wasKilled } = history.find(({ epoch }) => epoch === String(plan.from.czxid)) ?? {};

@@ -8,7 +8,8 @@ import type { MasterStatus } from "../diagnosis/collect/master_status.ts";
 import { filesProblem } from "../diagnosis/rules/files_rules.ts";
 import { describePause } from "../diagnosis/text.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { rankOf, RECOVERING } from "../election/latch_order.ts";
+import { type MoveCause, RANKS } from "../election/fitness.ts";
+import { rankOf } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import { findMaintenance, readMaintenance } from "../election/maintenance.ts";
 import type { SwitchoverCheck, SwitchoverPlan } from "../election/switchover/plan.ts";
@@ -19,6 +20,7 @@ export interface CheckOptions {
   /** How long to wait for a target that is starting. */
   timeoutMs: number;
   isForced?: boolean;
+  cause?: MoveCause;
   onWait?: (message: string) => void;
   signal: AbortSignal;
 }
@@ -30,7 +32,7 @@ const INTERVAL_MS = 200;
 export async function checkSwitchover(
   zk: ZooKeeper,
   configuration: Configuration,
-  { to, timeoutMs, isForced, onWait, signal }: CheckOptions,
+  { to, timeoutMs, isForced, cause, onWait, signal }: CheckOptions,
 ): Promise<SwitchoverCheck> {
   const layout = electionLayout(configuration.zookeeper.namespace);
   const maintenance = to && findMaintenance(await readMaintenance(zk, { layout, signal }), to);
@@ -45,8 +47,11 @@ export async function checkSwitchover(
       askStatus(configuration, participant, signal),
     ]);
     if (problem !== undefined) return { kind: "refused", refusal: { kind: "files", problem } };
-    if (status?.cannotLead) return unable(participant, status.cannotLead);
-    const isUnfit = rankOf(name) < RECOVERING;
+    // Only for a leader that fails its host check is an impaired target better.
+    const neededRank = cause === "host-check" ? RANKS.partial : RANKS.recovering;
+    const isAccepted = status?.fitness?.level === "partial" && neededRank === RANKS.partial;
+    if (status?.cannotLead && !isAccepted) return unable(participant, status.cannotLead);
+    const isUnfit = rankOf(name) < neededRank;
     if (status === undefined) return isUnfit ? unable(participant, "its own checks fail") : check;
     const reason = reasonToWait(status, { isUnfit });
     if (reason === undefined) return check;

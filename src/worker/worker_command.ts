@@ -3,7 +3,6 @@ import { runTogether } from "../base/async/run_together.ts";
 import type { TaskmanagerCommand } from "../config/sections/worker_command.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
-import { CoolDown } from "../supervisor/cool_down.ts";
 import type { GuardSystem } from "../supervisor/guard/guard_system.ts";
 import { runWithRestarts } from "../supervisor/restart_loop.ts";
 import { Supervisor } from "../supervisor/supervisor.ts";
@@ -90,7 +89,6 @@ async function run(
   };
   await runWithRestarts(supervisor, context, {
     restart: () => (options.applied?.value.configuration.taskmanager.command ?? command).restart,
-    coolDown: new CoolDown(command.restart.maxDelayMs),
     onState: () => {},
     logger,
     signal,

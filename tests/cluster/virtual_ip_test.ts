@@ -235,7 +235,7 @@ Deno.test({
       await master.ends();
     });
 
-    await test.step("a leader gives up without a link, and never takes an address of its host", async () => {
+    await test.step("the only master stays without a link, and never takes an address of its host", async () => {
       await one.root(
         "sh",
         "-c",
@@ -256,15 +256,22 @@ Deno.test({
       await until(() => ip(one, "address show dev front"), (text) => text.includes("10.78.0.99"));
       assert.doesNotMatch(master.text, /gave up/);
       await one.root("ip", "link", "set", "back", "down");
-      await logs(master, "cannot hold the virtual IP address: The link of front is down");
-      await until(() => ip(one, "route"), (routes) => !routes.includes("10.78."));
+      await logs(master, "The link of front is down");
+      await logs(master, "no standby is better");
       await one.root("sh", "-c", "ip address add 10.78.0.99/24 dev front && ip link set back up");
-      await logs(master, "This host already has 10.78.0.99");
+      await until(() => ip(one, "address"), (text) => !text.includes("10.78.0.99/32"));
+      assert.match(await ip(one, "address"), /fd78::99/);
+      assert.doesNotMatch(master.text, /gave up/);
       assert.match(await ip(one, "address show to 10.78.0.99"), /valid_lft forever/);
       const status = () => client.run(`MASTERD_HOME=${HOME} ${HOME}/masterd status`);
-      await until(status, ({ errors }) => errors.includes("host1:8081 cannot use the virtual IP"), {
-        intervalMs: 3000,
-      });
+      await until(
+        status,
+        ({ errors }) =>
+          errors.includes("host1:8081 cannot use the virtual IP address: This host already has"),
+        {
+          intervalMs: 3000,
+        },
+      );
       assert.equal((await processes.use(start(one, "check-config", ...key)).ends()).code, 78);
     });
   },

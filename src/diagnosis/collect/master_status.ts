@@ -181,6 +181,12 @@ const Status = v.object({
   rejectedWorkers: orAbsent(Finite),
   priority: orAbsent(Amount),
   isStandbyStarting: orAbsent(v.boolean()),
+  fitness: orAbsent(
+    v.object({ kind: Printable, level: orAbsent(Printable), reason: orAbsent(Problem) }),
+  ),
+  moves: orAbsent(
+    v.object({ count: Amount, reason: orAbsent(Problem), nextInMs: orAbsent(Amount) }),
+  ),
   failback: orAbsent(v.object({ to: Printable, inMs: v.nullable(Amount) })),
   hostCheck: orAbsent(v.object({ kind: Printable, error: orAbsent(Problem) })),
   failsafe: orAbsent(Failsafe),

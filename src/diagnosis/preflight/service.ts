@@ -4,7 +4,7 @@ import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../net/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
-import { AddressTakenError } from "../../supervisor/virtual_ip/placement.ts";
+import { AddressTakenError, placeProblem } from "../../supervisor/virtual_ip/placement.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, problemAt } from "./installation.ts";
 
@@ -91,10 +91,11 @@ async function checkVirtualIps(
       ),
   );
   if (virtualIps.length === 0 || !hosts.some(isLocal)) return { problems, warnings: [] };
-  for (const ip of virtualIps) {
-    await placeAddresses([ip]).catch((error: Error) => {
-      if (!(acceptsTakenAddress && error instanceof AddressTakenError)) problems.add(error.message);
-    });
+  for (const place of await placeAddresses(virtualIps).catch((error: Error) => [error])) {
+    const problem = placeProblem(place);
+    if (problem && !(acceptsTakenAddress && place instanceof AddressTakenError)) {
+      problems.add(problem);
+    }
   }
   // Only a warning, because the daemon may run as another user than this check.
   const missing = problems.size > 0 ? [] : missingCapabilities();

@@ -106,7 +106,7 @@ function ownObstacle(
   if (command?.kind === "cooling-down") {
     return no(
       "cooling-down",
-      `${name} does not take part in the election: its command failed, and it is cooling down`,
+      `${name} lets the other masters go first: its command failed, and it is cooling down`,
       `${commandAdvice({ name, status })}. \`masterd program start\` ends the cool-down`,
     );
   }

@@ -21,6 +21,9 @@ function outlook(snapshot: ClusterSnapshot): string {
   const { election, mode } = snapshot;
   if (election.kind === "unreachable") return "and cannot switch over without ZooKeeper";
   if (election.pause) return "and stays because failovers are paused";
+  if (reportedLeaders(snapshot).some(({ status }) => status.moves?.nextInMs)) {
+    return "and stays for now because earlier moves have not helped";
+  }
   const unable = answering(snapshot).filter(({ status }) => status.cannotLead !== undefined);
   const able = standbys(snapshot).filter((name) => !unable.some((one) => one.name === name));
   return able.length === 0 || mode !== "zookeeper"

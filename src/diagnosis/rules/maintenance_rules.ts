@@ -1,9 +1,10 @@
 import { listed } from "../../base/text/phrases.ts";
 import { formatHost } from "../../config/values/host_port.ts";
 import { findMaintenance } from "../../election/maintenance.ts";
-import { MAX_FAILBACKS } from "../../election/move_record.ts";
+import { MAX_FAILBACKS } from "../../election/who_leads.ts";
 import {
   actingLeader,
+  answering,
   type ClusterSnapshot,
   leaderName,
   masterRole,
@@ -47,7 +48,9 @@ export function maintenanceLines({ election: { maintenance = [] } }: ClusterSnap
   return maintenance.map((entry) => `${entry.name} is in maintenance ${describePause(entry)}`);
 }
 
-/** Findings about maintenance and failback. */
+const REPEATED_MOVES = 3;
+
+/** Findings about maintenance and automatic moves. */
 export const MAINTENANCE_RULES: readonly Rule[] = [
   rule({
     name: "maintenance-without-leader",
@@ -91,6 +94,19 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
         maintenance.length === 1 ? maintenance[0]!.name : "HOST"
       }\` and ` +
       "`masterd start-cluster`",
+  }),
+  rule({
+    name: "repeated-moves",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) =>
+      answering(snapshot).map(({ status }) => status.moves)
+        .find((moves) => moves !== undefined && moves.count >= REPEATED_MOVES),
+    sentence: ({ count, reason = "unknown" }) =>
+      `masterd has started ${count} automatic moves in a row, and delays further ones (last: ${reason})`,
+    advice: () =>
+      "Look for a cause that follows the leader, such as its load (`masterd history`). " +
+      "After the fix, `masterd program start` ends the delay",
   }),
   rule({
     name: "failback-suspended",

@@ -117,7 +117,7 @@ export const MASTER_RULES: readonly Rule[] = [
     severity: "warning",
     when: (snapshot) => some(answering(snapshot).filter(isCoolingDown)),
     sentence: (masters) =>
-      `${listed(masters.map(failure))}: it does not take part in the election until its ` +
+      `${listed(masters.map(failure))}: it lets the other masters go first until its ` +
       "cool-down ends",
     advice: ([first]) => `${commandAdvice(first!)}. \`masterd program start\` ends the cool-down`,
   }),

@@ -17,6 +17,7 @@ import { encodePause } from "../pause.ts";
 import type { RegisteredMaster } from "../registration.ts";
 import { decodeReplies, type ProgramAction, type ProgramStop, readProgramStop } from "./records.ts";
 import { type Answer, ask, type Masters, readMasters, type RequestOptions } from "./requests.ts";
+import { forgetMoves } from "../move_record.ts";
 
 export interface ControlOptions extends Omit<RequestOptions, "onWait"> {
   /** What a stop records. */
@@ -208,6 +209,7 @@ async function start(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
   const { layout, electionMs: timeoutMs, signal } = options;
   await retryOnConnectionLoss(() => orGone(zk.delete(layout.program.stop, { signal })), options);
   options.onRecorded();
+  await forgetMoves(zk, options);
   const pending = (fact: string) =>
     ({ outcome: "not-completed", message: `the program may run again, but ${fact}` }) as const;
   let { all: masters, elected } = await readMasters(zk, options);

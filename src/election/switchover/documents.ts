@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { NonEmpty, orAbsent, tryParse } from "../../base/schema.ts";
+import { MOVE_CAUSES } from "../fitness.ts";
 
 /** The request for a planned switchover. */
 export type SwitchoverRequest = v.InferOutput<typeof SwitchoverRequest>;
@@ -18,6 +19,8 @@ const SwitchoverRequest = v.object({
   timeoutMs: v.pipe(v.number(), v.gtValue(0), v.transform((ms) => Math.min(ms, MAX_SWITCHOVER_MS))),
   /** The operator accepts the loss of files that are not saved. */
   isForced: orAbsent<boolean>(v.literal(true)),
+  /** Why the leader itself asks for it; absent if an operator does. */
+  cause: orAbsent(v.picklist(MOVE_CAUSES)),
 });
 
 /** The version of the format; other versions are ignored. */

@@ -29,7 +29,7 @@ import {
 } from "./plan.ts";
 import { abortAfter } from "../../base/async/time_limit.ts";
 
-export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced"> {
+export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced" | "cause"> {
   layout: ElectionLayout;
   acl: readonly Acl[];
   /** How long the target may take to become the leader. */
@@ -101,6 +101,7 @@ export async function switchOver(
     from: plan.from.participant,
     timeoutMs: options.timeoutMs,
     isForced: options.isForced,
+    cause: options.cause,
   };
   using observer = new SwitchoverObserver(zk, { ...options, plan, requestId: request.id });
   const startedAt = monotonicNow();

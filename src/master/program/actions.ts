@@ -65,7 +65,6 @@ const stop: Action = async (command, { signal }) => {
 
 const start: Action = async (command, { signal }) => {
   if (command.switch.isStopped) return failed("the program was stopped again meanwhile");
-  command.forgetFailures();
   const before = command.state.value.kind === "waiting" ? command.state.value : undefined;
   if (before) command.switch.restart();
   return command.isLeading ? await untilStarted(command, { before, signal }) : NOTHING;

@@ -43,7 +43,9 @@ export class LeadershipToken implements AsyncDisposable {
 
   /** Replaces the file, which only its owner may read. */
   write(ownerId?: number): Promise<void> {
-    return this.#prepared ?? this.#replace(ownerId);
+    const written = this.#prepared ?? this.#replace(ownerId);
+    this.#prepared = undefined;
+    return written;
   }
 
   #replace(ownerId?: number): Promise<void> {

@@ -3,12 +3,7 @@ import { AnySignal } from "../../base/async/any_signal.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
-import type {
-  LeaderAddress,
-  LeaderInformation,
-  Leadership,
-  LeadershipEnd,
-} from "../../election/leadership.ts";
+import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import { rpcOrigin } from "../../api/client/call.ts";
@@ -16,7 +11,6 @@ import type { LeaderPlace, StateCalls } from "../../api/state_calls.ts";
 import type { StandbyFiles, StateAccess, StateStatus } from "../../state/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { CommandUser } from "../../supervisor/launch/command_user.ts";
-import { CoolDown } from "../../supervisor/cool_down.ts";
 import { StateReader } from "../../state/state_reader.ts";
 import { StateStore } from "../../state/state_store.ts";
 import { fencedStorage } from "../../state/zookeeper_storage.ts";
@@ -31,12 +25,14 @@ import { UNSAVED_MESSAGES } from "../../state/files/unsaved_messages.ts";
 import {
   type FencedStore,
   LeaderState,
+  type RecoveryOutcome,
   type StateAccessors,
 } from "../../state/service/leader_state.ts";
 import { LeadershipToken } from "./leadership_token.ts";
 import { HOUSEKEEPING_TIMES, type HousekeepingTimes } from "../../state/service/housekeeping.ts";
 import { watchAsStandby } from "../../state/service/standby_watch.ts";
 import { notLeading, StateApi } from "./state_api.ts";
+import type { Defect } from "../../election/fitness.ts";
 
 export interface StateServiceOptions {
   configuration: Pick<Configuration, "state" | "zookeeper" | "jobmanager" | "http">;
@@ -72,6 +68,13 @@ export interface OpenedState extends AsyncDisposable {
    * state, or the reason why this master must not lead.
    */
   recover(options: { address: LeaderAddress; signal: AbortSignal }): Promise<StateRecovery>;
+  /**
+   * Between two runs of the command, writes the token again, and restores files that are missing or outdated: their
+   * disk may have come late. Returns why this master must not lead, if it must not.
+   */
+  refresh(
+    options: { address: LeaderAddress; restoresFiles: boolean; signal: AbortSignal },
+  ): Promise<Defect | undefined>;
 }
 
 export type StateRecovery =
@@ -81,17 +84,14 @@ export type StateRecovery =
     /** Set if the check continues, because no result of it could keep the command from starting. */
     checked?: Promise<void>;
   }
-  | LeadershipEnd;
-
-/** The cool-down after a failed recovery, unless the command configures one. */
-const COOL_DOWN_MS = 60_000;
+  | { kind: "interrupted" }
+  | { kind: "refused"; defect: Defect };
 
 /** The state on one master: always readable, writable while it leads. */
 export class StateService implements AsyncDisposable {
   readonly #options: StateServiceOptions;
   readonly #api: StateApi;
   readonly #stopping = new AbortController();
-  readonly #coolDown: CoolDown;
   readonly #disks = new Disks();
   readonly #paths: readonly LocalPath[];
   #standbyFiles: StandbyFiles | undefined;
@@ -102,12 +102,10 @@ export class StateService implements AsyncDisposable {
   #nextToken: LeadershipToken;
 
   constructor(options: StateServiceOptions) {
-    const { configuration: { jobmanager, state: { files } }, commandUser: owner, hostId, logger } =
-      options;
+    const { configuration: { state: { files } }, commandUser: owner, hostId, logger } = options;
     this.#paths = files ? localPaths(files, { owner, hostId, disks: this.#disks, logger }) : [];
     this.#options = options;
     this.#nextToken = new LeadershipToken(options.tokenPath);
-    this.#coolDown = new CoolDown(jobmanager.command?.coolDownMs ?? COOL_DOWN_MS);
     this.#api = new StateApi({
       leaderState: () => this.#leaderState,
       openReader: (signal) => this.#openReader(signal),
@@ -132,6 +130,14 @@ export class StateService implements AsyncDisposable {
     return files ? { kind: "readable", isNeeded: true, ...this.#access, files } : this.#access;
   }
 
+  /** Why a takeover would fail. Without required entries or files, a leader runs its command with a degraded state. */
+  get obstacle(): string | undefined {
+    const { required, files: saved } = this.#options.configuration.state;
+    const { files, isNeeded, problem } = this.access ?? {};
+    if (files?.kind === "unrestorable") return files.problem;
+    return isNeeded && (required.length > 0 || saved !== undefined) ? problem : undefined;
+  }
+
   /** Whether the command got this token for the latest leadership. */
   isCommandToken(token: string): boolean {
     return this.#token?.matches(token) ?? false;
@@ -154,14 +160,14 @@ export class StateService implements AsyncDisposable {
   /** Opens the state for this leadership; disposing of the result saves the files and closes it. */
   open(leadership: FencedLeadership): OpenedState {
     const leaderState = this.#openLeaderState(leadership);
-    const files = this.#files = this.#openFiles(leaderState, leadership);
+    let files = this.#files = this.#openFiles(leaderState, leadership, leadership.note);
+    let round = 0;
     const token = this.#nextToken;
     this.#token = undefined;
     this.#leaderState = leaderState;
     const closed = new AbortController();
     let checked: Promise<void> | undefined;
     const becomeReady = (): void => {
-      this.#coolDown.reset();
       this.#standbyFiles = undefined;
       leaderState.startHousekeeping();
     };
@@ -170,29 +176,29 @@ export class StateService implements AsyncDisposable {
       recover: async ({ address, signal }) => {
         const either = new AnySignal([signal, closed.signal]);
         const checking = leaderState.recover(either.signal).finally(() => either[Symbol.dispose]());
-        const hasToken = await this.#writeToken(token);
+        await this.#writeToken(token);
         const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
-        const environment = stateEnvironment(
-          leadership,
-          rpcOrigin(server),
-          hasToken ? token : undefined,
-        );
+        const environment = stateEnvironment(leadership, rpcOrigin(server), token);
         if (jobmanager.command && !files && required.length === 0 && !signal.aborted) {
           checked = checking.then(({ kind }) => kind === "recovered" ? becomeReady() : undefined);
           return { kind: "recovered", environment, checked };
         }
         let outcome = await checking;
-        const master = formatHostPort({ host: address.host, port: address.webuiPort });
         if (files && outcome.kind === "recovered") {
-          outcome = await files.restore({ master, signal });
+          outcome = await files.restore({ master: nameOf(address), signal });
         }
-        if (outcome.kind === "interrupted") return { kind: "ended" };
-        if (outcome.kind === "refused") {
-          const { reason, coolDownMs = this.#coolDown.giveUp() } = outcome;
-          return { kind: "gave-up", reason, coolDownMs };
-        }
+        if (outcome.kind === "interrupted") return outcome;
+        if (outcome.kind === "refused") return { kind: "refused", defect: defectOf(outcome) };
         becomeReady();
         return { kind: "recovered", environment };
+      },
+      refresh: async ({ address, restoresFiles, signal }) => {
+        await this.#writeToken(token);
+        if (files === undefined || !restoresFiles) return;
+        await files[Symbol.asyncDispose]();
+        files = this.#files = this.#openFiles(leaderState, leadership)!;
+        const outcome = await files.restore({ master: nameOf(address), round: ++round, signal });
+        return outcome.kind === "refused" ? defectOf(outcome) : undefined;
       },
       [Symbol.asyncDispose]: async () => {
         closed.abort(new Error("This leadership has ended"));
@@ -284,6 +290,7 @@ export class StateService implements AsyncDisposable {
   #openFiles(
     state: LeaderState,
     leadership: FencedLeadership,
+    note?: string,
   ): LeaderFiles | undefined {
     const { epoch, lost } = leadership;
     const { configuration: { zookeeper, state: settings }, logger } = this.#options;
@@ -303,7 +310,7 @@ export class StateService implements AsyncDisposable {
           },
           namespace: zookeeper.namespace,
           acl: nodeAcl(zookeeper),
-          notes: leadership,
+          notes: { note, leaveNote: leadership.leaveNote?.bind(leadership) },
         }),
         owner: this.#options.commandUser,
         configuration,
@@ -321,28 +328,33 @@ export class StateService implements AsyncDisposable {
   }
 
   // Continues without a token, because most commands do not use the state.
-  async #writeToken(token: LeadershipToken): Promise<boolean> {
+  async #writeToken(token: LeadershipToken): Promise<void> {
     const { tokenPath, logger } = this.#options;
     this.#token = token;
     try {
       await token.write(this.#options.commandUser?.uid);
-      return true;
     } catch (error) {
       logger.error("the command cannot access the state: cannot write its token", {
         file: tokenPath,
         error: error as Error,
       });
-      return false;
     }
   }
+}
+
+function nameOf({ host, webuiPort: port }: LeaderAddress): string {
+  return formatHostPort({ host, port });
+}
+
+function defectOf({ reason, isHealthy }: RecoveryOutcome & { kind: "refused" }): Defect {
+  return { level: "barred", cause: "storage", reason, needsCoolDown: !isHealthy };
 }
 
 function stateEnvironment(
   { leaderSessionId }: Leadership,
   rpcUrl: string,
-  token: LeadershipToken | undefined,
+  token: LeadershipToken,
 ): Record<string, string> {
-  if (token === undefined) return {};
   return {
     MASTERD_STATE_URL: `${rpcUrl}/rpc/v1/leaderships/${leaderSessionId}/state`,
     MASTERD_STATE_TOKEN_FILE: token.path,

@@ -17,6 +17,7 @@ import { LostPathError, writeRecords } from "./local_path.ts";
 import { isSupported, maxFileBytes, type Packed, Packer } from "./packer.ts";
 import { NewerFilesError, type Takeover, takeOver, type TakeoverOptions } from "./takeover.ts";
 import { UNSAVED_MESSAGES } from "./unsaved_messages.ts";
+import { GiveUpError } from "../../election/fitness.ts";
 
 export interface LeaderFilesOptions
   extends Omit<TakeoverOptions, "reader" | "backupDir" | "master"> {
@@ -49,8 +50,6 @@ const MARK_LIMIT_MS = 3000;
 /** How long the last save and the mark wait for ZooKeeper in failsafe mode. */
 const OUTAGE_LIMIT_MS = 1000;
 const MAX_RETRY_PAUSE_MS = 30_000;
-/** This master is healthy, and can lead as soon as the other one or the operator has acted. */
-const NEWER_FILES_COOL_DOWN_MS = 5000;
 const READ_ATTEMPTS = 3;
 const SHRINK_PAUSE_MS = 250;
 
@@ -91,7 +90,7 @@ export class LeaderFiles implements AsyncDisposable {
 
   /** Restores the files, unless this host has the newest, and starts saving. After a failure, nothing is saved. */
   async restore(
-    { master, signal }: { master: string; signal: AbortSignal },
+    { master, round = 0, signal }: { master: string; round?: number; signal: AbortSignal },
   ): Promise<RecoveryOutcome> {
     const { configuration: { backupDir }, state, maxTotalBytes, logger } = this.#options;
     try {
@@ -99,8 +98,10 @@ export class LeaderFiles implements AsyncDisposable {
         async (signal) => {
           const error = await this.#noteError;
           if (error !== undefined) throw error;
+          // Names the backup, which must not replace that of an earlier round.
+          const epoch = this.#options.epoch + BigInt(round);
           return await takeOver(
-            { ...this.#options, reader: state.reader, backupDir, master },
+            { ...this.#options, epoch, reader: state.reader, backupDir, master },
             signal,
           );
         },
@@ -116,8 +117,9 @@ export class LeaderFiles implements AsyncDisposable {
       return { kind: "recovered" };
     } catch (error) {
       if (signal.aborted) return { kind: "interrupted" };
+      // With newer files elsewhere, this master can lead as soon as the other one or the operator has acted.
       return error instanceof NewerFilesError
-        ? { kind: "refused", reason: error.message, coolDownMs: NEWER_FILES_COOL_DOWN_MS }
+        ? { kind: "refused", reason: error.message, isHealthy: true }
         : { kind: "refused", reason: `cannot restore its files: ${explain(error)}` };
     }
   }
@@ -178,7 +180,8 @@ export class LeaderFiles implements AsyncDisposable {
     problem: string,
   ): Promise<boolean> {
     const { paths, handover, state, epoch } = this.#options;
-    const isPlanned = stopRequested.aborted && stopRequested.reason !== state.ended.reason;
+    const isPlanned = stopRequested.aborted && stopRequested.reason !== state.ended.reason &&
+      !(stopRequested.reason instanceof GiveUpError);
     // A failover in failsafe mode loses the changes of the whole outage, and may follow the stop of a standby.
     const isReported = isPlanned || state.unconfirmed?.aborted;
     for (const path of paths) path.setExposed(true);

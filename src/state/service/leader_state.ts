@@ -51,7 +51,7 @@ export type RecoveryOutcome =
   /** Leadership has ended, or this master is stopping. */
   | { kind: "interrupted" }
   /** Another master should try to lead. */
-  | { kind: "refused"; reason: string; coolDownMs?: number };
+  | { kind: "refused"; reason: string; isHealthy?: boolean };
 
 /** How long closing waits for pending writes. The fence rejects those that arrive later. */
 const CLOSE_LIMIT_MS = 2000;

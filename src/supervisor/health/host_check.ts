@@ -57,12 +57,12 @@ export class HostCheck {
     this.status = new LatestValue(options.settings() && UNCHECKED);
   }
 
-  /** Whether the check still fails: runs it now, unless it is running. */
-  async failsAgain(signal: AbortSignal): Promise<boolean> {
+  /** Waits for a new result of a failing check: runs it now, unless it is running. */
+  async retest(signal: AbortSignal): Promise<void> {
     const before = this.status.value;
-    if (before?.kind !== "failing") return false;
+    if (before?.kind !== "failing") return;
     this.#hurry.abort();
-    return (await this.status.until((now) => now !== before, { signal }))?.kind === "failing";
+    await this.status.until((now) => now !== before, { signal });
   }
 
   /** Rejects only with the signal's reason. */

@@ -44,7 +44,7 @@ export type AddressOrder =
   | { kind: "forget" };
 
 /** One line of JSON for each "add". The lifetime is 0 if the lease is too short for the addresses. */
-export type AddressReply = { lifetimeS: number } | { error: string };
+export type AddressReply = { lifetimeS: number } | { error: string; refused?: string[] };
 
 /** The lifetime for an address if this much of the lease is left; 0 if it must not be added. */
 export function lifetimeFor(leftMs: number, removal: AddressRemoval): number {
@@ -81,9 +81,7 @@ class AddressGuard implements Disposable {
     this.#enforce();
     this.#removeAt = order.deadline - RESERVED_MS.guard;
     try {
-      return order.kind === "add" ? { lifetimeS: this.#add(order) } : undefined;
-    } catch (error) {
-      return { error: describeError(error) };
+      return order.kind === "add" ? this.#add(order) : undefined;
     } finally {
       // This process may have been suspended just before it added an address.
       this.#enforce();
@@ -100,20 +98,25 @@ class AddressGuard implements Disposable {
     this.#remove();
   }
 
-  #add({ ips, deadline, removal, daemonPid }: AddressOrder & { kind: "add" }): number {
+  #add({ ips, deadline, removal, daemonPid }: AddressOrder & { kind: "add" }): AddressReply {
     let lifetimeS = 0;
+    let error: string | undefined;
+    const refused: string[] = [];
     for (const ip of ips) {
       // The order may have waited in the pipe while the daemon died and its session was released.
       lifetimeS = Deno.ppid === daemonPid ? lifetimeFor(deadline - sinceBootMs(), removal) : 0;
-      if (lifetimeS === 0) break;
+      if (lifetimeS === 0) return { lifetimeS };
       this.#held = ips;
       try {
         addAddress(ip, lifetimeS);
+      } catch (cause) {
+        error ??= describeError(cause);
+        refused.push(ip.address);
       } finally {
         this.#goneAt = Math.max(this.#goneAt, sinceBootMs() + lifetimeS * 1000 + EXPIRY_SLACK_MS);
       }
     }
-    return lifetimeS;
+    return error === undefined ? { lifetimeS } : { error, refused };
   }
 
   #enforce(): void {

@@ -13,6 +13,13 @@ export class AddressGuardGoneError extends Error {
   override readonly name = "AddressGuardGoneError";
 }
 
+/** The kernel has refused these addresses of an order, and added the others. */
+export class AddressRefusedError extends Error {
+  constructor(message: string, readonly addresses: readonly string[]) {
+    super(message);
+  }
+}
+
 /** The daemon's end of the pipes to one address guard. */
 export class AddressGuardLink implements AsyncDisposable {
   /** Resolves when the process has exited, and can therefore add no address any more. */
@@ -56,7 +63,12 @@ export class AddressGuardLink implements AsyncDisposable {
         this.kill();
       });
     if (!reply) throw new AddressGuardGoneError("The address guard has exited or does not reply");
-    if ("error" in reply) throw new Error(reply.error);
+    if ("error" in reply) {
+      throw new AddressRefusedError(
+        reply.error,
+        reply.refused ?? order.ips.map(({ address }) => address),
+      );
+    }
     return reply.lifetimeS;
   }
 

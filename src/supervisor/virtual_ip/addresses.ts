@@ -27,6 +27,7 @@ import {
   isSameAddress,
   type Link,
   MAX_LIFETIME_S,
+  type Place,
   placeAddress,
   type PlacedIp,
 } from "./placement.ts";
@@ -100,8 +101,8 @@ export async function removeOrphanedAddresses(ips: readonly VirtualIp[]): Promis
   await removeAddresses(ips);
 }
 
-/** Finds the interface of each address; rejects if this host cannot have one of them. */
-export async function placeAddresses(ips: readonly VirtualIp[]): Promise<PlacedIp[]> {
+/** Finds the interface of each address. */
+export async function placeAddresses(ips: readonly VirtualIp[]): Promise<Place[]> {
   // A host with containers has thousands of interfaces.
   const names = ips.some(({ device }) => device === undefined)
     ? [undefined]
@@ -109,7 +110,13 @@ export async function placeAddresses(ips: readonly VirtualIp[]): Promise<PlacedI
   const [addresses, ...links] = await limited(() =>
     Promise.all([readAddresses(), ...names.map(readLinks)])
   );
-  return ips.map((ip) => placeAddress(ip, { addresses, links: links.flat() }));
+  return ips.map((ip) => {
+    try {
+      return placeAddress(ip, { addresses, links: links.flat() });
+    } catch (error) {
+      return error as Error;
+    }
+  });
 }
 
 /** Tells when `placeAddresses` may have another result. That costs far less than calling it. */

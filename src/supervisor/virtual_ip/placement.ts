@@ -42,7 +42,20 @@ export interface HostAddress extends Omit<VirtualIp, "device"> {
 /** The host could have the address, if something else had not added it. */
 export class AddressTakenError extends Error {}
 
-/** Throws if there is no interface with a link, or if the host has the address for another purpose: it would lose it. */
+/** Where an address belongs, or why this host cannot have it. */
+export type Place = PlacedIp | Error;
+
+export function isPlaced(place: Place): place is PlacedIp {
+  return !(place instanceof Error);
+}
+
+/** Why clients would not reach the address. */
+export function placeProblem(place: Place): string | undefined {
+  if (!isPlaced(place)) return place.message;
+  return place.link.isUp ? undefined : `The link of ${place.device} is down`;
+}
+
+/** Throws if there is no interface, or if the host has the address for another purpose: it would lose it. */
 export function placeAddress(
   ip: VirtualIp,
   { addresses, links }: { addresses: readonly HostAddress[]; links: readonly Link[] },
@@ -51,7 +64,6 @@ export function placeAddress(
   const name = ip.device ?? findDevice(ip, own, links);
   const link = links.find(({ names }) => names.includes(name));
   if (link === undefined) throw new Error(`This host has no interface ${name}`);
-  if (!link.isUp) throw new Error(`The link of ${name} is down`);
   const others = own.filter((one) => !isSameAddress(one, ip));
   if (others.length < own.length) {
     const message =
@@ -74,7 +86,8 @@ export function placeAddress(
     ...ip,
     device,
     link,
-    needsRoute: ip.prefixLength < (isIPv4(ip.address) ? 32 : 128) && !hasRoute,
+    // The kernel refuses a route through an interface that is down.
+    needsRoute: link.isUp && ip.prefixLength < (isIPv4(ip.address) ? 32 : 128) && !hasRoute,
     isAhead: place >= 0 && addresses.slice(place).some((one) => isOwnHere(one) && one.isPrimary),
   };
 }

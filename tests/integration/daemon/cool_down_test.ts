@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
-const KEEPING = "keeping leadership because no other master can lead";
+const KEEPING = "no standby is better";
 
 /** The command of a master fails its checks while the master is sick. No cool-down ends by itself. */
 async function cluster() {
@@ -26,14 +26,24 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
   await using running = await cluster();
   const { masters: [a, b], bothQueued } = running;
 
-  await test.step("a master that is alone repeats its takeover once, keeps trying, and is not reported as ready", async () => {
+  await test.step("a master that is alone keeps trying, and is not reported as ready", async () => {
     await sicken(a);
     a.start();
     await a.says(KEEPING);
-    assert.equal(a.process.text.match(/gave up leadership/g)?.length, 1);
+    assert.doesNotMatch(a.process.text, /gave up/);
     assert.equal((await a.status()).cannotLead, "its command was not ready in time");
     await heal(a);
     await a.becomes("leader");
+  });
+
+  await test.step("it stays published if its program does not get ready after a restart", async () => {
+    await sicken(a);
+    await a.home.run("program", "restart");
+    await until(() => a.status(), ({ command }) => Number(command?.restarts) >= 2);
+    const { role, fitness } = await a.status();
+    assert.deepEqual([role, fitness?.kind], ["leader", "impaired"]);
+    await heal(a);
+    await until(() => a.status(), ({ fitness }) => fitness?.kind === "able");
   });
 
   await test.step("the command stays on one host while it fails on all", async () => {
@@ -54,6 +64,6 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
     await heal(a);
     await b.process.stop();
     await a.becomes("leader");
-    await a.says("ending the cool-down because no other master can lead");
+    await a.says("no better master can lead");
   });
 });

@@ -88,7 +88,7 @@ Deno.test("a command does not start if before-start fails, which after-stop undo
   const [a] = cluster.masters;
   await Deno.writeTextFile(`${a.home.homeDir}/before-fails`, "");
   a.start();
-  await a.says("keeping leadership because no other master can lead");
+  await a.says("no standby is better");
   await cluster.expect("after0");
   assert.match((await a.home.run("doctor")).text, /before-start hook failed: its exit code is 1/);
 });

@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
-import { CoolDown } from "../../../src/supervisor/cool_down.ts";
 import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
-import { type RestartLoopOptions, runWithRestarts } from "../../../src/supervisor/restart_loop.ts";
+import type { RestartLoopOptions } from "../../../src/supervisor/restart_loop.ts";
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { FakeRunContext } from "../../support/fakes/guard.ts";
 import { alive } from "../../support/process_tree.ts";
 import { SupervisedHost } from "./supervised_host.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
+import { runUntilFailing } from "../../support/restarts.ts";
 
 type Options = Omit<RestartLoopOptions, "restart" | "health"> & {
   restart: typeof RESTART;
@@ -31,10 +31,9 @@ function keep(
   { restart = RESTART, health, ...options }: Partial<Options> = {},
 ) {
   const states: CommandState[] = [];
-  const end = runWithRestarts(host.supervisor, new FakeRunContext(), {
+  const end = runUntilFailing(host.supervisor, new FakeRunContext(), {
     restart: () => restart,
     health: new LatestValue(health),
-    coolDown: new CoolDown(1000),
     onState: (state) => void states.push(state),
     logger: host.logger,
     signal: new AbortController().signal,
@@ -43,30 +42,28 @@ function keep(
   return { states, end };
 }
 
-Deno.test("runWithRestarts() gives up on a command that exits immediately, after increasing pauses (T28)", async () => {
+Deno.test("runWithRestarts() reports a command that exits immediately, after increasing pauses (T28)", async () => {
   await using host = await SupervisedHost.start({ command: "exit 3" });
   const { states, end } = keep(host);
   assert.deepEqual(await end, {
-    kind: "gave-up",
+    kind: "failing",
     reason: "crash-loop",
-    coolDownMs: 1000,
-    retryMs: 40,
     lastEnd: { cause: "exit", code: 3, signal: null, leftovers: 0, isGone: true },
   });
   const pauses = states.flatMap((state) => state.kind === "waiting" ? [state.pauseMs] : []);
-  assert.deepEqual(pauses, [10, 20]);
+  assert.deepEqual(pauses, [10, 20, 40]);
   assert.equal(host.workloadIds.size, 3);
 });
 
-Deno.test("runWithRestarts() gives up immediately on a program that does not exist", async () => {
+Deno.test("runWithRestarts() immediately reports a program that does not exist", async () => {
   await using host = await SupervisedHost.start({ command: ["/no/such/program"] });
   const end = await keep(host).end;
-  assert.equal(end.kind === "gave-up" && end.reason, "cannot-start");
+  assert.equal(end.kind === "failing" && end.reason, "cannot-start");
   assert.equal(host.workloadIds.size, 1);
   assert.match(host.lines.join(""), /could not start the command.*\/no\/such\/program/);
 });
 
-Deno.test("runWithRestarts() reports a command as ready when it is, and gives up when it is unhealthy", async () => {
+Deno.test("runWithRestarts() reports a command as ready when it is, and as failing when it is unhealthy", async () => {
   await using host = await SupervisedHost.start({
     command: 'echo "self=$$"; sleep 0.2; echo yes >"$1/well"; exec sleep 1000',
   });
@@ -81,17 +78,17 @@ Deno.test("runWithRestarts() reports a command as ready when it is, and gives up
   const [self] = await host.numbers("self");
   const { kind, ...rest } = await end;
   assert.deepEqual(await alive([self!]), []);
-  assert.deepEqual([kind, rest.lastEnd?.cause], ["gave-up", "stop"]);
+  assert.deepEqual([kind, rest.lastEnd?.cause], ["failing", "stop"]);
   assert.equal("reason" in rest && rest.reason, "unhealthy");
 });
 
-Deno.test("runWithRestarts() gives up on a command that is not ready in time, after killing it (T12)", async () => {
+Deno.test("runWithRestarts() reports a command that is not ready in time, after killing it (T12)", async () => {
   await using host = await SupervisedHost.start({ command: "exec sleep 1000" });
   const health = { ...wellWhile("/no/such/file"), readyTimeoutMs: 100 };
   const { states, end } = keep(host, { health });
   const { kind, ...rest } = await end;
   assert.equal("reason" in rest && rest.reason, "not-ready");
-  assert.equal(kind, "gave-up");
+  assert.equal(kind, "failing");
   const running = states.find((state) => state.kind === "running");
   assert.deepEqual(await alive([running!.pid]), []);
   assert.ok(!states.some((state) => state.kind === "running" && state.isReady));

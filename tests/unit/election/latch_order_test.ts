@@ -1,13 +1,7 @@
 import assert from "node:assert/strict";
-import {
-  candidatePrefix,
-  FAILING,
-  latchQueue,
-  rankOf,
-  RECOVERING,
-  UNFIT,
-} from "../../../src/election/latch_order.ts";
+import { candidatePrefix, latchQueue, rankOf } from "../../../src/election/latch_order.ts";
 import { randomSource } from "../../support/random_source.ts";
+import { RANKS } from "../../../src/election/fitness.ts";
 
 /** Returns a candidate's node name like Curator. */
 function candidate(number: string): string {
@@ -97,7 +91,7 @@ Deno.test("latchQueue() returns an empty queue without children, and does not ch
 });
 
 Deno.test("the rank in a name does not change the order of the queue", () => {
-  const names = [UNFIT, FAILING, RECOVERING, 1000, 0].map((rank, at) =>
+  const names = [RANKS.down, RANKS.failing, RANKS.recovering, 1000, 0].map((rank, at) =>
     `${candidatePrefix("id", rank)}000000000${at}`
   );
   assert.deepEqual(names, [
@@ -108,9 +102,9 @@ Deno.test("the rank in a name does not change the order of the queue", () => {
     "_c_id-latch-0000000004",
   ]);
   assert.deepEqual(latchQueue(names.toReversed()).candidates.map(rankOf), [
-    UNFIT,
-    FAILING,
-    RECOVERING,
+    RANKS.down,
+    RANKS.failing,
+    RANKS.recovering,
     1000,
     0,
   ]);

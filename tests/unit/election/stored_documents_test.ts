@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { decodeMaintenance, encodeMaintenance } from "../../../src/election/maintenance.ts";
-import { decodeAttempts } from "../../../src/election/move_record.ts";
+import { decodeMoves } from "../../../src/election/move_record.ts";
 
 // Persistent nodes in format 1. Later versions must still read these bytes.
 const MAINTENANCE = '{"format":1,"hosts":[' +
   '{"name":"host2","since":"2026-01-02T03:04:05.000Z","by":"ann@host1","reason":"new kernel"},' +
   '{"name":"[fd00::3]:8081","since":"2026-01-02T04:00:00.000Z","by":"root@host1","reason":null}]}';
 const FAILBACK = '{"format":1,"attempts":["host1:8081","host1:8081"]}';
+const MOVES = '{"format":1,"attempts":[],"moves":2,"tried":["a:1"],"reason":"r"}';
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
@@ -17,12 +18,19 @@ Deno.test("the maintenance node of format 1 is read and written unchanged", () =
 });
 
 Deno.test("the failback node of format 1 is read", () => {
-  assert.deepEqual(decodeAttempts(bytes(FAILBACK)), ["host1:8081", "host1:8081"]);
+  assert.deepEqual(decodeMoves(bytes(FAILBACK)).attempts, ["host1:8081", "host1:8081"]);
+  assert.equal(decodeMoves(bytes(FAILBACK)).moves, 0);
+  assert.deepEqual(decodeMoves(bytes(MOVES)), {
+    attempts: [],
+    moves: 2,
+    tried: ["a:1"],
+    reason: "r",
+  });
 });
 
 Deno.test("an unreadable maintenance or failback node lists nobody", () => {
   for (const text of ["", "{", "null", '{"format":1,"hosts":7,"attempts":7}']) {
     assert.deepEqual(decodeMaintenance(bytes(text)), [], text);
-    assert.deepEqual(decodeAttempts(bytes(text)), [], text);
+    assert.deepEqual(decodeMoves(bytes(text)).attempts, [], text);
   }
 });

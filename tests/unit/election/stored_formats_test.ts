@@ -7,7 +7,7 @@ import { encodePause } from "../../../src/election/pause.ts";
 import { encodeRecord } from "../../../src/election/program/records.ts";
 import { encodeRegistration } from "../../../src/election/registration.ts";
 import { encodeReady, encodeRequest } from "../../../src/election/switchover/documents.ts";
-import { encodeAttempts } from "../../../src/election/move_record.ts";
+import { encodeMoves } from "../../../src/election/move_record.ts";
 
 const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>> = {
   registration: [
@@ -87,7 +87,10 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     '{"format":1,"hasCommand":true,"replies":[{"id":"i","session":"17","outcome":"done",' +
     '"message":"m","isLeader":true}]}',
   ],
-  "record of failbacks": [encodeAttempts(["a:8081"]), '{"format":1,"attempts":["a:8081"]}'],
+  "record of moves": [
+    encodeMoves({ attempts: ["a:8081"], moves: 2, tried: ["b:8081"], reason: "r" }),
+    '{"format":1,"attempts":["a:8081"],"moves":2,"tried":["b:8081"],"reason":"r"}',
+  ],
   history: [
     encodeHistory([{
       epoch: "7",

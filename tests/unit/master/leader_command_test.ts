@@ -60,19 +60,19 @@ Deno.test("LeaderCommand stops its command and becomes idle when the leader stop
   assert.deepEqual(own.command.state.value, { kind: "idle" });
 });
 
-Deno.test("LeaderCommand that gives up is not ready, and shows its cool-down until it ends", async () => {
+Deno.test("LeaderCommand shows its last failure until the cool-down ends", async () => {
   await using own = leaderCommand();
   own.system.onOrder = crashAtStart;
   const started = own.start();
-  const end = await started.end;
-  assert.deepEqual(end, {
-    kind: "gave-up",
-    reason: "its command keeps exiting",
-    coolDownMs: 1000,
-    retryMs: 1,
-  });
+  await own.command.state.until((state) => "reason" in state, own.stop);
   await started[Symbol.asyncDispose]();
-  assert.equal(own.command.state.value.kind, "cooling-down");
+  own.command.showCoolDown(1000);
+  assert.equal(
+    JSON.stringify(own.command.state.value),
+    '{"kind":"cooling-down","coolDownMs":1000,"reason":"crash-loop",' +
+      '"lastEnd":{"cause":"exit","code":1,"signal":null,"leftovers":0,"isGone":true}}',
+  );
+  assert.equal(own.command.status.kind, "cooling-down");
   own.command.endCoolDown();
   assert.equal(own.command.state.value.kind, "idle");
 });
@@ -104,7 +104,7 @@ Deno.test("LeaderCommand keeps leadership while its command may be running, but 
   // The daemon is running, so that the lease is still extended.
   leadership.renew(Infinity);
   await stopping;
-  assert.deepEqual(await started.end, { kind: "ended" });
+  assert.deepEqual(await started.end, {});
   assert.ok(performance.now() >= deadline);
   await log.line(/releasing leadership although the command may be alive/);
 });

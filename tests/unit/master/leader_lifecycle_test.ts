@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import type { ZooKeeper } from "zookeeper";
 import { aborted } from "../../../src/base/async/abortable.ts";
-import type { LeadershipEnd } from "../../../src/election/leadership.ts";
+import type { Defect } from "../../../src/election/fitness.ts";
+import { MasterRole } from "../../../src/master/role.ts";
+import { Standing } from "../../../src/master/standing.ts";
 import type { StartedCommand, StartOptions } from "../../../src/master/leader_command.ts";
 import { type Candidate, takePartInElections } from "../../../src/master/leader_lifecycle.ts";
 import { FakeServices } from "../../support/fakes/services.ts";
@@ -9,41 +11,44 @@ import { recordedLog } from "../../support/recorded_log.ts";
 
 const ADDRESS = { host: "localhost", webuiPort: 8081, rpcPort: 50010 };
 
-interface Changes extends Partial<Candidate> {
-  /**
-   * How the command of this leadership (starting at 0) fails before it is ready; undefined if it
-   * works.
-   */
-  gaveUp?: (leadership: number) => LeadershipEnd | undefined;
-}
+const FAILURE: Defect = {
+  level: "down",
+  cause: "command",
+  reason: "it fails",
+  needsCoolDown: true,
+};
 
 /** A candidate with a fake command; `events` records what happened, in order. */
-function take({ gaveUp = () => undefined, ...changes }: Changes = {}) {
+function take(changes: Partial<Candidate> = {}) {
   const services = new FakeServices();
   const log = recordedLog();
   const events: string[] = [];
   const published = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const stop = new AbortController();
   let publications = 0;
-  let starts = 0;
+  const role: MasterRole = new MasterRole(() =>
+    role.phase.kind === "leading" && events.push("leader")
+  );
+  const standing = new Standing({
+    settings: () => ({ priority: 0 }),
+    defects: () => [],
+    command: () => undefined,
+    nextStart: () => undefined,
+    logger: log.logger,
+  });
   const loop = takePartInElections({
     services,
     address: ADDRESS,
-    role: {
-      change({ kind }) {
-        if (kind === "published") events.push("leader");
-      },
-    },
+    role,
+    standing,
+    moves: { review: () => Promise.resolve() },
     workers: {
       open: () => void events.push("workers accepted"),
       close: () => void events.push("workers refused"),
     },
-    command: {
-      ...commandWith((_leadership, options) =>
-        fakeCommand(options, gaveUp(starts++), () => events.push("command stopped"))
-      ),
-      endCoolDown: () => void events.push("cool-down over"),
-    },
+    command: commandWith((_, options) =>
+      fakeCommand(options, () => events.push("command stopped"))
+    ),
     observer: { published: () => published[publications++]?.resolve() },
     logger: log.logger,
     pauses: { initialMs: 1, maxMs: 2 },
@@ -51,6 +56,8 @@ function take({ gaveUp = () => undefined, ...changes }: Changes = {}) {
   }, stop.signal);
   return {
     services,
+    role,
+    standing,
     log,
     events,
     stop,
@@ -82,18 +89,16 @@ function commandWith(start: Command["start"]): Command {
     untilClean: () => Promise.resolve(),
     standBy: () => undefined,
     prepare: () => {},
-    endCoolDown: () => {},
   };
 }
 
 function fakeCommand(
   { signal }: StartOptions,
-  gaveUp: LeadershipEnd | undefined,
   onStop: () => void,
 ): StartedCommand {
   return {
-    ready: Promise.resolve(gaveUp === undefined),
-    end: gaveUp ? Promise.resolve(gaveUp) : aborted(signal).then(() => ({ kind: "ended" })),
+    ready: Promise.resolve(true),
+    end: aborted(signal).then(() => ({})),
     [Symbol.asyncDispose]: () => Promise.resolve(onStop()),
   };
 }
@@ -218,34 +223,48 @@ Deno.test("takePartInElections() ends immediately when aborted while it waits", 
   assert.deepEqual(candidate.events, []);
 });
 
-Deno.test("takePartInElections() waits without leadership after the command gave up", async () => {
-  await using candidate = take({
-    gaveUp: (leadership) =>
-      leadership === 0
-        ? { kind: "gave-up", reason: "its command fails", coolDownMs: 5 }
-        : undefined,
-  });
-  candidate.services.elect();
-  await candidate.log.line(/gave up leadership.*its command fails.*coolDownMs=5/);
-  assert.ok(candidate.services.leaderships[0]!.isReleased);
-  candidate.services.elect();
-  await candidate.published(0);
-  assert.deepEqual(candidate.events, [...FAILED, "cool-down over", "workers accepted", "leader"]);
-});
-
-for (const [what, retryMs] of [["ends", 1], ["keeps, after a refusal,", undefined]] as const) {
-  Deno.test(`takePartInElections() ${what} a cool-down if no other master can lead`, async () => {
-    const services = Object.assign(new FakeServices(), {
-      canAnotherLead: () => Promise.resolve(false),
+for (const step of ["state", "address", "command", "publication"] as const) {
+  Deno.test(`takePartInElections() gives up while it waits for the ${step}, and leads again if it is elected`, async () => {
+    const services = new FakeServices();
+    const reached = Promise.withResolvers<void>();
+    let hangs = true;
+    const passes = async (name: typeof step, signal: AbortSignal): Promise<boolean> => {
+      if (name !== step || !hangs) return true;
+      reached.resolve();
+      await aborted(signal);
+      return hangs = false;
+    };
+    const disposable = { [Symbol.asyncDispose]: () => Promise.resolve() };
+    services.onPublish = (signal) =>
+      passes("publication", signal).then(() => signal.throwIfAborted());
+    await using candidate = take({
+      services: fenced(services),
+      state: {
+        open: () => ({
+          ...disposable,
+          recover: async ({ signal }) =>
+            await passes("state", signal)
+              ? { kind: "recovered", environment: {} }
+              : { kind: "interrupted" },
+          refresh: () => Promise.resolve(undefined),
+        }),
+      },
+      virtualIps: { hold: (_, signal) => ({ ...disposable, ready: passes("address", signal) }) },
+      command: commandWith((_, options) => ({
+        ...fakeCommand(options, () => {}),
+        ready: passes("command", options.signal),
+      })),
     });
-    const end = { kind: "gave-up", reason: "it fails", coolDownMs: 700, retryMs } as const;
-    await using candidate = take({ services, gaveUp: (count) => count === 0 ? end : undefined });
     services.elect();
-    await candidate.log.line(/gave up leadership/);
+    await reached.promise;
+    assert.equal(candidate.role.phase.kind, "elected");
+    candidate.role.term!.giveUp(FAILURE);
+    await candidate.log.line(/gave up leadership.*it fails.*coolDownMs=60000/);
+    assert.ok(services.leaderships[0]!.isReleased);
+    assert.equal(candidate.standing.worst?.level, "down");
     services.elect();
     await candidate.published(0);
-    const isEarly = candidate.log.lines.some((line) => line.includes("ending the cool-down"));
-    assert.equal(isEarly, retryMs !== undefined);
+    assert.equal(candidate.standing.worst, undefined);
   });
 }
 
@@ -266,7 +285,11 @@ Deno.test("takePartInElections() releases leadership when the state cannot be re
     state: {
       open: () => ({
         recover: () =>
-          Promise.resolve({ kind: "gave-up", reason: "the state is broken", coolDownMs: 60_000 }),
+          Promise.resolve({
+            kind: "refused",
+            defect: { ...FAILURE, reason: "the state is broken" },
+          }),
+        refresh: () => Promise.resolve(undefined),
         [Symbol.asyncDispose]: () => Promise.resolve(void events.push("state closed")),
       }),
     },
@@ -286,12 +309,13 @@ Deno.test("takePartInElections() passes access to the state to the command, and 
     state: {
       open: () => ({
         recover: () => Promise.resolve({ kind: "recovered", environment: { STATE: "here" } }),
+        refresh: () => Promise.resolve(undefined),
         [Symbol.asyncDispose]: () => Promise.resolve(void events.push("state closed")),
       }),
     },
     command: commandWith((_leadership, options) => {
       assert.deepEqual(options.environment, { STATE: "here" });
-      return fakeCommand(options, undefined, () => events.push("command stopped"));
+      return fakeCommand(options, () => events.push("command stopped"));
     }),
   });
   services.onRelease = () => Promise.resolve(void events.push("released"));

@@ -1,35 +1,24 @@
 import assert from "node:assert/strict";
-import { nextRole, type RoleEvent, roleName, type RoleState } from "../../../src/master/role.ts";
+import { MasterRole, roleName, type Term } from "../../../src/master/role.ts";
 import { FakeLeadership, FakeServices } from "../../support/fakes/services.ts";
 
-const leadership = new FakeLeadership(new FakeServices(), 1n);
+function termOf(leadership = new FakeLeadership(new FakeServices(), 1n)): Term {
+  return { leadership, ended: leadership.lost, giveUp() {} };
+}
 
-const EVENTS: RoleEvent[] = [
-  { kind: "started" },
-  { kind: "published", leadership },
-  { kind: "leadership-ended" },
-  { kind: "stopped" },
-];
-
-Deno.test("nextRole() changes a master from standby to leader and back", () => {
-  const seen: string[] = [];
-  let state: RoleState = { kind: "starting" };
-  for (const event of [EVENTS[0]!, EVENTS[1]!, EVENTS[2]!, EVENTS[3]!]) {
-    state = nextRole(state, event);
-    seen.push(roleName(state));
-  }
-  assert.deepEqual(seen, ["standby", "leader", "standby", "stopping"]);
-});
-
-Deno.test("nextRole() never leaves stopping", () => {
-  for (const event of EVENTS) {
-    assert.deepEqual(nextRole({ kind: "stopping" }, event), { kind: "stopping" });
-  }
+Deno.test("MasterRole is leader only while it is published, and never leaves stopping", () => {
+  const role = new MasterRole(() => {});
+  const kinds = ["standby", "elected", "leading", "releasing", "stopping", "leading"] as const;
+  const names = kinds.map((kind) => {
+    role.enter({ kind, term: termOf() });
+    return role.name;
+  });
+  assert.deepEqual(names, ["standby", "standby", "leader", "standby", "stopping", "stopping"]);
 });
 
 Deno.test("roleName() is not leader after leadership is lost", () => {
   const lost = new FakeLeadership(new FakeServices(), 1n);
-  const state = nextRole({ kind: "standby" }, { kind: "published", leadership: lost });
+  const state = { kind: "leading", term: termOf(lost) } as const;
   assert.equal(roleName(state), "leader");
   lost.lose("the session expired");
   assert.equal(roleName(state), "standby");
@@ -37,7 +26,7 @@ Deno.test("roleName() is not leader after leadership is lost", () => {
 
 Deno.test("roleName() is not leader after the deadline, even before the loss is reported (T25)", () => {
   const frozen = new FakeLeadership(new FakeServices(), 1n);
-  const state = nextRole({ kind: "standby" }, { kind: "published", leadership: frozen });
+  const state = { kind: "leading", term: termOf(frozen) } as const;
   frozen.renew(performance.now() + 60_000);
   assert.equal(roleName(state), "leader");
   frozen.renew(performance.now() - 1);

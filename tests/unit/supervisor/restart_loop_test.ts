@@ -1,11 +1,6 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
-import { CoolDown } from "../../../src/supervisor/cool_down.ts";
-import {
-  type RestartLoopEnd,
-  type RestartLoopOptions,
-  runWithRestarts,
-} from "../../../src/supervisor/restart_loop.ts";
+import { type RestartLoopOptions, runWithRestarts } from "../../../src/supervisor/restart_loop.ts";
 import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { until } from "../../support/until.ts";
 import { RawServer } from "../../support/raw_server.ts";
@@ -21,6 +16,7 @@ import {
 import { supervised } from "./supervised.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import type { HealthOptions } from "../../../src/supervisor/health/health_checks.ts";
+import { type Restarted, runUntilFailing } from "../../support/restarts.ts";
 
 type Options = Omit<RestartLoopOptions, "restart" | "health"> & {
   restart: typeof RESTART;
@@ -42,10 +38,9 @@ function kept({ restart = RESTART, health, ...options }: Partial<Options> = {}) 
   const states: CommandState[] = [];
   let onState: (state: CommandState) => unknown = () => {};
   const start = () =>
-    runWithRestarts(own.supervisor, new FakeRunContext(), {
+    runUntilFailing(own.supervisor, new FakeRunContext(), {
       restart: () => restart,
       health: new LatestValue(health),
-      coolDown: new CoolDown(1000),
       onState: (state) => {
         states.push(state);
         onState(state);
@@ -73,9 +68,9 @@ const HANGING = {
   timeoutMs: 60_000,
 } as const;
 
-function gaveUp(end: RestartLoopEnd): Extract<RestartLoopEnd, { kind: "gave-up" }> {
-  assert.equal(end.kind, "gave-up");
-  return end as Extract<RestartLoopEnd, { kind: "gave-up" }>;
+function failing(end: Restarted): Restarted {
+  assert.equal(end.kind, "failing");
+  return end;
 }
 
 Deno.test("runWithRestarts() stops the command gracefully when its signal aborts", async () => {
@@ -122,86 +117,50 @@ Deno.test("runWithRestarts() reports the states shown by the HTTP API", async ()
     /^\{"kind":"running","pid":42,"startedAt":"[^"]+","isReady":false,"restarts":0\}$/,
   );
   assert.equal(
-    JSON.stringify(own.states.at(-1)),
-    `{"kind":"cooling-down","coolDownMs":1000,"reason":"crash-loop","lastEnd":${end}}`,
+    JSON.stringify(own.states.at(-2)),
+    `{"kind":"waiting","pauseMs":1,"restarts":1,"lastEnd":${end},"reason":"crash-loop"}`,
   );
 });
 
-Deno.test("runWithRestarts() gives up on a command that repeatedly exits immediately (T28)", async () => {
-  await using own = kept();
-  own.system.onOrder = crashAtStart;
-  const end = gaveUp(await own.start());
-  assert.deepEqual([end.reason, end.coolDownMs], ["crash-loop", 1000]);
-  const pauses = own.states.flatMap((state) => state.kind === "waiting" ? [state.pauseMs] : []);
-  assert.deepEqual(pauses, [1, 2]);
-  assert.deepEqual(own.states.at(-1), {
-    kind: "cooling-down",
-    coolDownMs: 1000,
-    reason: "crash-loop",
-    lastEnd: { cause: "exit", code: 1, signal: null, leftovers: 0, isGone: true },
+/** The first pauses, and the failure that is reported with each. */
+async function pausesOf({ restart = RESTART, health }: Partial<Options>): Promise<unknown[]> {
+  await using own = supervised();
+  if (health === undefined) own.system.onOrder = crashAtStart;
+  const stop = new AbortController();
+  const pauses: unknown[] = [];
+  await runWithRestarts(own.supervisor, new FakeRunContext(), {
+    restart: () => restart,
+    health: new LatestValue(health),
+    onState(state) {
+      if (state.kind === "waiting" && pauses.push([state.pauseMs, state.reason]) === 4) {
+        stop.abort();
+      }
+    },
+    logger: own.log.logger,
+    signal: stop.signal,
   });
-  assert.match(await own.log.line(/gave up running the command/), /reason=crash-loop/);
-});
+  return pauses;
+}
 
-Deno.test("runWithRestarts() increases its cool-down each time it gives up, until a run was stable (T28)", async () => {
-  const coolDown = new CoolDown(1000);
-  const options = { coolDown, restart: { ...RESTART, attempts: 1 } };
-  const coolDowns: number[] = [];
-  for (const stableAfterMs of [60_000, 60_000, 0, 60_000]) {
-    await using own = kept({ ...options, restart: { ...options.restart, stableAfterMs } });
-    own.system.onOrder = crashAtStart;
-    own.on(({ kind }) => kind === "waiting" && own.stop.abort());
-    const end = await own.start();
-    if (end.kind === "gave-up") coolDowns.push(end.coolDownMs);
-  }
-  assert.deepEqual(coolDowns, [1000, 2000, 1000]);
-});
-
-Deno.test("runWithRestarts() keeps restarting with growing pauses until another master can lead", async () => {
-  const answers = [false, undefined, false, true];
-  await using own = kept({
-    restart: { ...RESTART, attempts: 2 },
-    canAnotherLead: () => Promise.resolve(answers.shift()),
-  });
-  own.system.onOrder = crashAtStart;
-  assert.equal(gaveUp(await own.start()).retryMs, 4);
-  const pauses = own.states.filter((state) => state.kind === "waiting");
-  assert.deepEqual(pauses.map(({ pauseMs, reason }) => [pauseMs, reason]), [
-    [1, undefined],
-    [2, "crash-loop"],
-    [4, "crash-loop"],
-    [4, "crash-loop"],
-  ]);
-});
-
-Deno.test("runWithRestarts() does not make a master that joins wait for the end of a pause", async () => {
-  const answers = [false, true];
-  await using own = kept({
-    restart: { ...RESTART, attempts: 1, initialDelayMs: 3_600_000, maxDelayMs: 3_600_000 },
-    canAnotherLead: () => Promise.resolve(answers.shift()),
-  });
-  own.system.onOrder = crashAtStart;
-  assert.equal(gaveUp(await own.start()).reason, "crash-loop");
+Deno.test("runWithRestarts() reports a command that repeatedly exits immediately, and keeps restarting it (T28)", async () => {
+  assert.deepEqual(await pausesOf({}), [[1, undefined], [2, undefined], [4, "crash-loop"], [
+    4,
+    "crash-loop",
+  ]]);
 });
 
 Deno.test("runWithRestarts() does not count a long wait for readiness as a stable run", async () => {
-  const coolDown = new CoolDown(1000);
-  const answers = [false, false, true];
-  coolDown.giveUp();
-  await using own = kept({
-    coolDown,
+  const pauses = await pausesOf({
     restart: { ...RESTART, stableAfterMs: 1 },
     health: { ...HEALTH, target: NEVER, readyTimeoutMs: 30 },
-    canAnotherLead: () => Promise.resolve(answers.shift()),
   });
-  const { retryMs, coolDownMs } = gaveUp(await own.start());
-  assert.deepEqual([retryMs, coolDownMs], [4, 2000]);
+  assert.deepEqual(pauses, [1, 2, 4, 4].map((ms) => [ms, "not-ready"]));
 });
 
-Deno.test("runWithRestarts() gives up immediately on a program that does not exist", async () => {
+Deno.test("runWithRestarts() immediately reports a program that does not exist", async () => {
   await using own = kept();
   own.system.onOrder = refuseToStart;
-  const end = gaveUp(await own.start());
+  const end = failing(await own.start());
   assert.deepEqual([end.reason, end.lastEnd], ["cannot-start", {
     cause: "not-started",
     error: "Cannot run serve: none",
@@ -245,24 +204,24 @@ Deno.test("runWithRestarts() reports a command as ready only when its probe succ
   assert.ok(own.states.some((state) => state.kind === "running" && state.isReady));
 });
 
-Deno.test("runWithRestarts() gives up on a command that is not ready in time, and stops it (T12)", async () => {
+Deno.test("runWithRestarts() reports a command that is not ready in time, and stops it (T12)", async () => {
   await using own = kept({ health: { ...HEALTH, target: NEVER, readyTimeoutMs: 30 } });
-  const end = gaveUp(await own.start());
-  assert.deepEqual([end.reason, end.lastEnd.cause], ["not-ready", "stop"]);
+  const end = failing(await own.start());
+  assert.deepEqual([end.reason, end.lastEnd?.cause], ["not-ready", "stop"]);
   assert.ok(!own.states.some((state) => state.kind === "running" && state.isReady));
   await own.system.guards[0]!.order("stop");
   await own.log.line(/the command was not ready in time/);
 });
 
-Deno.test("runWithRestarts() stops an unhealthy command and gives up", async () => {
+Deno.test("runWithRestarts() stops an unhealthy command and reports it", async () => {
   const server = RawServer.start(() => Promise.resolve());
   const target = { kind: "tcp", host: "127.0.0.1", port: server.port } as const;
   await using own = kept({ health: { ...HEALTH, target } });
   own.on((state) => {
     if (state.kind === "running" && state.isReady) void server[Symbol.asyncDispose]();
   });
-  const end = gaveUp(await own.start());
-  assert.deepEqual([end.reason, end.lastEnd.cause], ["unhealthy", "stop"]);
+  const end = failing(await own.start());
+  assert.deepEqual([end.reason, end.lastEnd?.cause], ["unhealthy", "stop"]);
   assert.match(await own.log.line(/health check failed failed=3/), /refused/);
 });
 
@@ -297,7 +256,7 @@ Deno.test("runWithRestarts() detects that a command exited while its probe hangs
     restart: { ...RESTART, attempts: 1 },
   });
   own.on(({ kind }) => kind === "running" && endCommand(own.system.guards[0]!, { code: 9 }));
-  assert.equal(gaveUp(await own.start()).reason, "crash-loop");
+  assert.equal(failing(await own.start()).reason, "crash-loop");
 });
 
 Deno.test("runWithRestarts() ends immediately when stopped during a pause", async () => {
@@ -318,7 +277,7 @@ Deno.test("runWithRestarts() ends immediately when stopped while the command sta
   assert.equal((await own.start()).kind, "stopped");
 });
 
-Deno.test("runWithRestarts() never gives up with unlimited attempts", async () => {
+Deno.test("runWithRestarts() reports no failure with unlimited attempts", async () => {
   await using own = kept({ restart: { ...RESTART, maxDelayMs: 1, attempts: Infinity } });
   own.system.onOrder = refuseToStart;
   own.on((state) => state.kind === "waiting" && state.restarts === 10 && own.stop.abort());

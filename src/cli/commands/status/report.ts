@@ -310,6 +310,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     rpcPort,
     priority: answer.status.priority,
     hostCheck: answer.status.hostCheck,
+    fitness: answer.status.fitness,
     connection: connection.kind,
     command: command?.kind ?? null,
     commandPid: command?.pid,

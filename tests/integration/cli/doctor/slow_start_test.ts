@@ -18,10 +18,10 @@ masterd.jobmanager.ready-timeout: 40 s
   await Deno.writeTextFile(`${home.homeDir}/conf/workers`, "");
   const first = cluster.master(ports[0], "-D", "masterd.jobmanager.ready-timeout=1 s");
   await first.waitForLine((line) => /not ready in time.*its output: still recovering/.test(line));
-  // While it is alone, it gives up once, and then keeps trying.
-  await first.waitForLine("keeping leadership because no other master can lead");
+  // While it is alone, it keeps trying.
+  await first.waitForLine("no standby is better");
   const second = cluster.master(ports[1]);
-  await until(() => first.text.match(/gave up leadership/g)?.length, (count) => count === 2);
+  await first.waitForLine("gave up leadership");
   const { verdict: failing } = await doctorFinds(cluster, "command-failing");
   assert.match(failing.sentence, /ready-timeout; last check: .* still recovering\)$/);
 

@@ -307,6 +307,16 @@ export const SITUATIONS: readonly [
     /^The leader a:8081 fails its host check \(Refused\), and has not switched over yet/,
   ],
   [
+    "repeated-moves",
+    {
+      masters: [
+        leading("a:8081", { moves: { count: 3, reason: "b:8081: it fails" } }),
+        master("b:8081"),
+      ],
+    },
+    /^masterd has started 3 automatic moves in a row, .* \(last: b:8081: it fails\)$/,
+  ],
+  [
     "failback-suspended",
     { masters: [leading("a:8081", { failback: { to: "b:8081", inMs: null } }), master("b:8081")] },
     /^There is no more failback to b:8081: 3 attempts did not last$/,
@@ -484,7 +494,7 @@ export const SITUATIONS: readonly [
   [
     "cooling-down",
     withStandby({ command: { kind: "cooling-down", reason: "not-ready" } }),
-    /^b:8081 \(it gave up: it was not ready within masterd\.jobmanager\.ready-timeout\): it does not take part in the election/,
+    /^b:8081 \(it gave up: it was not ready within masterd\.jobmanager\.ready-timeout\): it lets the other masters go first/,
   ],
   [
     "masters-missing",

@@ -106,7 +106,10 @@ Deno.test("HistoryWriter records the leader once it is published, and the end of
 });
 
 Deno.test("HistoryWriter records how its own leadership ended", async () => {
-  const gaveUp: LeadershipEnd = { kind: "gave-up", reason: "crash-loop", coolDownMs: 1 };
+  const gaveUp: LeadershipEnd = {
+    kind: "gave-up",
+    defect: { level: "down", cause: "command", reason: "it fails" },
+  };
   const cases = [
     ["stopped", ENDED, false],
     ["switchover", ENDED, true],

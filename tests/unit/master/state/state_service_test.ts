@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import type { ZooKeeper } from "zookeeper";
-import type { LeadershipEnd } from "../../../../src/election/leadership.ts";
 import {
   type FencedLeadership,
   StateService,
@@ -49,7 +48,7 @@ async function service(changes: Partial<StateServiceOptions> = {}) {
   };
 }
 
-const ENDED: LeadershipEnd = { kind: "ended" };
+const INTERRUPTED = { kind: "interrupted" };
 const OPTIONS = { address: ADDRESS, signal };
 
 Deno.test("StateService gives the command access to the state while this master leads", async () => {
@@ -114,18 +113,16 @@ Deno.test("StateService answers other clients than the command on standbys, too"
   await assert.rejects(calls.list(call), { message: "no ZooKeeper here" });
 });
 
-Deno.test("StateService gives up leadership without required entries, with increasing cool-downs", async () => {
+Deno.test("StateService bars its master without required entries", async () => {
   await using own = await service();
   own.store.recover = () =>
     Promise.resolve({ entries: 1, broken: [{ name: "a", problem: "a is gone" }], missing: [] });
-  const pauses: unknown[] = [];
-  for (let round = 1; round <= 2; round++) {
+  {
     await using opened = own.state.open(new Fenced(new FakeServices(), 1n));
     const end = await opened.recover(OPTIONS);
-    assert.ok(end.kind === "gave-up" && end.reason.includes("a is gone"));
-    pauses.push(end.coolDownMs);
+    assert.ok(end.kind === "refused" && end.defect.reason.includes("a is gone"));
+    assert.deepEqual([end.defect.level, end.defect.needsCoolDown], ["barred", true]);
   }
-  assert.deepEqual(pauses, [60_000, 120_000]);
   assert.deepEqual(await own.directory.names(), []);
 });
 
@@ -152,12 +149,12 @@ Deno.test("StateService stops its recovery when leadership is lost", async () =>
     return Promise.reject(signal.reason);
   };
   await using opened = own.state.open(own.leadership);
-  assert.deepEqual(await opened.recover({ address: ADDRESS, signal: stop.signal }), ENDED);
+  assert.deepEqual(await opened.recover({ address: ADDRESS, signal: stop.signal }), INTERRUPTED);
 });
 
 Deno.test("StateService works without a leadership token if it cannot be written", async () => {
   await using own = await service({ tokenPath: "/dev/null/run/m.token" });
   await using opened = own.state.open(own.leadership);
-  assert.deepEqual(await opened.recover(OPTIONS), { kind: "recovered", environment: {} });
+  assert.equal((await opened.recover(OPTIONS)).kind, "recovered");
   await own.log.line(/ERROR .*cannot access the state.*\/dev\/null\/run\/m.token/);
 });

@@ -1,0 +1,278 @@
+import type { Acl, ZooKeeper } from "zookeeper";
+import type { NodeStatus } from "../api/status.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
+import { delay, untilTickMs } from "../base/async/delay.ts";
+import { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import { monotonicNow } from "../base/clock.ts";
+import { describeError, type Logger } from "../base/log/logger.ts";
+import { readCandidates, STATE_COMMAND } from "../election/candidates.ts";
+import type { MoveCause } from "../election/fitness.ts";
+import { rankOf } from "../election/latch_order.ts";
+import type { ElectionLayout } from "../election/layout.ts";
+import { NO_MOVES, readMoves, writeMoves } from "../election/move_record.ts";
+import {
+  type ClusterFacts,
+  DAMPING_MS,
+  decide,
+  type Decision,
+  type Facts,
+  impairmentOf,
+  type MoveRecord,
+  PROBATION_MS,
+} from "../election/who_leads.ts";
+import type { MasterRole, Term } from "./role.ts";
+import type { Standing } from "./standing.ts";
+
+export interface AutomaticMovesOptions {
+  participant: string;
+  layout: ElectionLayout;
+  acl: readonly Acl[];
+  usesModule?: boolean;
+  role: Pick<MasterRole, "phase" | "term">;
+  standing: Pick<Standing, "defects" | "review" | "onStable">;
+  /** As last loaded. */
+  settings: () => { priority: number; failbackDelayMs?: number; stableAfterMs?: number };
+  /** Absent without a command. */
+  isCommandReady?: () => boolean;
+  /** Tests the host and its links now. What all hosts share is back for the target first half of the time. */
+  retest: (signal: AbortSignal) => Promise<unknown>;
+  /** Awaits `onPlan` before it changes anything. Returns why the target does not lead, if it does not. */
+  switchOver: (
+    to: string,
+    options: { cause: MoveCause; onPlan: () => Promise<void>; signal: AbortSignal },
+  ) => Promise<string | undefined>;
+  logger: Logger;
+}
+
+/** What was observed during one term. */
+interface Observed extends Term {
+  movedAt: number;
+  servingSince: number;
+  hasServed: boolean;
+  /** When each latch node was first seen. A restart, a new session and a new rank replace the node. */
+  seenAt: ReadonlyMap<string, number>;
+  record?: MoveRecord;
+  decision?: Decision;
+  logged?: string;
+}
+
+type Switchover = Decision & { kind: "switch-over" };
+
+const INTERVAL_MS = 1000;
+/** Enough for a slow link, which can be the reason to move. */
+const REQUEST_LIMIT_MS = 30_000;
+/** Unless the command configures it. */
+const STABLE_AFTER_MS = 60_000;
+/** Moves are reported until the next one is long overdue. */
+const REPORTED_MS = 2 * DAMPING_MS.at(-1)!;
+const ALONE: ClusterFacts = {
+  standbys: [],
+  isPaused: false,
+  isFailbackHeld: false,
+  record: NO_MOVES,
+  sinceMoveMs: 0,
+};
+
+/** Collects the facts for `decide` while this master is elected, and carries out the decisions. */
+export class AutomaticMoves {
+  readonly #options: AutomaticMovesOptions;
+  /** A switchover outlasts the term that has requested it. */
+  readonly #switchover = new LatestValue<[Observed, Switchover] | undefined>(undefined);
+  /** By target. */
+  readonly #failedAt = new Map<string, number>();
+  #observed: Observed | undefined;
+  #review: Promise<void> | undefined;
+
+  constructor(options: AutomaticMovesOptions) {
+    this.#options = options;
+  }
+
+  get status(): Pick<NodeStatus, "failback" | "moves"> {
+    if (this.#observed?.ended.aborted !== false) return {};
+    const { decision, record: { moves: count, reason } = NO_MOVES, movedAt } = this.#observed;
+    const next = decision?.kind === "wait" ? decision : undefined;
+    const isRecent = count > 0 && monotonicNow() - movedAt < REPORTED_MS;
+    return {
+      ...(next?.cause === "failback" && { failback: { to: next.to, inMs: next.inMs } }),
+      ...(isRecent && { moves: { count, reason, nextInMs: next?.inMs ?? undefined } }),
+    };
+  }
+
+  /** Decides regularly, until the signal aborts. */
+  run(signal: AbortSignal): Promise<void> {
+    const reviewAll = async (signal: AbortSignal): Promise<never> => {
+      while (true) {
+        await delay(untilTickMs(INTERVAL_MS), { signal });
+        this.#options.standing.review();
+        await this.review();
+      }
+    };
+    const switchAll = async (signal: AbortSignal): Promise<void> => {
+      for await (const next of this.#switchover.changes({ signal })) {
+        if (next === undefined) continue;
+        await this.#switchOver(...next, signal);
+        this.#switchover.set(undefined);
+      }
+    };
+    return runTogether([reviewAll, switchAll], signal);
+  }
+
+  /** Decides now, unless a decision is in progress. Never rejects, and ends with the term. */
+  review(): Promise<void> {
+    const { term } = this.#options.role;
+    if (term === undefined || term.ended.aborted) return Promise.resolve();
+    const observed = this.#observe(term);
+    return this.#review ??= this.#decide(observed)
+      .catch((error) => this.#stays(observed, describeError(error)))
+      .finally(() => this.#review = undefined);
+  }
+
+  #observe(term: Term): Observed {
+    const { role, standing, settings, isCommandReady } = this.#options;
+    const now = monotonicNow();
+    if (this.#observed?.ended !== term.ended) {
+      const seenAt = new Map<string, number>();
+      this.#observed = { ...term, movedAt: now, servingSince: now, hasServed: false, seenAt };
+    }
+    const observed = this.#observed;
+    const isServing = role.phase.kind === "leading" && isCommandReady?.() !== false &&
+      impairmentOf(standing.defects) === undefined;
+    if (!isServing) observed.servingSince = now;
+    else if (now - observed.servingSince >= (settings().stableAfterMs ?? STABLE_AFTER_MS)) {
+      observed.hasServed = true;
+      standing.onStable();
+      this.#failedAt.clear();
+    }
+    return observed;
+  }
+
+  async #decide(observed: Observed): Promise<void> {
+    const { participant, role, standing, settings, isCommandReady, logger } = this.#options;
+    const cluster = await this.#clusterFacts(observed);
+    if (observed.ended.aborted) return;
+    const { priority, failbackDelayMs } = settings();
+    const decision = observed.decision = decide({
+      participant,
+      priority,
+      defects: standing.defects,
+      hasCommand: isCommandReady !== undefined,
+      isPublished: role.phase.kind === "leading",
+      hasServed: observed.hasServed,
+      failbackDelayMs,
+      cluster,
+    });
+    switch (decision.kind) {
+      case "give-up":
+        await this.#write(observed, decision.record)
+          .catch((error) => logger.warn("cannot record the move", { error }));
+        return observed.giveUp(decision.defect);
+      case "switch-over":
+        return this.#switchover.set(this.#switchover.value ?? [observed, decision]);
+      case "wait":
+        this.#stays(observed, `the move to ${decision.to} is delayed`);
+        break;
+      case "stay":
+        this.#stays(observed, decision.why);
+    }
+    if (typeof cluster === "object") await this.#forgetOldMoves(observed, cluster);
+  }
+
+  async #clusterFacts(observed: Observed): Promise<Facts["cluster"]> {
+    const { standing, settings, usesModule } = this.#options;
+    const { leadership: { fence }, ended: signal, record, seenAt } = observed;
+    observed.seenAt = new Map();
+    if (fence === undefined) return usesModule ? "hidden" : ALONE;
+    const defect = impairmentOf(standing.defects);
+    // The standbys do not matter to a barred leader, nor to one without a reason to move or a move to forget.
+    const isIdle = !defect && settings().failbackDelayMs === undefined && record?.moves === 0;
+    if (isIdle || defect?.level === "barred") return ALONE;
+    if (fence.zk.state.kind !== "connected") return "unreachable";
+    return await abandonAfter((signal) => this.#read(fence.zk, observed, { seenAt, signal }), {
+      act: "Reading the queue",
+      timeoutMs: REQUEST_LIMIT_MS,
+      signal,
+    });
+  }
+
+  async #read(
+    zk: ZooKeeper,
+    observed: Observed,
+    { seenAt, signal }: Pick<Observed, "seenAt"> & { signal: AbortSignal },
+  ): Promise<ClusterFacts> {
+    const { layout } = this.#options;
+    const [queue, pause, { record, isFailbackHeld }] = await Promise.all([
+      readCandidates(zk, layout, { signal }),
+      zk.exists(layout.pause, { signal }),
+      readMoves(zk, { layout, signal }),
+    ]);
+    const now = monotonicNow();
+    const seen = new Map(queue.map(({ name }) => [name, seenAt.get(name) ?? now]));
+    // The delay of a failback starts again after these.
+    const isSuspended = pause || isFailbackHeld && !impairmentOf(this.#options.standing.defects);
+    if (!isSuspended) observed.seenAt = seen;
+    observed.record = record;
+    const standbys = queue.filter(({ owner, participant }) =>
+      owner !== zk.credentials.id && !participant.startsWith(STATE_COMMAND)
+    ).map(({ name, participant, isMaster }) => ({
+      participant,
+      rank: rankOf(name),
+      isMaster,
+      steadyMs: now - seen.get(name)!,
+      sinceFailureMs: now - (this.#failedAt.get(participant) ?? -Infinity),
+    }));
+    const sinceMoveMs = now - observed.movedAt;
+    return { standbys, isPaused: Boolean(pause), isFailbackHeld, record, sinceMoveMs };
+  }
+
+  async #switchOver(
+    observed: Observed,
+    { to, cause, record }: Switchover,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { standing, retest, switchOver, logger } = this.#options;
+    const needless = new Error("Its cause has passed");
+    const onPlan = async (): Promise<void> => {
+      await retest(signal);
+      if ((impairmentOf(standing.defects)?.cause ?? "failback") !== cause) throw needless;
+      // After a wait for the target, the plan may be about another leader.
+      if (observed.ended.aborted) throw needless;
+      logger.info("switching over to a better master", { to, cause });
+      observed.movedAt = monotonicNow();
+      await this.#write(observed, record);
+    };
+    const problem = await switchOver(to, { cause, onPlan, signal })
+      .catch((error) => error === needless ? undefined : describeError(error));
+    observed.seenAt = new Map();
+    if (problem === undefined || signal.aborted) return void this.#failedAt.delete(to);
+    if (!this.#failedAt.has(to)) logger.warn("cannot switch over", { to, cause, problem });
+    this.#failedAt.set(to, monotonicNow());
+  }
+
+  async #forgetOldMoves(observed: Observed, { record, sinceMoveMs }: ClusterFacts): Promise<void> {
+    const attempts = record.attempts.filter((to) => to !== this.#options.participant);
+    const isClean = record.moves === 0 && attempts.length === record.attempts.length;
+    if (sinceMoveMs >= PROBATION_MS && !isClean) {
+      await this.#write(observed, { ...NO_MOVES, attempts });
+    }
+  }
+
+  async #write({ leadership: { fence }, ended }: Term, record?: MoveRecord): Promise<void> {
+    if (fence === undefined || record === undefined) return;
+    await abandonAfter((signal) => writeMoves(fence.zk, record, { ...this.#options, signal }), {
+      act: "Recording the move",
+      timeoutMs: REQUEST_LIMIT_MS,
+      signal: ended,
+    });
+  }
+
+  /** Logs once why an impaired leader stays. */
+  #stays(observed: Observed, why: string | undefined): void {
+    const { standing: { defects }, logger } = this.#options;
+    const reason = impairmentOf(defects)?.reason;
+    if (defects.length === 0) observed.logged = undefined;
+    if (!reason || !why || why === observed.logged || observed.ended.aborted) return;
+    observed.logged = why;
+    logger.warn("keeping leadership although this master is impaired", { reason, why });
+  }
+}

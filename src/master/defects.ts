@@ -1,0 +1,89 @@
+import { HOST_CHECK_ADVICE } from "../diagnosis/rules/host_check_rules.ts";
+import type { Defect } from "../election/fitness.ts";
+import type { CommandState } from "../supervisor/command_state.ts";
+import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
+import type { Obstacle } from "./program_watch.ts";
+
+/** What the parts of a master report. A part that is not configured, or has no problem, is absent. */
+export interface Reports {
+  isElected: boolean;
+  command?: CommandReport;
+  hostCheck?: HostCheckStatus;
+  address?: Defect;
+  runDirectory?: Obstacle;
+  requiredFile?: Obstacle;
+  /** Why it could not read the state or restore the files that the command needs. */
+  storage?: string;
+  /** Why its heartbeats give it no lease. */
+  lease?: string;
+}
+
+export interface CommandReport {
+  state: CommandState;
+  /** An operator's reload causes no failover. */
+  isReloading?: boolean;
+  /** Why the last run may still be active. */
+  unfinished?: string;
+}
+
+const REASONS = {
+  "crash-loop": "its command keeps exiting",
+  "cannot-start": "its command cannot be started",
+  "not-ready": "its command was not ready in time",
+  "unhealthy": "its command failed its health checks",
+} as const;
+
+/** All defects of a master. Causes precede their effects, because the status shows the first of equals. */
+export function defectsOf(reports: Reports): Defect[] {
+  const { isElected, address, command } = reports;
+  const failure = command && commandDefect(command, isElected);
+  // What would only hinder a takeover is no reason to stop a service that runs, but it can explain a failure.
+  const obstacles = isElected && !failure
+    ? []
+    : takeoverDefects(reports).map((defect) => ({ ...defect, isPending: isElected }));
+  return [...obstacles, address, failure, checkDefect(reports)].filter((one) => one !== undefined);
+}
+
+export function isCommandReady(state: CommandState | undefined): boolean {
+  return state?.kind === "running" && state.isReady;
+}
+
+function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports): Defect[] {
+  const defects: Defect[] = [];
+  if (runDirectory) defects.push({ level: "down", cause: "host", ...runDirectory });
+  if (requiredFile) defects.push({ level: "down", cause: "command", ...requiredFile });
+  if (lease) defects.push({ level: "down", cause: "host", reason: lease });
+  if (storage) defects.push({ level: "down", cause: "storage", reason: storage });
+  return defects;
+}
+
+function commandDefect(
+  { state, isReloading, unfinished }: CommandReport,
+  isElected: boolean,
+): Defect | undefined {
+  const failure = isElected && "reason" in state ? state.reason : undefined;
+  // Each restart repeats the cleanup, so a leader first uses up its attempts.
+  if (unfinished !== undefined && (failure || !isElected)) {
+    const reason = `its last command may still be active: ${unfinished}`;
+    return { level: "barred", cause: "command", reason };
+  }
+  if (!isElected && state.kind === "waiting") {
+    return { level: "recovering", cause: "host", reason: "its hot standby is being restarted" };
+  }
+  const isPending = state.kind !== "waiting" || isReloading;
+  return failure &&
+    { level: "down", cause: "command", reason: REASONS[failure], isPending, needsCoolDown: true };
+}
+
+function checkDefect({ hostCheck, command }: Reports): Defect | undefined {
+  const cause = "host-check";
+  if (hostCheck?.kind === "recovering") {
+    return { level: "recovering", cause, reason: "it has failed its host check recently" };
+  }
+  if (hostCheck?.kind !== "failing") return undefined;
+  // The check may fail because the command is not ready. One that keeps exiting must not keep the leader here.
+  const isPending = command !== undefined && !isCommandReady(command.state) &&
+    !("lastEnd" in command.state && command.state.lastEnd?.cause === "exit");
+  const reason = `it fails its host check (${hostCheck.error})`;
+  return { level: "failing", cause, reason, advice: HOST_CHECK_ADVICE, isPending };
+}
