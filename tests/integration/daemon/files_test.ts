@@ -33,6 +33,23 @@ Deno.test("files are saved after the command has stopped, and restored before it
   assert.equal(await Deno.readTextFile(`${home.homeDir}/seen`), "ended\n");
 });
 
+Deno.test("a command that was never ready gets its token and files again, in the same leadership", async () => {
+  const conf = `masterd.jobmanager.command: sh command
+masterd.jobmanager.ready: "exec: test -e serves"
+masterd.jobmanager.files: data
+`;
+  const command = `if rm loses; then rm data "$MASTERD_STATE_TOKEN_FILE"; exit 1; fi
+test -s data -a -s "$MASTERD_STATE_TOKEN_FILE" && touch serves && exec sleep 1000`;
+  await using cluster = await stateCluster(conf, { command, data: "saved" });
+  const { home: { homeDir }, ports: [port] } = cluster;
+  await (await cluster.leader(port)).stop();
+  await Deno.rename(`${homeDir}/serves`, `${homeDir}/loses`);
+  const master = await cluster.leader(port);
+  assert.match(master.text, /restarting the command/);
+  assert.equal(master.text.match(/leadership acquired/g)?.length, 1);
+  assert.equal(await Deno.readTextFile(`${homeDir}/data`), "saved");
+});
+
 /** A command that runs the script `on-stop` once, when it is stopped. */
 const CONF =
   `masterd.jobmanager.command: sh -c 'trap "sh on-stop; rm -f on-stop; exit" TERM; mkdir -p data; touch data/jobs; sleep 999 & wait'

@@ -1,0 +1,141 @@
+import assert from "node:assert/strict";
+import { type Defect, type Level, RANKS } from "../../../src/election/fitness.ts";
+import { NO_MOVES } from "../../../src/election/move_record.ts";
+import {
+  type ClusterFacts,
+  decide,
+  type Facts,
+  type Standby,
+} from "../../../src/election/who_leads.ts";
+import { defectsOf, type Reports } from "../../../src/master/defects.ts";
+
+type Situation = Partial<Facts & ClusterFacts & Reports>;
+
+const EXIT = { cause: "exit", code: 1, signal: null, leftovers: 0, isGone: true } as const;
+const CRASHES = {
+  state: { kind: "waiting", pauseMs: 1, restarts: 3, lastEnd: EXIT, reason: "crash-loop" },
+} as const;
+const STARTS = { state: { kind: "starting", restarts: 0, lastEnd: undefined } } as const;
+const FAILS = { kind: "failing", error: "Refused" } as const;
+const ONE_LINK: Defect = { level: "partial", cause: "address", reason: "A link is down" };
+const NO_LINK: Defect = { ...ONE_LINK, level: "down" };
+const FLAPPED = { ...NO_MOVES, moves: 6 };
+
+function standby(rank: Level | number = 0, more: Partial<Standby> = {}): Standby {
+  return {
+    participant: "b",
+    rank: typeof rank === "number" ? rank : RANKS[rank],
+    isMaster: true,
+    steadyMs: 0,
+    sinceFailureMs: Infinity,
+    ...more,
+  };
+}
+
+/** By default, the leader a has just been published, and the standby b is able. */
+function factsOf(situation: Situation): Facts {
+  const cluster = {
+    standbys: [standby()],
+    isPaused: false,
+    isFailbackHeld: false,
+    record: NO_MOVES,
+    sinceMoveMs: 0,
+  };
+  return {
+    participant: "a",
+    priority: 0,
+    defects: defectsOf({ isElected: true, ...situation }),
+    hasCommand: true,
+    isPublished: true,
+    hasServed: false,
+    failbackDelayMs: undefined,
+    cluster: { ...cluster, ...situation },
+    ...situation,
+  };
+}
+
+const TWO_FAULTS: Record<string, [Situation, string]> = {
+  "a link is down on both hosts": [{ address: ONE_LINK, standbys: [standby("partial")] }, "stay"],
+  "the command fails, and the standby's check": [{
+    command: CRASHES,
+    standbys: [standby("failing")],
+  }, "give-up"],
+  "the check fails, and the standby lacks a link": [{
+    hostCheck: FAILS,
+    standbys: [standby("partial")],
+  }, "switch-over b"],
+  "the command fails during a pause": [{ command: CRASHES, isPaused: true }, "stay"],
+  "after-stop fails without ZooKeeper": [{
+    command: { ...CRASHES, unfinished: "busy" },
+    cluster: "unreachable",
+  }, "give-up"],
+  "the command fails while the standby cools down": [{
+    command: CRASHES,
+    standbys: [standby("down")],
+  }, "stay"],
+  "the check fails on each leader": [{
+    hostCheck: FAILS,
+    standbys: [standby("recovering")],
+    record: FLAPPED,
+  }, "wait 600000"],
+  "the command fails after many moves": [{ command: CRASHES, record: FLAPPED }, "give-up"],
+  "all links fail during a slow start": [
+    { address: NO_LINK, command: STARTS, isPublished: false },
+    "give-up",
+  ],
+  "the check fails during a slow restart": [{ hostCheck: FAILS, command: STARTS }, "stay"],
+};
+
+const TRIED = { ...FLAPPED, tried: ["a"] };
+const PREFERRED = { standbys: [standby(5, { steadyMs: 400 })], failbackDelayMs: 1000 };
+const DETAILS: Record<string, [Situation, string]> = {
+  "the leader was left before in this outage": [{ command: CRASHES, record: TRIED }, "wait 600000"],
+  "it has served since": [{ command: CRASHES, record: TRIED, hasServed: true }, "give-up"],
+  "the check is the only test of the service": [{
+    hostCheck: FAILS,
+    hasCommand: false,
+    record: FLAPPED,
+  }, "switch-over b"],
+  "a reload ends the command": [{ command: { ...CRASHES, isReloading: true } }, "stay"],
+  "a leader that serves loses its run directory": [
+    { runDirectory: { reason: "full", advice: "" } },
+    "stay",
+  ],
+  "the better standby is not next yet": [{
+    command: CRASHES,
+    standbys: [standby("down"), standby()],
+  }, "wait 5000"],
+  "the best target has failed": [{
+    hostCheck: FAILS,
+    standbys: [standby(9, { sinceFailureMs: 9000 }), standby(0, { participant: "c" })],
+  }, "switch-over c"],
+  "the standby is another program": [{
+    hostCheck: FAILS,
+    standbys: [standby(0, { isMaster: false })],
+  }, "stay"],
+  "a module hides the standbys": [{ command: CRASHES, cluster: "hidden" }, "give-up"],
+  "a preferred master has returned": [PREFERRED, "wait 600"],
+  "it returns after many moves": [{ ...PREFERRED, record: FLAPPED }, "wait 600000"],
+  "three failbacks did not last": [{
+    ...PREFERRED,
+    record: { ...NO_MOVES, attempts: ["b", "b", "b"] },
+  }, "wait null"],
+};
+
+for (const [name, [situation, expected]] of Object.entries({ ...TWO_FAULTS, ...DETAILS })) {
+  Deno.test(`decide() says "${expected}" if ${name}`, () => {
+    const decision = decide(factsOf(situation));
+    const detail = "inMs" in decision ? decision.inMs : "to" in decision ? decision.to : "";
+    assert.equal(`${decision.kind} ${detail}`.trim(), expected);
+  });
+}
+
+Deno.test("decide() tries each master once without delay while the command fails on all", () => {
+  let record = FLAPPED;
+  const kinds = [..."abca"].map((participant) => {
+    const decision = decide(factsOf({ participant, command: CRASHES, record }));
+    if (decision.kind === "give-up") record = decision.record!;
+    return decision.kind;
+  });
+  assert.deepEqual(kinds, ["give-up", "give-up", "give-up", "wait"]);
+});
