@@ -20,6 +20,7 @@ import {
 import { StuckWrites, TlsRelay } from "./tls/old_runtime.ts";
 import { type PeerRules, verifyPeer } from "./tls/peer.ts";
 import { type ByteSocket, NodeSocket, plainSocket, TlsTransport } from "./tls/socket.ts";
+import { RateLimitedLog } from "../base/log/rate_limited_log.ts";
 
 /** The file descriptors that a server needs for one connection with TLS. */
 export const FILES_PER_TLS_CONNECTION: number = CHECKS_CLIENT_CERTIFICATES ? 1 : 3;
@@ -57,12 +58,12 @@ export function listen(
   address: Deno.ListenOptions,
   { tls, logger }: { tls?: TlsServerSettings; logger: Pick<Logger, "warn"> },
 ): Listener {
-  if (tls === undefined) return listenTcp(address, (socket) => Promise.resolve({ socket }));
+  if (tls === undefined) return listenTcp(address, logger, (socket) => Promise.resolve({ socket }));
   checkServerSettings(tls);
   const onInvalid = (error: TlsError) => logger.warn("keeping the previous certificate", { error });
   readCredentials(tls, onInvalid);
   const relay = CHECKS_CLIENT_CERTIFICATES ? undefined : new TlsRelay();
-  const listener = listenTcp(address, async (client) => {
+  const listener = listenTcp(address, logger, async (client) => {
     // A connection that sends nothing gets no TLS state.
     const first = new Uint8Array(1);
     if (await client.read(first) === null) throw closedInHandshake();
@@ -110,9 +111,14 @@ function refusal({ authorizationError }: TLSSocket): unknown {
 
 type Opened = ReturnType<Accepted["open"]>;
 
-function listenTcp(address: Deno.ListenOptions, open: (client: ByteSocket) => Opened): Listener {
+function listenTcp(
+  address: Deno.ListenOptions,
+  logger: Pick<Logger, "warn">,
+  open: (client: ByteSocket) => Opened,
+): Listener {
   const listener = Deno.listen(address);
   const stuck = CHECKS_CLIENT_CERTIFICATES ? undefined : new StuckWrites();
+  const log = new RateLimitedLog(logger);
   return {
     addr: listener.addr,
     close: () => listener.close(),
@@ -121,12 +127,18 @@ function listenTcp(address: Deno.ListenOptions, open: (client: ByteSocket) => Op
         const tcp = await listener.accept();
         const { remoteAddr, remoteAddr: { hostname } } = tcp;
         const plain = plainSocket(tcp);
-        if (stuck?.isExceededBy(hostname)) plain.close();
-        else {return {
-            remoteAddr,
-            reset: () => resetConnection(tcp),
-            ...accepted(stuck?.track(plain, hostname) ?? plain, open),
-          };}
+        if (stuck?.isExceededBy(hostname)) {
+          log.warn("refusing a client that has left too many responses unread", {
+            address: hostname,
+          });
+          plain.close();
+          continue;
+        }
+        return {
+          remoteAddr,
+          reset: () => resetConnection(tcp),
+          ...accepted(stuck?.track(plain, hostname) ?? plain, open),
+        };
       }
     },
   };

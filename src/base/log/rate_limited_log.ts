@@ -9,13 +9,13 @@ const MAX_TEXT_LENGTH = 200;
  * client must not be able to fill the disk.
  */
 export class RateLimitedLog {
-  readonly #logger: Logger;
+  readonly #logger: Pick<Logger, "warn">;
   readonly #now: () => number;
   #windowEndMs = 0;
   #lines = 0;
   #suppressed = 0;
 
-  constructor(logger: Logger, now: () => number = () => performance.now()) {
+  constructor(logger: Pick<Logger, "warn">, now: () => number = () => performance.now()) {
     this.#logger = logger;
     this.#now = now;
   }

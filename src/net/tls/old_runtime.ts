@@ -20,7 +20,7 @@ export class StuckWrites {
     let writing: Promise<number> | undefined;
     return {
       ...socket,
-      write: (bytes) => writing = socket.write(bytes),
+      write: (bytes) => writing = socket.write(bytes).finally(() => writing = undefined),
       close: () => {
         socket.close();
         if (writing === undefined) return;
