@@ -23,12 +23,13 @@ import {
   type SessionChange,
   type SessionState,
 } from "./session_state.ts";
-import { connectTimeoutFor, reconnectPauseMs } from "./timing.ts";
+import { connectTimeoutFor, reconnectPauseMs, silentAfterMs } from "./timing.ts";
 import { operations } from "../wire/operations.ts";
 import type { Acl, ConnectResponse } from "../wire/records.ts";
 import { abortable } from "../../base/async/abortable.ts";
 import { abortAfter } from "../../base/async/time_limit.ts";
 import { sleep } from "../../base/async/delay.ts";
+import type { OpenSocket } from "./transport.ts";
 
 /** A request with a signal that stops waiting for the reply. */
 export type SessionCall<Request, Response> = Call<Request, Response> & { signal?: AbortSignal };
@@ -50,6 +51,9 @@ export class Session {
   #lastZxid = 0n;
   #closing: Promise<void> | undefined;
   /** The last connection attempt reached a server, but got no response. */
+  #isFirstRound = true;
+  /** How long the last socket took to open. */
+  #openMs = Infinity;
   #hadNoResponse = false;
   /** A server has refused `multiRead`. It is not sent again, because each refusal ends the connection. */
   #lacksMultiRead = false;
@@ -188,6 +192,7 @@ export class Session {
       const sessionTimeoutMs = this.#timeoutMs;
       await sleep(reconnectPauseMs(attempts, this.#servers.size, { sessionTimeoutMs }), signal);
       if (signal.aborted) return;
+      this.#isFirstRound = attempts < this.#servers.size;
       const livedMs = await this.#useOneConnection(this.#servers.next(), signal);
       attempts = livedMs >= STABLE_AFTER_MS ? 0 : attempts + 1;
     }
@@ -274,8 +279,33 @@ export class Session {
     this.#hadNoResponse = false;
   }
 
+  /**
+   * A lost host answers nothing, and waiting for it would take a quarter of the lease. So in the first round, a server
+   * whose socket opens much more slowly than the last one goes last. It has not received the handshake.
+   */
+  readonly #openSocket: OpenSocket = async (address, options) => {
+    const { size } = this.#servers;
+    const ms = silentAfterMs(connectTimeoutFor(this.#timeoutMs, size), this.#openMs);
+    const startedAt = monotonicNow();
+    const open = (signal: AbortSignal) => this.#options.openSocket(address, { ...options, signal });
+    const reason = new Error(`Server ${formatServer(address)} did not respond within ${ms} ms`);
+    try {
+      const socket = await (this.#isFirstRound && size >= 3 && ms < Infinity
+        ? abortAfter({ ms, reason, signal: options.signal }, open)
+        : open(options.signal));
+      this.#openMs = monotonicNow() - startedAt;
+      return socket;
+    } catch (error) {
+      if (error === reason) {
+        this.#openMs = Infinity;
+        this.#servers.avoidLast(this.#timeoutMs / 2);
+      }
+      throw error;
+    }
+  };
+
   #connectionOptions(server: Server, signal: AbortSignal): ConnectionOptions {
-    const { connectTimeoutMs, sessionTimeoutMs, limits, openSocket, resolveHost, onNotification } =
+    const { connectTimeoutMs, sessionTimeoutMs, limits, resolveHost, onNotification } =
       this.#options;
     const { id, password } = this.#credentials;
     const shareMs = connectTimeoutFor(this.#timeoutMs, this.#servers.size);
@@ -292,7 +322,7 @@ export class Session {
       },
       timeoutMs: Math.min(connectTimeoutMs, shareMs),
       limits,
-      openSocket,
+      openSocket: this.#openSocket,
       explainClose: this.#admission.mayGiveUp ? this.#options.explainClose : undefined,
       resolveHost,
       onNotification,

@@ -32,6 +32,11 @@ export function connectTimeoutFor(sessionTimeoutMs: number, serverCount: number)
   return Math.max(1, Math.floor(sessionTimeoutMs / Math.max(serverCount, MIN_ATTEMPTS)));
 }
 
+/** The time after which a socket that has not opened suggests a lost host, if the last one took `openMs`. */
+export function silentAfterMs(connectTimeoutMs: number, openMs: number): number {
+  return Math.ceil(Math.max(connectTimeoutMs / 4, 4 * openMs));
+}
+
 /**
  * The delay before the next connection attempt: none until each server was tried once, then doubled
  * each round. It stays short compared with the session timeout, so that a lease does not run out

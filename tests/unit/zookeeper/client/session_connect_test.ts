@@ -239,3 +239,19 @@ Deno.test("a socket that opens after its timeout is closed", async () => {
   await late.ended;
   assert.equal(failedAttempts(started.events).length, 1);
 });
+
+Deno.test("a reconnection does not wait the whole timeout for a lost host", async () => {
+  await using server = FakeServer.start();
+  await using started = startSession(`${server.address},127.0.0.1:1,${server.address}`, {
+    async openSocket(address, options) {
+      if (address.port === 1) await aborted(options.signal);
+      return await openTcpSocket(address, options);
+    },
+  });
+  const connection = await server.establish({ timeoutMs: 40_000 });
+  await reached(started.zk, "connected");
+  connection.close();
+  await server.establish();
+  const [failure] = failedAttempts(started.events);
+  assert.ok(Number(/:1 did not respond within (\d+) ms/.exec(failure!)?.[1]) < 10_000, failure);
+});
