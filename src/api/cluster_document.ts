@@ -34,6 +34,7 @@ export interface ClusterDocument {
   paused: Pause | null;
   /** The ZooKeeper servers, with their state as in `masterd quorum-status`; absent while unknown. */
   servers?: { name: string; state: string; isWitness?: boolean }[];
+  service: ServiceStatus;
   verdict: ClusterVerdict;
   /** Whether the master that answers accepts `POST /api/v1/switchover`. */
   switchover: boolean;
@@ -94,6 +95,21 @@ export interface LeaseStatus {
 /** A leadership without the fields that only masters use. */
 export type PastLeadership = Omit<RecordedLeadership, "ending" | "stopMs" | "process">;
 
+/** `degraded`: it runs, but some clients may not reach it. */
+export const SERVICE_STATES = ["up", "degraded", "down", "unknown"] as const;
+
+/** What clients get. */
+export interface ServiceStatus {
+  state: typeof SERVICE_STATES[number];
+  /** `host:port` of the master that serves; null if the state is `down` or `unknown`. */
+  master: string | null;
+  /** The virtual IP addresses that it holds, or else the address that it publishes. */
+  addresses: readonly string[];
+  /** Since when it is down, for display only; null in other states, and if nobody knows. */
+  since: string | null;
+  sentence: string;
+}
+
 /** The most severe finding about the cluster, and what to do. */
 export interface ClusterVerdict {
   /** The name of the finding; absent if the master is stopping. */
@@ -101,6 +117,8 @@ export interface ClusterVerdict {
   severity: "ok" | "warning" | "critical";
   sentence: string;
   advice: string | null;
+  /** The findings that this one causes; absent if there are none. */
+  consequences?: readonly ClusterVerdict[];
 }
 
 export type JournalKind =

@@ -670,6 +670,22 @@ components:
               type: array
               items: { type: string }
               description: The other masters that could confirm its end
+        missingVirtualIps:
+          type: array
+          items: { type: string }
+          description: Those of `virtualIps` that this leader does not hold; absent if it holds all
+        lastService:
+          type: object
+          description: Until when a leadership has served; absent unless this master has witnessed the current outage
+          required: [epoch, until, own]
+          additionalProperties: false
+          properties:
+            epoch: { type: string }
+            until: { $ref: "#/components/schemas/Time" }
+            own: { type: boolean, description: Whether this master was that leader }
+        hidesProcesses:
+          type: boolean
+          description: True if /proc hides the processes of other users from checks; otherwise absent
         virtualIpProblem:
           type: string
           description: Why this master cannot add or announce the virtual IP address; absent if it can
@@ -895,6 +911,7 @@ components:
           hasLeaderAnswered,
           history,
           paused,
+          service,
           verdict,
           switchover,
         ]
@@ -952,6 +969,7 @@ components:
               name: { type: string }
               state: { type: string, description: As in `masterd quorum-status` }
               isWitness: { const: true, description: Its host is in conf/witnesses }
+        service: { $ref: "#/components/schemas/Service" }
         verdict: { $ref: "#/components/schemas/Verdict" }
         switchover: {
           type: boolean,
@@ -1053,6 +1071,24 @@ components:
         severity: { enum: [ok, warning, critical] }
         sentence: { type: string }
         advice: { type: [string, "null"] }
+        consequences:
+          type: array
+          description: The findings that this one causes; absent if there are none
+          items: { $ref: "#/components/schemas/Verdict" }
+    Service:
+      type: object
+      description: What clients get
+      required: [state, master, addresses, since, sentence]
+      additionalProperties: false
+      properties:
+        state: { enum: [up, degraded, down, unknown] }
+        master: { type: [string, "null"], description: "`host:port` of the master that serves" }
+        addresses:
+          type: array
+          items: { type: string }
+          description: The virtual IP addresses that it holds, or else the address that it publishes
+        since: { type: [string, "null"], format: date-time, description: Since when it is down }
+        sentence: { type: string }
     JournalEvent:
       type: object
       description: Further fields describe it in more detail

@@ -36,6 +36,12 @@ export interface NodeStatus {
   program?: string;
   /** The addresses that this master holds while it leads. */
   virtualIps?: readonly string[];
+  /** Those of `virtualIps` that this leader does not hold; absent if it holds all. */
+  missingVirtualIps?: readonly string[];
+  /** Absent while the service is up, and if this master has not witnessed its end. */
+  lastService?: LastService;
+  /** True if /proc hides the processes of other users from checks; otherwise absent. */
+  hidesProcesses?: boolean;
   /** The stored state; null if this node is not the leader, or stores no state. */
   state: StateStatus | null;
   /** Whether this standby can read the state; absent if it is not a standby, or does not know. */
@@ -74,6 +80,15 @@ export interface NodeStatus {
   moves?: { count: number; reason?: string; nextInMs?: number };
   /** Absent without masterd.jobmanager.check. */
   hostCheck?: HostCheckStatus;
+}
+
+/** Until when a leadership has served. */
+export interface LastService {
+  epoch: string;
+  /** Wall clock time, for display only. */
+  until: string;
+  /** Whether the master that answers was that leader. */
+  own: boolean;
 }
 
 export const HOST_RESOURCES = [

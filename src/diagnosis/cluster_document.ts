@@ -11,7 +11,7 @@ import type { PastLeadership as RecordedLeadership } from "../election/history.t
 import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../api/status.ts";
 import { findMaintenance } from "../election/maintenance.ts";
-import { diagnose } from "./rules/diagnosis.ts";
+import { diagnose, type Finding } from "./rules/diagnosis.ts";
 import { startingMaster } from "./rules/election_rules.ts";
 import { isAway } from "./rules/unreachable_masters.ts";
 import { stateName } from "./ensemble/server_state.ts";
@@ -19,6 +19,7 @@ import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
 import type { MasterStatus } from "./collect/master_status.ts";
 import { type ClusterSnapshot, masterName, type MasterSnapshot } from "./snapshot.ts";
 import { shortText } from "../base/text/printable.ts";
+import { judgeService, unknownService } from "./service.ts";
 
 /** What the API adds to a snapshot. */
 export interface DocumentOptions {
@@ -62,6 +63,9 @@ export function clusterDocument(
     paused: pause ?? null,
     ...(servers &&
       { servers: servers.map((server) => ({ ...server, state: stateName(server.state) })) }),
+    service: own.role === "stopping"
+      ? unknownService("this master is stopping")
+      : judgeService(snapshot),
     verdict: verdictOf(snapshot, own),
     switchover: acceptsSwitchovers,
   };
@@ -74,8 +78,12 @@ function verdictOf(snapshot: ClusterSnapshot, { role, node }: MasterStatus): Clu
     const sentence = `${name} is stopping, and no longer observes the cluster`;
     return { severity: "warning", sentence, advice: "Open the page of another master" };
   }
-  const { name, severity, sentence, advice } = diagnose(snapshot)[0]!;
-  return { name, severity, sentence, advice };
+  return toVerdict(diagnose(snapshot)[0]!);
+}
+
+function toVerdict({ name, severity, sentence, advice, consequences }: Finding): ClusterVerdict {
+  const caused = consequences && { consequences: consequences.map(toVerdict) };
+  return { name, severity, sentence, advice, ...caused };
 }
 
 /** The remaining lease of the leader, minus the time since another master reported it. */
@@ -122,7 +130,7 @@ function leaderStatus(
 ): MasterStatus | undefined {
   if (own.role === "leader") return own;
   const answer = masters.find((master) => isLeader(master, election))?.answer;
-  return answer?.kind === "master" && answer.status !== own ? answer.status : undefined;
+  return answer?.kind === "master" && answer.status.role === "leader" ? answer.status : undefined;
 }
 
 function leaderOf({ election: { leader, history } }: ClusterSnapshot): ClusterLeader | null {

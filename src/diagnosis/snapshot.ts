@@ -133,6 +133,8 @@ export type MasterAnswer =
     cause: string;
     isDenied?: boolean;
     isUnknownHost?: boolean;
+    /** Its host has not replied at all. */
+    isSilent?: boolean;
     /** It listens on the loopback interface of another host. */
     isHidden?: boolean;
   }

@@ -1,7 +1,8 @@
-import { abortable } from "../base/async/abortable.ts";
+import { abortable, isTimeoutError } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import { resolve } from "./name_lookup.ts";
+import { systemErrorCode } from "../os/error_code.ts";
 
 /**
  * Connects to the first address of a host name that accepts. `Deno.connect` tries only one address, for
@@ -83,4 +84,11 @@ export async function connectTcpEagerly(
   if (first.status === "fulfilled") return first.value;
   await closed;
   throw first.reason;
+}
+
+const WITHOUT_REPLY = ["EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "ETIMEDOUT"];
+
+/** Whether a request has failed without any reply of the host. A refusal is a reply. */
+export function isSilence(error: unknown): boolean {
+  return isTimeoutError(error) || WITHOUT_REPLY.includes(systemErrorCode(error));
 }

@@ -5,6 +5,7 @@ import type {
   PastLeadership,
 } from "../../src/api/cluster_document.ts";
 import type { NodeStatus, WorkerStatus } from "../../src/api/status.ts";
+import { unknownService } from "../../src/diagnosis/service.ts";
 
 export const NOW = "2026-11-23T02:14:07.250Z";
 const VERSION = "0.1.0";
@@ -102,6 +103,11 @@ const HISTORY: PastLeadership[] = [
   },
 ];
 
+function servedBy(master: string): ClusterDocument["service"] {
+  const sentence = `The service is up on ${master}, at 10.0.0.9`;
+  return { state: "up", master, addresses: ["10.0.0.9"], since: null, sentence };
+}
+
 export const HEALTHY: ClusterDocument = {
   clusterId: "/billing",
   answeredBy: { host: "db-2.example", port: 8081 },
@@ -123,6 +129,7 @@ export const HEALTHY: ClusterDocument = {
   hasLeaderAnswered: true,
   history: HISTORY,
   paused: null,
+  service: servedBy("db-1.example:8081"),
   verdict: {
     severity: "ok",
     sentence:
@@ -148,6 +155,13 @@ const ABSENT: Partial<ClusterMaster> = {
 export const FAILOVER: ClusterDocument = {
   ...HEALTHY,
   leader: null,
+  service: {
+    state: "down",
+    master: null,
+    addresses: [],
+    since: "2026-11-23T02:14:07Z",
+    sentence: "The service has been down since 2026-11-23T02:14:07Z: no master leads",
+  },
   masters: [
     master(2, { place: 0 }),
     master(3, { place: 1 }),
@@ -173,6 +187,7 @@ export const FAILOVER: ClusterDocument = {
 export const TAKEN_OVER: ClusterDocument = {
   ...HEALTHY,
   now: "2026-11-23T02:14:07.290Z",
+  service: servedBy("db-2.example:8081"),
   leader: {
     ...HEALTHY.leader!,
     address: "http://db-2.example:8081",
@@ -193,8 +208,13 @@ export const TAKEN_OVER: ClusterDocument = {
   ],
   verdict: {
     severity: "warning",
-    sentence: "db-1.example:8081 of conf/masters does not run",
-    advice: "Start it: `bin/jobmanager.sh start db-1.example 8081`",
+    sentence: "Host db-1.example is down or cut off",
+    advice: "Check the power and the network",
+    consequences: [{
+      severity: "warning",
+      sentence: "Master db-1.example:8081 does not answer",
+      advice: null,
+    }],
   },
 };
 
@@ -202,6 +222,10 @@ export const TAKEN_OVER: ClusterDocument = {
 export const NO_QUORUM: ClusterDocument = {
   ...HEALTHY,
   leader: { ...HEALTHY.leader!, since: null },
+  service: unknownService(
+    "there is no answer from db-1.example:8081 and db-3.example:8081; " +
+      "db-2.example:8081 has no connection to ZooKeeper and does not hold 10.0.0.9",
+  ),
   masters: [
     master(1, { ...ABSENT, role: "leader" }),
     master(2, { place: null, epoch: null, isRegistered: false, connection: "suspended" }),
@@ -276,7 +300,13 @@ export function hostile(text: string): ClusterDocument {
     },
     history: history.map((leadership) => ({ ...leadership, host: text, epoch: text })),
     paused: { since: text, by: text, reason: text },
-    verdict: { ...verdict, sentence: text, advice: text },
+    verdict: {
+      ...verdict,
+      sentence: text,
+      advice: text,
+      consequences: [{ ...verdict, sentence: text }],
+    },
+    service: servedBy(text),
   };
 }
 

@@ -38,11 +38,13 @@ Deno.test("an open page follows a failover", async () => {
   await page.untilText("#masters", /Vacant No leader/);
   assert.match(await title(page), /^! No leader/);
   assert.match(await page.text("#verdict"), /^Critical There is no leader/);
+  assert.match(await page.text("#live"), /^The service has been down since [\d:]{8}: no master/);
   assert.match(await page.text("#workers"), /Unknown/);
 
   server.setCluster(TAKEN_OVER);
   await page.untilText("#masters", /Leads db-2\.example:8081/);
   assert.match(await title(page), /^! db-2\.example:8081 leads/);
+  assert.match(await page.text("#live"), /^The service is up on db-2.* cut off Master db-1/);
   assert.match(await page.text("#history"), /db-2\.example:8081 .*41 ms without service/);
   assert.deepEqual(page.complaints, []);
 });
@@ -72,6 +74,7 @@ Deno.test("a disconnected page shows that its data is stale, and how old it is, 
   assert.match(await title(page), /^Disconnected from db-2\.example:8081/);
   assert.match(await page.text("#masters"), /^Last known leader db-1\.example:8081/);
   assert.match(await page.text("#verdict"), /^At \d\d:\d\d:\d\d All is well/);
+  assert.match(await page.text("#live"), /^The state of the service is unknown/);
   assert.doesNotMatch(await page.text("#live"), /so far|Leads|Next in the queue|being renewed/);
 
   server.start();
@@ -99,7 +102,7 @@ Deno.test("the page displays HTML from other parties as text and runs no script 
   await using page = await shown(browser, server);
   server.sendEvent({ kind: "leader", message: HOSTILE });
   await page.untilText("#journal", /onerror/);
-  for (const part of ["masters", "workers", "state", "history", "verdict", "journal"]) {
+  for (const part of ["service", "masters", "workers", "state", "history", "verdict", "journal"]) {
     assert.ok((await page.text(`#${part}`)).includes(`<img src=x onerror=`), part);
   }
   assert.equal(

@@ -10,7 +10,7 @@ import { leaderEntry, renderMasters, renderServers } from "./masters.js";
 import { patchChildren } from "./patch.js";
 import { renderState } from "./state.js";
 import { Switchover } from "./switchover.js";
-import { renderVerdict } from "./verdict.js";
+import { renderService, renderVerdict } from "./verdict.js";
 import { addressText } from "./format.js";
 import { renderWorkers } from "./workers.js";
 /** @import { LeaseStatus } from "../../api/cluster_document.ts" */
@@ -68,6 +68,7 @@ function draw() {
 function drawCluster(cluster, { atMs, dataMs, isDisconnected, isCurrent }) {
   const { value } = cluster;
   const nowMs = masterNow(cluster, atMs);
+  patchChildren(byId("service"), renderService(value, { nowMs, isDisconnected }));
   patchChildren(byId("verdict"), renderVerdict(value, { nowMs, isDisconnected }));
   patchChildren(
     byId("masters"),

@@ -4,6 +4,31 @@ import { clockText, timeText } from "./format.js";
 /** @import { Cluster } from "./types.ts" */
 
 const NAMES = { ok: "", warning: "Warning", critical: "Critical" };
+const SEVERITIES = { up: "ok", degraded: "warning", down: "critical", unknown: "warning" };
+
+/** @type {Pick<Cluster["service"], "state" | "since" | "sentence">} */
+const DISCONNECTED = {
+  state: "unknown",
+  since: null,
+  sentence: "The state of the service is unknown: this page has no connection to its master",
+};
+
+/**
+ * Whether clients are served.
+ * @param {Partial<Cluster>} cluster Without `service` from an older version behind the same proxy.
+ * @param {{nowMs: number, isDisconnected: boolean}} view
+ */
+export function renderService({ service }, { nowMs, isDisconnected }) {
+  if (service === undefined) return [];
+  const { state, since, sentence } = isDisconnected ? DISCONNECTED : service;
+  const text = since === null ? sentence : sentence.replace(since, timeText(since, nowMs));
+  return [element(
+    "div",
+    { class: `verdict service ${SEVERITIES[state]}` },
+    mark(state === "unknown" ? state : SEVERITIES[state]),
+    element("p", { class: "sentence", role: "status" }, text),
+  )];
+}
 
 /**
  * The most severe finding about the cluster, and whether failovers are paused.
@@ -24,6 +49,11 @@ export function renderVerdict(cluster, { nowMs, isDisconnected }) {
       // Without a label for `ok`, because the sentence is enough.
       label !== "" && element("p", { class: "label" }, label),
       element("p", { class: "sentence" }, verdict.sentence),
+      verdict.consequences !== undefined && element(
+        "ul",
+        { class: "consequences" },
+        ...verdict.consequences.map(({ sentence }) => element("li", {}, sentence)),
+      ),
       verdict.advice !== null && element("p", { class: "advice" }, ...withCode(verdict.advice)),
     ),
   );

@@ -8,6 +8,7 @@ import { type MasterStatus, requestStatus } from "./master_status.ts";
 import type { Clock, MasterAnswer } from "../snapshot.ts";
 import { failureText } from "../text.ts";
 import { shortText } from "../../base/text/printable.ts";
+import { isSilence } from "../../net/connect.ts";
 
 export interface AskOptions {
   clusterId: string;
@@ -35,6 +36,7 @@ export async function askMaster(place: HostPort, options: AskOptions): Promise<M
     const isUnknownHost = error instanceof UnknownHostError;
     const cause = failureText(error);
     if (error instanceof HiddenMasterError) return { kind: "unreachable", cause, isHidden: true };
+    if (isSilence(error)) return { kind: "unreachable", cause, isSilent: true };
     if (error instanceof TokenError) return { kind: "unreachable", cause, isDenied: true };
     return { kind: "unreachable", cause, ...(isUnknownHost ? { isUnknownHost } : {}) };
   }

@@ -8,8 +8,10 @@ import {
   type Candidate,
   type ClusterSnapshot,
   type Election,
+  isConnected,
   type MasterAnswer,
   masterName,
+  masterRole,
   type MasterSnapshot,
   type Registration,
 } from "../snapshot.ts";
@@ -118,12 +120,16 @@ function toMaster(
 
 function answerOf(
   master: MasterSnapshot,
-  { leaderAnswer, candidates }: MasterView,
+  { own, leaderAnswer, candidates }: MasterView,
   leader: LeaderInformation | undefined,
 ): MasterAnswer {
   const queue = candidates?.queue ?? [];
   if (isLeader(master, { leader, queue })) {
-    if (leaderAnswer.kind === "unreachable") return leaderAnswer;
+    // Without ZooKeeper the publication stays, and only the survey shows that this master has resigned.
+    const hasResigned = !isConnected(own) && masterRole(master.answer) === "standby";
+    if (leaderAnswer.kind === "unreachable") {
+      return hasResigned || master.answer.kind === "unreachable" ? master.answer : leaderAnswer;
+    }
     const isCurrent = leaderAnswer.kind === "master" &&
       leaderAnswer.status.leader?.leaderSessionId === leader?.leaderSessionId;
     return isCurrent ? leaderAnswer : { kind: "unasked" };

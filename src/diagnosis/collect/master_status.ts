@@ -23,7 +23,7 @@ import { shortText } from "../../base/text/printable.ts";
 
 type OwnFields = Pick<
   NodeStatus,
-  "leader" | "state" | "virtualIps" | "virtualIpConflicts" | "hostProblems"
+  "leader" | "state" | "virtualIps" | "missingVirtualIps" | "virtualIpConflicts" | "hostProblems"
 >;
 
 /**
@@ -109,6 +109,7 @@ const Leader = v.object({
   epoch: orNull(Digits),
   own: Flag,
   leaseLeftMs: orNull(Finite),
+  serviceAddress: orAbsent(Printable),
 });
 /** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
 const Connection = v.object({
@@ -163,6 +164,9 @@ const Status = v.object({
   command: v.optional(v.unknown()),
   program: orAbsent(Printable),
   virtualIps: orAbsent(validItems(OrMark, MAX_DETAILS)),
+  missingVirtualIps: orAbsent(validItems(OrMark, MAX_DETAILS)),
+  lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),
+  hidesProcesses: orAbsent(v.boolean()),
   state: orNull(State),
   stateAccess: orAbsent(StateAccess),
   virtualIpProblem: orAbsent(Problem),

@@ -2,7 +2,7 @@ import { openServer, type OpenSocket, RefusedError } from "zookeeper";
 import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { describeError } from "../../base/log/logger.ts";
-import { connect } from "../../net/connect.ts";
+import { connect, isSilence } from "../../net/connect.ts";
 import { TlsError } from "../../net/tls/errors.ts";
 import type { AccessSettings } from "../../zookeeper/access/settings.ts";
 import { ask, transport } from "../../zookeeper/access/sockets.ts";
@@ -12,7 +12,8 @@ export type ServerState =
   | { kind: "serving"; mode: ServerMode; zxid?: string; version?: string }
   /** It is running without a majority. */
   | { kind: "not-serving" }
-  | { kind: "unreachable"; reason: string }
+  /** `isSilent`: its host has not replied at all. */
+  | { kind: "unreachable"; reason: string; isSilent?: boolean }
   /** It closes new connections from this host, but may serve other hosts. */
   | { kind: "at-limit"; reason: string }
   /** Its answer is not that of a ZooKeeper server, or TLS failed. */
@@ -90,7 +91,7 @@ export async function stateOf(
     if (error instanceof RefusedError) return { kind: "unknown", reason: error.message };
     const isLate = isTimeoutError(error);
     const reason = isLate ? `no answer within ${timeoutMs / 1000} s` : describeError(error);
-    state = { kind: "unreachable", reason };
+    state = { kind: "unreachable", reason, ...isSilence(error) && { isSilent: true } };
     isClosed = isClosedByPeer(error) || error instanceof TlsError;
   }
   const mismatch = isClosed && await explainClose(server, { serverName, signal });

@@ -17,6 +17,7 @@ import { type Finding, printable, WAIT } from "./finding.ts";
 import { obstacleAdvice, VIRTUAL_IP_ADVICE, virtualIpFailure } from "./master_rules.ts";
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { CHECK_HOST, isSilent } from "./silent_hosts.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */
 export function diagnoseCandidate(snapshot: ClusterSnapshot, name: string): Finding {
@@ -81,7 +82,9 @@ function absent(snapshot: ClusterSnapshot, master: MasterSnapshot): Finding {
   return no(
     "silent",
     `${name} cannot lead: it does not answer (${cause})`,
-    "If it is running, read its log; otherwise start it: bin/jobmanager.sh start",
+    isSilent(answer)
+      ? CHECK_HOST
+      : "If it is running, read its log; otherwise start it: bin/jobmanager.sh start",
   );
 }
 

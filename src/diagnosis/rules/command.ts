@@ -76,15 +76,24 @@ export const RAISE_READY_TIMEOUT = "If the command needs longer to start, raise 
 
 /** What to do about a command that fails. Never to start it: a master may do so at any moment, on the same data. */
 export function commandAdvice({ name, status }: { name: string; status: MasterStatus }): string {
-  const { lastEnd, reason } = commandOf(status) ?? {};
+  const { lastEnd, reason, checkError } = commandOf(status) ?? {};
   if (lastEnd === STOPPED_FOR_LEASE) {
     return "Check that this master reaches ZooKeeper, and that ZooKeeper writes fast enough (masterd quorum-status)";
   }
-  return reason === "not-ready"
+  const advice = reason === "not-ready"
     ? `${RAISE_READY_TIMEOUT}. Otherwise check masterd.jobmanager.ready, and read ${
       commandLog(name)
     }`
     : `Read ${commandLog(name)}, and fix the cause; masterd starts the command again by itself`;
+  return advice + sandboxHint(status, checkError);
+}
+
+/** Continues the advice about a failed check. Only an `exec:` check has an exit code. */
+export function sandboxHint({ hidesProcesses }: MasterStatus, checkError = ""): string {
+  return hidesProcesses && checkError.includes("exit code")
+    ? ". Its sandbox hides the processes of other users from pidof, pgrep and ps: check a port " +
+      "instead, or set ProtectProc=default in its unit and mount /proc without hidepid"
+    : "";
 }
 
 export function commandLog(master: string): string {

@@ -14,6 +14,7 @@ import { LEADER_RULES } from "./leader_rules.ts";
 import { NOTIFY_FAILING } from "./notify_rules.ts";
 import { PROGRAM_RULES } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
+import { HOST_DOWN } from "./silent_hosts.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
 
@@ -28,6 +29,7 @@ export const RULES: readonly Rule[] = [
   NAME_SERVICE,
   FAILSAFE_ACTIVE,
   ...ZOOKEEPER_RULES,
+  HOST_DOWN,
   FAILSAFE_UNCONFIRMED,
   ...PROGRAM_RULES,
   ...ELECTION_RULES,
@@ -65,12 +67,17 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
   const judged = withoutMaintenance(snapshot);
   const found = rules.flatMap((rule) => {
     const finding = rule.check(judged);
-    return finding === undefined ? [] : [{ rule, finding }];
+    return finding === undefined ? [] : [{ rule, finding, cause: rule.causeIn(judged) }];
   }).sort((a, b) => ORDER.indexOf(a.finding.severity) - ORDER.indexOf(b.finding.severity));
   const explained = new Set(found.flatMap(({ rule }) => rule.explains));
   const problems = found.filter(({ finding }) => finding.severity !== "ok");
-  const causes = problems.filter(({ rule }) => !explained.has(rule.name));
   const findingsOf = (list: typeof found) => list.map(({ finding }) => finding);
+  const shown = problems.filter(({ rule }) => !explained.has(rule.name));
+  const causes = shown.filter(({ cause }) => !shown.some(({ rule }) => rule.name === cause));
+  for (const { finding } of causes) {
+    const consequences = findingsOf(shown.filter(({ cause }) => cause === finding.name));
+    if (consequences.length > 0) finding.consequences = consequences;
+  }
   return {
     findings: findingsOf(causes.length > 0 ? causes : found),
     problems: findingsOf([...new Set([...causes, ...problems])]),

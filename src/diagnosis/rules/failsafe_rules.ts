@@ -1,7 +1,10 @@
 import type { FailsafeStatus } from "../../election/leadership.ts";
 import { answering, type ClusterSnapshot, leaderName, reportedLeaders } from "../snapshot.ts";
-import { type Rule, rule } from "./finding.ts";
+import { type Rule, rule, WAIT } from "./finding.ts";
 import { isDownForMaintenance } from "./maintenance_rules.ts";
+import { hostDownOf } from "./silent_hosts.ts";
+import { missingMasters } from "./unreachable_masters.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 /** The leader whose failsafe mode is in this state. */
 export function failsafeLeader(
@@ -55,6 +58,9 @@ function formerHost(leader: string, snapshot: ClusterSnapshot): string {
   return isReplaced ? `the former host of ${leader}` : leader;
 }
 
+/** Leaders of all releases report this cause only as text. */
+const UNSUPPORTED = /^it is not supported by |has not registered as a master$/;
+
 export const FAILSAFE_OFF: Rule = rule({
   name: "failsafe-off",
   severity: "warning",
@@ -63,10 +69,22 @@ export const FAILSAFE_OFF: Rule = rule({
   when: (snapshot) => isDownForMaintenance(snapshot) ? undefined : failsafeLeader(snapshot, "off"),
   sentence: ({ name, problem }) =>
     `Failsafe mode is off, so ${name} stops leading if ZooKeeper fails: ${problem}`,
-  advice: ({ members }) =>
-    members.length > 0
+  advice: ({ members, problem = "" }, snapshot) => {
+    if (UNSUPPORTED.test(problem)) {
+      return "Run all masters with this version. If an older master or another program is gone " +
+        "for good, run `masterd reset-failsafe`";
+    }
+    const gone = missingMasters(snapshot).filter(({ isRegistered }) => !isRegistered);
+    if (gone.length > 0) {
+      return `Start or reconnect ${
+        listed(gone.map(({ name }) => name))
+      }; failsafe mode then returns by itself`;
+    }
+    return members.length > 0
       ? "Masters must reach each other's web port, and share a token with the role operate. " +
         "The leader removes a dead master by itself"
-      : "Run all masters with this version. If an older master or another program is gone for " +
-        "good, run `masterd reset-failsafe`",
+      : `${WAIT} check that each master of conf/masters runs once and is connected to ZooKeeper`;
+  },
+  causedBy: ({ problem = "" }, snapshot) =>
+    UNSUPPORTED.test(problem) ? undefined : hostDownOf(missingMasters(snapshot), snapshot),
 });

@@ -14,6 +14,8 @@ export interface Finding {
   advice: string | null;
   /** Its category in the `problems` of `masterd status --json`, if that is not its name. */
   kind?: string;
+  /** The findings that this one causes; absent if there are none. */
+  consequences?: readonly Finding[];
 }
 
 /** One kind of finding, and how to detect and describe it. */
@@ -33,12 +35,16 @@ export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
   advice?: (found: Case, snapshot: Snapshot) => string | undefined;
   /** Names of findings that follow from this one, and are not shown with it. */
   explains?: readonly string[];
+  /** The name of the finding that causes this case, and below which it is shown. */
+  causedBy?: (found: Case, snapshot: Snapshot) => string | undefined;
 }
 
 export interface Rule<Snapshot = ClusterSnapshot>
   extends Pick<RuleSpec<unknown>, "name" | "kind" | "severity" | "isTolerated" | "isTransient"> {
   readonly explains: readonly string[];
   check(snapshot: Snapshot): Finding | undefined;
+  /** Only for a snapshot in which `check` finds something. */
+  causeIn(snapshot: Snapshot): string | undefined;
 }
 
 export function rule<Case, Snapshot = ClusterSnapshot>(
@@ -48,6 +54,7 @@ export function rule<Case, Snapshot = ClusterSnapshot>(
   return {
     ...spec,
     explains,
+    causeIn: (snapshot) => spec.causedBy?.(spec.when(snapshot)!, snapshot),
     check(snapshot) {
       const found = spec.when(snapshot);
       if (found === undefined) return undefined;
@@ -80,4 +87,9 @@ export function printable(finding: Finding): Finding {
 /** A list that is not empty, or undefined: for `when` of rules about several items. */
 export function some<T>(items: readonly T[]): readonly T[] | undefined {
   return items.length > 0 ? items : undefined;
+}
+
+/** Each finding, followed by its consequences. */
+export function withConsequences(findings: readonly Finding[]): Finding[] {
+  return findings.flatMap((finding) => [finding, ...finding.consequences ?? []]);
 }

@@ -1,4 +1,5 @@
 import { answering, type ClusterSnapshot, reportedLeaders, standbys } from "../snapshot.ts";
+import { sandboxHint } from "./command.ts";
 import { type Rule, rule } from "./finding.ts";
 
 /** What to do about a master that fails its host check. */
@@ -14,7 +15,7 @@ export const HOST_CHECK_FAILING: Rule = rule({
     reportedLeaders(snapshot).find(({ status }) => status.hostCheck?.kind === "failing"),
   sentence: ({ name, status }, snapshot) =>
     `The leader ${name} fails its host check (${status.hostCheck?.error}), ${outlook(snapshot)}`,
-  advice: () => HOST_CHECK_ADVICE,
+  advice: ({ status }) => HOST_CHECK_ADVICE + sandboxHint(status, status.hostCheck?.error),
 });
 
 function outlook(snapshot: ClusterSnapshot): string {

@@ -15,6 +15,7 @@ import {
   commandLog,
   commandOf,
   RAISE_READY_TIMEOUT,
+  sandboxHint,
 } from "./command.ts";
 import { hasUnusableRunDirectory } from "./host_problem_rules.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
@@ -26,6 +27,7 @@ import {
   unreachableReason,
 } from "./unreachable_masters.ts";
 import { duration, listed } from "../../base/text/phrases.ts";
+import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 
 /** Findings about the masters, and about the leader's command. */
 export const MASTER_RULES: readonly Rule[] = [
@@ -37,8 +39,10 @@ export const MASTER_RULES: readonly Rule[] = [
     sentence: (masters, { election }) =>
       `No master ${election.kind === "unreachable" ? "answers" : "is running"}: ` +
       listed(masters.map(absence)),
-    advice: () =>
-      "Start them with bin/start-cluster.sh; if they exited, their logs contain the reason",
+    advice: (masters) =>
+      masters.every(({ answer }) => isSilent(answer))
+        ? CHECK_HOST
+        : "Start them with bin/start-cluster.sh; if they exited, their logs contain the reason",
     explains: ["masters-missing", "leader-silent", "no-leader"],
   }),
   rule({
@@ -64,16 +68,16 @@ export const MASTER_RULES: readonly Rule[] = [
     severity: "critical",
     kind: "no-leader",
     when: (snapshot) =>
-      answering(snapshot).map(({ name, status }) => ({ name, ...commandOf(status) }))
+      answering(snapshot).map(({ name, status }) => ({ name, status, ...commandOf(status) }))
         .find(({ readyTimeoutMs }) => readyTimeoutMs !== undefined),
     // `masterd status` prints no advice.
     sentence: ({ name, readyTimeoutMs, checkError = "unknown" }) =>
       `The command on ${name} is still not ready, and will be stopped when it has used up ` +
       `masterd.jobmanager.ready-timeout (${duration(readyTimeoutMs!)}); last check: ${checkError}`,
-    advice: ({ name }) =>
+    advice: ({ name, status, checkError }) =>
       `${RAISE_READY_TIMEOUT}. Otherwise check masterd.jobmanager.ready, and read ${
         commandLog(name)
-      }`,
+      }` + sandboxHint(status, checkError),
     explains: ["no-leader"],
   }),
   rule({
@@ -97,11 +101,13 @@ export const MASTER_RULES: readonly Rule[] = [
     },
     advice: (away) => {
       const cutOff = away.filter(isCutOff);
+      const others = away.filter((master) => !isCutOff(master));
       return [
         ...(cutOff.length === 0 ? [] : [connectAdvice(cutOff)]),
-        ...(cutOff.length === away.length ? [] : [START]),
+        ...new Set(others.map(({ answer }) => isSilent(answer) ? CHECK_HOST : START)),
       ].join(". ");
     },
+    causedBy: hostDownOf,
   }),
   rule({
     name: "masters-disconnected",
@@ -205,9 +211,10 @@ export function virtualIpFailure({ virtualIpProblem }: MasterStatus): string | u
 }
 
 /** What to do about a standby that cannot lead. */
-export function obstacleAdvice({ cannotLeadAdvice }: MasterStatus): string {
-  return cannotLeadAdvice ??
+export function obstacleAdvice(status: MasterStatus): string {
+  const advice = status.cannotLeadAdvice ??
     "Fix that on its host; its log and `masterd check-config` there have details";
+  return advice + sandboxHint(status, status.hostCheck?.error);
 }
 
 /** Whether a standby cannot take over for a reason that has no rule of its own. */

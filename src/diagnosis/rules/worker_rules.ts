@@ -2,6 +2,7 @@ import type { WorkerCount } from "../collect/worker_count.ts";
 import { actingLeader } from "../snapshot.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { counted } from "../../base/text/phrases.ts";
+import { hostDownOf } from "./silent_hosts.ts";
 
 /** Findings about the workers. */
 export const WORKER_RULES: readonly Rule[] = [
@@ -14,6 +15,7 @@ export const WORKER_RULES: readonly Rule[] = [
     sentence: (hosts, { workers }) => hosts.map(shortage).join("; ") + unlistedHosts(workers!),
     advice: () =>
       "Start the missing workers (bin/start-cluster.sh), or remove them from conf/workers",
+    causedBy: (hosts, snapshot) => hostDownOf(hosts.map(({ host }) => ({ name: host })), snapshot),
   }),
   rule({
     name: "workers-rejected",

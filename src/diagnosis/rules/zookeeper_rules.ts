@@ -12,6 +12,7 @@ import {
 import { failsafeLeader } from "./failsafe_rules.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
+import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 
 const WITHOUT_ZOOKEEPER = [
   ...["zookeeper-unreachable", "masters-disconnected", "masters-busy", "servers-missing"],
@@ -20,6 +21,10 @@ const WITHOUT_ZOOKEEPER = [
 
 /** A majority of empty servers elects an empty database. */
 const KEEP_DATA = "If several servers have lost their data, read docs/troubleshooting.md first";
+
+const CONNECT_SERVERS =
+  `Enough servers are running. ${WAIT} check that no firewall blocks the two ports of each ` +
+  "server.N in conf/zoo.cfg, and that this file is the same on all hosts";
 
 const RAISE_LIMIT =
   "Read the logs of the servers: one that cannot write to its disk, or a proxy, closes connections, too. " +
@@ -96,12 +101,11 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
           (silent.length === 0
             ? ""
             : `, ${listed(silent)} ${verb(silent, "does", "do")} not answer`),
-    advice: ({ silent }, snapshot) =>
-      `Start ${silent.length === 0 ? "more servers" : "them"} ` +
-      "(`masterd start-zookeeper-quorum`): " +
+    advice: ({ running, all }, snapshot) =>
+      `${running.length > all / 2 ? CONNECT_SERVERS : unreachableAdvice("them", snapshot)}. ` +
       (reportedLeaders(snapshot).some(({ status }) => (status.failsafe?.kind ?? "off") === "off")
-        ? "the leader keeps running until its lease ends, and then no master can be elected"
-        : "no master can be elected without a majority of the servers") +
+        ? "The leader keeps running until its lease ends, and then no master can be elected"
+        : "No master can be elected without a majority of the servers") +
       `. ${KEEP_DATA}`,
     explains: WITHOUT_ZOOKEEPER,
   }),
@@ -186,15 +190,32 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       listed(missing.map((server) =>
         `${server.isWitness ? "the witness " : ""}${server.name} (${whyNot(server)})`
       )),
-    advice: (missing) =>
+    advice: (missing, snapshot) =>
       missing.every(({ state }) => state.kind === "not-serving")
         ? `${WAIT} check that the servers reach each other on their ports in conf/zoo.cfg. If its ` +
           "name is new and has a loopback address in its /etc/hosts, write the real address there, " +
           "and restart that server"
-        : "Start the missing servers (`masterd start-zookeeper-quorum`); `masterd quorum-status` on a host " +
-          `with conf/zoo.cfg shows details. ${KEEP_DATA}`,
+        : unreachableAdvice("the missing servers", { ...snapshot, servers: missing }) +
+          `. \`masterd quorum-status\` on a host with conf/zoo.cfg shows details. ${KEEP_DATA}`,
+    causedBy: hostDownOf,
   }),
 ];
+
+/** A refusal usually means that a server is not running, but firewalls can refuse, too. */
+function unreachableAdvice(subject: string, snapshot: ClusterSnapshot): string {
+  const { servers = [], election } = snapshot;
+  const away = servers.filter(({ state }) => state.kind !== "not-serving");
+  const connected = answering(snapshot).find(({ status }) =>
+    status.connection.kind === "connected"
+  );
+  if (connected && election.kind === "unreachable" && away.length === servers.length) {
+    return `${connected.name} is connected to ZooKeeper, so check the network and firewalls ` +
+      "between this host and the servers";
+  }
+  const start =
+    `Start ${subject} (\`masterd start-zookeeper-quorum\`), or check firewalls if they are running`;
+  return [...new Set(away.map(({ state }) => isSilent(state) ? CHECK_HOST : start))].join(". ");
+}
 
 function withoutQuorum({ election, servers = [] }: ClusterSnapshot) {
   if (election.kind === "seen" || servers.length === 0) return undefined;

@@ -1,6 +1,6 @@
 import { Gauge, type Registry } from "prom-client";
 import { VERSION } from "../../base/version.ts";
-import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { type Finding, withConsequences } from "../../diagnosis/rules/finding.ts";
 
 /** A gauge, and how its value follows from some facts. It is absent while there is no value. */
 export type Reading<Facts> =
@@ -36,7 +36,7 @@ export function registerFindings(registry: Registry): (findings: readonly Findin
   });
   return (findings) => {
     gauge.reset();
-    for (const { name, severity } of findings) gauge.set({ name, severity }, 1);
+    for (const { name, severity } of withConsequences(findings)) gauge.set({ name, severity }, 1);
   };
 }
 

@@ -5,10 +5,11 @@ import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis
 import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
 import type { ClusterSnapshot } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
+import type { ServiceStatus } from "../../api/cluster_document.ts";
+import { withConsequences } from "../../diagnosis/rules/finding.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
 const MAX_PROBLEMS = 100;
-const NO_LEADER = "There is no leader";
 
 export type Leader = v.InferOutput<typeof Leader>;
 const Leader = v.object({ sessionId: Printable, name: Printable, epoch: orNull(Printable) });
@@ -38,6 +39,7 @@ export interface Observation {
   leadership:
     | { kind: "own" | "other" | "unconfirmed"; leader: Leader }
     | { kind: "none" | "unknown"; leader?: undefined };
+  service: ServiceStatus;
   /** The first is the verdict. Undefined while they are not collected. */
   findings: readonly Finding[] | undefined;
   /** The findings and the nodes that they name, so that a second failure is a change, too. */
@@ -67,6 +69,9 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
     .filter((one, index) =>
       index === 0 ? one.severity !== "ok" : obstacles.includes(one) && one.name !== "remarks"
     )
+    .flatMap((
+      one,
+    ) => [one, ...one.consequences?.filter(({ name }) => NAMING_FAILED_NODES.has(name)) ?? []])
     .flatMap(({ name, sentence }) => {
       // Other findings name whichever master leads, or change the servers that they name during one outage.
       const named = NAMING_FAILED_NODES.has(name)
@@ -74,7 +79,13 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
         : [];
       return [name, ...named.map((node) => shortText(`${name} ${node}`))];
     });
-  return { findings, problems: problems.slice(0, MAX_PROBLEMS) };
+  return { findings, problems };
+}
+
+/** A service that is not up counts as a problem, so that each lasting change of its state is an event. */
+function withService(problems: readonly string[], { state }: ServiceStatus): string[] {
+  const others = problems.filter((problem) => !problem.startsWith("service "));
+  return (state === "up" ? others : [`service ${state}`, ...others]).slice(0, MAX_PROBLEMS);
 }
 
 export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
@@ -142,13 +153,14 @@ export class ChangeDetector {
   }
 
   #observeVerdict(
-    { findings, problems, reportsVerdict }: Observation,
+    { findings, problems: found, service, reportsVerdict }: Observation,
     { verdict: before, isLeaderless }: Announced,
     { now, stepMs }: { now: number; stepMs: number },
   ): boolean {
     if (!reportsVerdict) this.#worseMs = this.#betterMs = 0;
     const verdict = findings?.[0];
     if (!reportsVerdict || verdict === undefined) return false;
+    const problems = withService(found, service);
     const rise = SEVERITIES.indexOf(verdict.severity) - SEVERITIES.indexOf(before.severity);
     const added = problems.filter((problem) => !before.problems.includes(problem));
     const isWorse = rise > 0 || rise === 0 && added.length > 0;
@@ -172,40 +184,46 @@ export class ChangeDetector {
 /** The content of an event, and what is announced after it. `subject` is the same on all masters that notice it. */
 export function describeChange(
   kind: ChangeKind,
-  { leadership: { leader }, findings = [], problems }: Observation,
+  { leadership: { leader }, findings = [], problems, service }: Observation,
   before: Announced,
 ) {
   const previousLeader = kind === "verdict" ? undefined : before.leader?.name;
-  const common = { event: kind, leader: leader?.name, epoch: leader?.epoch, previousLeader };
+  const common = {
+    event: kind,
+    leader: leader?.name,
+    epoch: leader?.epoch,
+    previousLeader,
+    service,
+  };
   if (kind === "leader") {
     const { name, epoch } = leader!;
     const history = previousLeader === name
       ? " again"
       : previousLeader && `, after ${previousLeader}`;
-    const message = `${name} is the leader${history ?? ""}`;
+    const message = `${service.sentence}. ${name} is the leader${history ?? ""}`;
+    const verdict = { ...before.verdict, problems: withService(before.verdict.problems, service) };
     return {
       subject: `leader-${epoch ?? 0}`,
       facts: { ...common, severity: "info" as const, message },
-      announced: { ...before, leader: leader!, isLeaderless: false },
+      announced: { ...before, leader: leader!, isLeaderless: false, verdict },
     };
   }
   const shown = kind === "verdict" ? findings : findings.filter((one) => one.severity !== "ok");
   const { name = "no-leader", severity = "critical", advice } = shown[0] ?? {};
-  const sentences = shown.map(({ sentence }) => sentence);
-  if (kind === "no-leader" && !sentences[0]?.startsWith(NO_LEADER)) sentences.unshift(NO_LEADER);
+  const sentences = withConsequences(shown).map(({ sentence }) => sentence);
   return {
     subject: kind === "verdict" ? `${severity}-${name}` : kind,
     facts: {
       ...common,
       severity: kind === "verdict" ? severity : "critical",
-      message: sentences.join(". "),
+      message: [service.sentence, ...sentences].join(". "),
       finding: name,
       advice,
     },
     announced: {
       ...before,
       isLeaderless: before.isLeaderless || kind === "no-leader",
-      verdict: { name, severity, problems: [...problems] },
+      verdict: { name, severity, problems: withService(problems, service) },
     },
   };
 }

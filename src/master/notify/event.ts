@@ -1,9 +1,18 @@
 import * as v from "valibot";
-import { Flag, orNull, Printable } from "../../base/schema.ts";
+import { Flag, orAbsent, orNull, Printable } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
+import { SERVICE_STATES } from "../../api/cluster_document.ts";
 
 const MAX_MESSAGE = 2000;
 const Sentences = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_MESSAGE)));
+
+const Service = v.object({
+  state: v.picklist(SERVICE_STATES),
+  master: orNull(Printable),
+  addresses: v.pipe(v.array(Printable), v.readonly()),
+  since: orNull(Printable),
+  sentence: Sentences,
+});
 
 /** What the notify command is told. Events pass through ZooKeeper, so parsing makes each text one printable line. */
 export type NotifyEvent = v.InferOutput<typeof NotifyEvent>;
@@ -16,6 +25,8 @@ export const NotifyEvent = v.object({
   clusterId: Printable,
   severity: v.picklist(["info", "ok", "warning", "critical"]),
   message: Sentences,
+  /** Null in a test; absent in an event of an earlier release. */
+  service: orAbsent(v.nullable(Service)),
   /** The name of the most important finding. */
   finding: orNull(Printable),
   advice: orNull(Sentences),
@@ -37,7 +48,7 @@ export function createEvent(
 ): NotifyEvent {
   const absent = { finding: null, advice: null, leader: null, epoch: null, previousLeader: null };
   const at = new Date().toISOString();
-  return v.parse(NotifyEvent, { ...absent, at, mayBeDuplicate: false, ...facts });
+  return v.parse(NotifyEvent, { ...absent, at, service: null, mayBeDuplicate: false, ...facts });
 }
 
 export function testEvent(source: Pick<NotifyEvent, "clusterId" | "reportedBy">): NotifyEvent {
@@ -60,6 +71,7 @@ export function eventEnvironment(event: NotifyEvent): Record<string, string> {
     MASTERD_CLUSTER_ID: event.clusterId,
     MASTERD_SEVERITY: event.severity,
     MASTERD_MESSAGE: event.message,
+    MASTERD_SERVICE: event.service?.state ?? "",
     MASTERD_FINDING: event.finding ?? "",
     MASTERD_ADVICE: event.advice ?? "",
     MASTERD_LEADER: event.leader ?? "",

@@ -30,6 +30,9 @@ import {
   SharedRecord,
 } from "./shared_record.ts";
 import { assignEvents, isOutdated } from "./pending_events.ts";
+import type { ServiceStatus } from "../../api/cluster_document.ts";
+import { ownStatus } from "../../diagnosis/collect/master_status.ts";
+import { judgeService } from "../../diagnosis/service.ts";
 
 export interface NotifierOptions {
   /** As last loaded. */
@@ -217,7 +220,14 @@ export class Notifier {
     const { token, announced } = this.#alone ?? {};
     if (!announced?.isLeaderless || token === leaderlessToken || isLeaderless || !leader) return;
     const leadership = { kind: "other", leader } as const;
-    const observation = { leadership, findings: undefined, problems: [], reportsVerdict: false };
+    const service = serviceOf(this.#options.status(), this.#options.snapshot());
+    const observation = {
+      leadership,
+      service,
+      findings: undefined,
+      problems: [],
+      reportsVerdict: false,
+    };
     const { subject, facts } = describeChange("leader", observation, announced);
     const id = `${token}-${subject}`;
     this.#deliverAlone(createEvent({ ...this.#source, ...facts, id, mayBeDuplicate: true }));
@@ -263,6 +273,7 @@ export class Notifier {
     const snapshot = reportsVerdict || ageMs >= QUIET_MS ? this.#options.snapshot() : undefined;
     return {
       leadership: leadershipOf(status, snapshot),
+      service: serviceOf(status, snapshot),
       ...snapshot ? judge(snapshot) : { findings: undefined, problems: [] },
       reportsVerdict,
     };
@@ -285,6 +296,21 @@ function leadershipOf(
   }
   if (acting) return { kind: "other", leader: toLeader(acting) };
   return { kind: snapshot === undefined || cannotBeAsked ? "unknown" : "none" };
+}
+
+/** A new leader reports itself before it has asked the other nodes. */
+function serviceOf(status: NodeStatus, snapshot: ClusterSnapshot | undefined): ServiceStatus {
+  if (snapshot !== undefined) return judgeService(snapshot);
+  const { clusterId, node } = status;
+  const answer = { kind: "master", status: ownStatus({ status, workersCount: 0 }) } as const;
+  const own = {
+    name: masterName(node),
+    host: node.host,
+    port: node.webuiPort,
+    isRegistered: true,
+    answer,
+  };
+  return judgeService({ clusterId, mode: "none", election: { kind: "none" }, masters: [own] });
 }
 
 function toLeader({ leaderSessionId, address, epoch }: LeaderStatus): Leader {

@@ -72,6 +72,8 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   await cluster.setAfter("echo $$ >hanging; exec sleep 999");
   a.start();
   const [unfinished] = await sees("leader", 1);
+  assert.equal(unfinished!.service?.state, "up");
+  assert.ok(unfinished!.message.startsWith(`The service is up on localhost:${a.port}. `));
   const pid = await until(
     async () => +await Deno.readTextFile(`${cluster.shared}/hanging`),
     Boolean,

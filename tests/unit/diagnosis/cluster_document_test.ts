@@ -79,6 +79,7 @@ const DOCUMENT =
 "kind":"healthy","entries":3,"broken":[],"brokenCount":0},"command":{"kind":"running","restarts":0,
 "isReady":true},"hasLeaderAnswered":true,"history":[{"epoch":"7","host":"a","port":8081,
 "publishedAt":"2026-01-01T00:00:00.000Z","endedAt":null,"gapMs":null,"cause":"first"}],"paused":null,
+"service":{"state":"up","master":"a:8081","addresses":[],"since":null,"sentence":"The service is up on a:8081"},
 "verdict":{"name":"well","severity":"ok","sentence":"All is well: a:8081 (epoch 7) leads, and one standby can take over",
 "advice":null},"switchover":false}`;
 

@@ -98,6 +98,7 @@ const CLUSTER: ClusterDocument = {
     cause: "command failed",
   }],
   paused: { since: "2026-01-02T03:04:05.678Z", by: "ann@a", reason: null },
+  service: { state: "up", master: "a:8081", addresses: [], since: null, sentence: "It is up" },
   verdict: { severity: "ok", sentence: "All is well.", advice: null },
   switchover: true,
 };

@@ -11,6 +11,8 @@ import {
   seenElection,
 } from "../../../diagnosis/snapshot.ts";
 import type { Style } from "../../../base/text/style.ts";
+import { judgeService } from "../../../diagnosis/service.ts";
+import { consequenceLines, serviceLine } from "../status/report.ts";
 
 export interface DoctorReport {
   snapshot: ClusterSnapshot;
@@ -32,7 +34,12 @@ export function formatDiagnosis(
 ): string {
   const all = [...(candidate ? [candidate] : []), ...findings];
   const withoutUnit = answering(snapshot).filter(({ status }) => status.startsAtBoot === false);
-  return [...findingLines(all, style), ...protectionLines(snapshot), ...bootNote(withoutUnit)].join(
+  return [
+    serviceLine(snapshot, style),
+    ...findingLines(all, style),
+    ...protectionLines(snapshot),
+    ...bootNote(withoutUnit),
+  ].join(
     "\n",
   );
 }
@@ -51,8 +58,9 @@ export function findingLines(findings: readonly Finding[], style: Style): string
     warning: style.doubtful,
     critical: style.bad,
   };
-  return findings.flatMap(({ severity, sentence, advice }) => [
+  return findings.flatMap(({ severity, sentence, advice, consequences }) => [
     `${paint[severity](severity)}: ${sentence}`,
+    ...consequenceLines(consequences),
     ...(advice === null ? [] : [`  ${style.faint("what to do:")} ${advice}`]),
   ]);
 }
@@ -62,6 +70,7 @@ export function diagnosisJson(diagnosis: DoctorReport): string {
   return JSON.stringify({
     isWell: isWell(diagnosis),
     clusterId: snapshot.clusterId,
+    service: judgeService(snapshot),
     verdict: findings[0],
     findings,
     prospect: candidate ?? null,

@@ -32,10 +32,19 @@ import { PLAIN, type Style } from "../../../base/text/style.ts";
 import { shortText } from "../../../base/text/printable.ts";
 import { counted } from "../../../base/text/phrases.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
+import { judgeService } from "../../../diagnosis/service.ts";
+import type { Finding } from "../../../diagnosis/rules/finding.ts";
 
-/** The tables, then the summary. */
+/** The first line of status and doctor. */
+export function serviceLine(snapshot: ClusterSnapshot, style: Style = PLAIN): string {
+  const { state, sentence } = judgeService(snapshot);
+  if (state === "up") return style.good(sentence);
+  return state === "down" ? style.bad(sentence) : style.doubtful(sentence);
+}
+
+/** The state of the service, the tables, then the summary. */
 export function formatTables({ snapshot }: ClusterStatus, style: Style = PLAIN): string {
-  return [...tables(snapshot, style), summary(snapshot)].join("\n\n");
+  return [serviceLine(snapshot, style), ...tables(snapshot, style), summary(snapshot)].join("\n\n");
 }
 
 /** The masters, the workers, the ZooKeeper servers, the last failovers and the saved files. */
@@ -54,7 +63,7 @@ export function tables(
     ...(workers?.hosts.length || workers?.others.size ? [workerTable(workers, style)] : []),
     ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
-    ...serviceLine(snapshot),
+    ...programLine(snapshot),
     ...maintenanceLines(snapshot),
     ...protectionLines(snapshot),
     ...(files === undefined ? [] : [filesLine(files)]),
@@ -117,6 +126,7 @@ export function formatJson(status: ClusterStatus): string {
     program: actingLeader(snapshot)?.status.program,
     virtualIps: actingLeader(snapshot)?.status.virtualIps,
     servers: snapshot.servers?.map((server) => ({ ...server, state: stateName(server.state) })),
+    service: judgeService(snapshot),
     verdict: findings[0],
     findings,
     problems: isWell(status) ? [] : problemsJson(status),
@@ -139,7 +149,13 @@ function problemsJson({ snapshot, problems }: ClusterStatus): { kind: string; me
 /** The findings as `masterd doctor` prints them, without the advice. */
 export function problemLines({ findings }: ClusterStatus): string[] {
   return findings.filter(({ severity }) => severity !== "ok")
-    .map(({ severity, sentence }) => `${severity}: ${sentence}`);
+    .flatMap((
+      { severity, sentence, consequences },
+    ) => [`${severity}: ${sentence}`, ...consequenceLines(consequences)]);
+}
+
+export function consequenceLines(consequences: readonly Finding[] = []): string[] {
+  return consequences.map(({ sentence }) => `  - ${sentence}`);
 }
 
 /** Facts that operators should know, although they are not problems. */
@@ -164,7 +180,7 @@ export function notesOf(snapshot: ClusterSnapshot): string[] {
   return [...idle, ...others, ...assumptions];
 }
 
-function serviceLine(snapshot: ClusterSnapshot): string[] {
+function programLine(snapshot: ClusterSnapshot): string[] {
   const { program, command, virtualIps } = actingLeader(snapshot)?.status ?? {};
   const pid = command?.pid === undefined ? "" : ` (PID ${command.pid})`;
   const parts = [

@@ -8,7 +8,7 @@ import { writeLine } from "../../byte_streams.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { LiveScreen } from "../../screen.ts";
 import { type Style, styleFor } from "../../../base/text/style.ts";
-import { formatJson, notesOf, problemLines, summary, tables } from "./report.ts";
+import { formatJson, notesOf, problemLines, serviceLine, summary, tables } from "./report.ts";
 
 const INTERVAL_MS = 1000;
 
@@ -76,7 +76,9 @@ function withoutTimes(document: string): string {
 }
 
 function changeLine(status: ClusterStatus): string {
-  return [summary(status.snapshot), ...problemLines(status)].join("; ");
+  const { snapshot } = status;
+  const problems = problemLines(status).map((line) => line.trim());
+  return [serviceLine(snapshot), summary(snapshot), ...problems].join("; ");
 }
 
 /** The tables are last, because the end is cut off if the terminal is too small. */
@@ -86,6 +88,7 @@ function screenLines(status: ClusterStatus, style: Style): string[] {
   return [
     style.faint(`masterd status, ${time}; Ctrl-C ends`),
     "",
+    serviceLine(snapshot, style),
     summary(snapshot),
     ...problemLines(status).map((line) => style.bad(line)),
     ...notesOf(snapshot).map((note) => style.doubtful(`note: ${note}`)),

@@ -43,6 +43,7 @@ Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that 
   const text = await cluster.home.run("doctor");
   assert.equal(text.code, 0);
   assert.deepEqual(text.text.split("\n"), [
+    `The service is up on ${first}`,
     `ok: ${well.verdict.sentence}`,
     `  what to do: ${well.verdict.advice}`,
     `note: ${first} and ${second} would not start after a reboot; run masterd install-units`,

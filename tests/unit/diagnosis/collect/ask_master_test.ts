@@ -99,7 +99,7 @@ Deno.test("askMaster() rejects a server that sends nothing or something other th
 
 Deno.test("askMaster() stops waiting for a silent or slow server at its timeout", async () => {
   await using silent = SilentServer.start();
-  const late = { kind: "unreachable", cause: "no answer in time" };
+  const late = { kind: "unreachable", cause: "no answer in time", isSilent: true };
   assert.deepEqual(await ask(silent.port, { limitMs: 100 }), late);
   const dripping = await askRaw(async (visit) => {
     await visit.readUntil("\r\n\r\n");

@@ -497,6 +497,11 @@ export const SITUATIONS: readonly [
     /^b:8081 \(it gave up: it was not ready within masterd\.jobmanager\.ready-timeout\): it lets the other masters go first/,
   ],
   [
+    "host-down",
+    { servers: [{ name: "z1:2181", state: { kind: "unreachable", reason: "", isSilent: true } }] },
+    /^Host z1 is down or cut off$/,
+  ],
+  [
     "masters-missing",
     { masters: [LEADER, master("b:8081", silent())] },
     /^Master b:8081 does not answer: Connection refused \(registered in ZooKeeper\)$/,

@@ -16,6 +16,7 @@ import {
   silent,
   withStandby,
 } from "../../../support/examples/snapshots.ts";
+import { judgeService, unknownService } from "../../../../src/diagnosis/service.ts";
 
 const leader = (name: string) => ({ sessionId: name, name, epoch: "7" });
 const verdict = (name: string, severity: Severity): Partial<Observation> => ({
@@ -37,6 +38,7 @@ function observer(): (state: Partial<Observation>, seconds: number) => string[] 
     const leadership = { kind: "own", leader: leader("a") } as const;
     const observation = {
       leadership,
+      service: judgeService(cluster()),
       findings: undefined,
       problems: [],
       reportsVerdict: true,
@@ -126,4 +128,14 @@ Deno.test("the loss of a second master is an event, and so is its return", () =>
   for (const names of [["b:8081"], ["b:8081", "c:8081"], ["b:8081"]]) {
     assert.deepEqual(see(without(...names), 600), ["warning-masters-missing"]);
   }
+});
+
+Deno.test("a change of the service alone is an event, also after the event of a new leader", () => {
+  const see = observer();
+  const service = unknownService("why");
+  const leadership = { kind: "own", leader: leader("b") } as const;
+  assert.deepEqual(see({ ...WELL, leadership, service }, 1), ["leader-7"]);
+  assert.deepEqual(see({ ...WELL, leadership }, 60), ["ok-well"]);
+  assert.equal(see({ ...MISSING, leadership }, 60).length, 1);
+  assert.equal(see({ ...MISSING, leadership, service }, 60).length, 1);
 });

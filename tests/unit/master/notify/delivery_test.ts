@@ -133,6 +133,9 @@ Deno.test("the stored record keeps its format, and invalid data is replaced", ()
     '"previousLeader":null,"reportedBy":"a:1","mayBeDuplicate":false}}]}';
   const decode = (text: string) => decodeRecord(new TextEncoder().encode(text));
   assert.equal(new TextDecoder().decode(encodeRecord(decode(stored))), stored);
+  const service = '{"state":"up","master":"a:1","addresses":["::9"],"since":null,"sentence":"s"}';
+  const withService = stored.replace('"finding"', `"service":${service},"finding"`);
+  assert.equal(new TextDecoder().decode(encodeRecord(decode(withService))), withService);
   assert.deepEqual(decode("[").pending, []);
   assert.throws(() => decode('{"format":2}'), /another version/);
 });

@@ -18,10 +18,11 @@ const ILL = {
   candidate: finding("ok", null),
 };
 
-Deno.test("formatDiagnosis() prints the candidate first, then each finding with advice", () => {
+Deno.test("formatDiagnosis() prints the service, the candidate, then each finding with advice", () => {
   assert.equal(
     formatDiagnosis(ILL, PLAIN),
-    "ok: it is ok\ncritical: it is critical\n  what to do: do it\nwarning: it is warning",
+    "The service is up on a:8081\n" +
+      "ok: it is ok\ncritical: it is critical\n  what to do: do it\nwarning: it is warning",
   );
   const colored = formatDiagnosis(ILL, COLORED);
   assert.ok(colored.includes(`${COLORED.bad("critical")}: it is critical`));

@@ -39,6 +39,8 @@ const MIXED: Partial<ClusterSnapshot> = {
 
 Deno.test("formatTables() shows masters, workers and the leader", () => {
   assert.deepEqual(formatTables(status(MIXED)).split("\n"), [
+    "The service is up on a:8081",
+    "",
     "MASTER  ROLE         EPOCH  LEASE  SESSION    COMMAND  PID  VERSION  MEMORY",
     "a:8081  leader       7      1.5 s  connected  -        1    0.1.0    -",
     "b:8081  unreachable  -      -      -          -        -    -        -       Connection refused",
@@ -66,8 +68,8 @@ Deno.test("formatTables() shows the state of commands, and the last leaderships"
       { ...failover, endedAt: null, gapMs: null, cause: "first" },
     ],
   })).split("\n");
-  assert.match(lines[1]!, /^a:8081 +leader +7 +1\.5 s +connected +running +1 +0\.1\.0 +120 MiB$/);
-  assert.deepEqual(lines.slice(3, 6), [
+  assert.match(lines[3]!, /^a:8081 +leader +7 +1\.5 s +connected +running +1 +0\.1\.0 +120 MiB$/);
+  assert.deepEqual(lines.slice(5, 8), [
     "LED BY  EPOCH  FROM                      GAP BEFORE  CAUSE",
     "b:8081  5      2026-01-02T03:04:05.678Z  31 ms       crashed",
     "b:8081  5      2026-01-02T03:04:05.678Z  -           first",
@@ -88,7 +90,7 @@ Deno.test("formatTables() omits workers if no leader reports them", () => {
   const lines = formatTables(
     status({ election: vacant(), masters: [master("a:8081")], workers: undefined }),
   );
-  assert.deepEqual(lines.split("\n").slice(2), [
+  assert.deepEqual(lines.split("\n").slice(4), [
     "",
     "cluster /cluster_one: no leader was found",
   ]);

@@ -31,7 +31,7 @@ Deno.test("status shows a master without high availability and its workers", asy
   await using server = serve(() => document("leader", ["127.0.0.1"]));
   const { code, out, errors } = await run(server.port);
   assert.deepEqual([code, errors], [0, []]);
-  assert.match(out[1]!, new RegExp(`^localhost:${server.port} +leader +0 +- +none +- +42 +0 +-$`));
+  assert.match(out[3]!, new RegExp(`^localhost:${server.port} +leader +0 +- +none +- +42 +0 +-$`));
   assert.equal(
     out.at(-1),
     `cluster /default: localhost:${server.port} leads (epoch 0); workers: 1 registered, 1 expected`,
@@ -63,7 +63,7 @@ Deno.test("status --wait repeats until the cluster is healthy", async () => {
 Deno.test("status --wait exits with 75 at its timeout, and reports what is missing", async () => {
   const { code, out, errors } = await run(freePort(), "--wait", "0.01");
   assert.equal(code, 75);
-  assert.match(out[1]!, /^localhost:\d+ +unreachable /);
+  assert.match(out[3]!, /^localhost:\d+ +unreachable /);
   assert.match(errors[0]!, NO_MASTER);
   assert.equal(errors.at(-1), "masterd: there are still problems after 0.01 s");
 });

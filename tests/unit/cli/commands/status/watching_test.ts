@@ -54,7 +54,7 @@ Deno.test("watchCluster() writes a line for each change if the output is not a t
   const sentence =
     "cluster /cluster_one: a:8081 leads (epoch 7); workers: 1 registered, 1 expected";
   assert.equal(lines.length, 3);
-  assert.equal(lines[0], `${sentence}\n`);
+  assert.equal(lines[0], `The service is up on a:8081; ${sentence}\n`);
   assert.match(lines[1]!, /expected; warning: Master b:8081 does not answer: Connection refused/);
   assert.equal(lines[2], lines[0]);
 });

@@ -1,0 +1,168 @@
+import type { ServiceStatus } from "../api/cluster_document.ts";
+import { listed } from "../base/text/phrases.ts";
+import { shortText } from "../base/text/printable.ts";
+import { commandOf } from "./rules/command.ts";
+import {
+  answering,
+  type AnsweringMaster,
+  type ClusterSnapshot,
+  isConnected,
+  publishedLeader,
+  publishedMaster,
+  reportedLeaders,
+} from "./snapshot.ts";
+
+const MAX_SENTENCE = 600;
+
+/**
+ * What clients get: the first line of status, doctor, the web page and notifications. Both `up` and `down` need
+ * evidence. A master that does not answer here may serve on the other side of a partition.
+ */
+export function judgeService(snapshot: ClusterSnapshot): ServiceStatus {
+  const leaders = reportedLeaders(snapshot);
+  if (leaders.length > 1) return unknownService(`${namesOf(leaders)} each claim to lead`);
+  if (leaders.length === 1) return withLeader(leaders[0]!, snapshot);
+  const doubt = whyOneMayServe(snapshot);
+  const released = releasedAddresses(snapshot);
+  return doubt === undefined
+    ? down(whyNoneServes(snapshot) + released, snapshot)
+    : unknownService(doubt + released);
+}
+
+export function unknownService(reason: string): ServiceStatus {
+  return service("unknown", `The state of the service is unknown: ${reason}`);
+}
+
+function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot): ServiceStatus {
+  const { virtualIps = [], missingVirtualIps: missing = [], virtualIpConflicts = [] } = status;
+  const held = virtualIps.filter((address) => !missing.includes(address));
+  const outage = commandOutage(status) ??
+    (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
+  if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
+  const isFailing = status.hostCheck?.kind === "failing";
+  // Without a command, the check is the only evidence. It may test the program, or only a gateway.
+  if (isFailing && !status.command) {
+    return unknownService(`${name} leads, but fails its host check`);
+  }
+  const published = status.leader?.serviceAddress;
+  const addresses = held.length === 0 && published !== undefined ? [published] : held;
+  const place = addresses.length === 0 ? name : `${name}, at ${listed(addresses)}`;
+  const defects = [
+    ...missing.length > 0 ? [`it does not hold ${listed(missing)}`] : [],
+    ...virtualIpConflicts.map(({ address }) => `another machine also answers for ${address}`),
+    ...isFailing ? ["its host check fails"] : [],
+  ];
+  const judged = defects.length === 0
+    ? service("up", `The service is up on ${place}`)
+    : service("degraded", `The service is degraded on ${place}: ${defects.join("; ")}`);
+  return { ...judged, master: name, addresses };
+}
+
+/** Undefined if the command is ready, or there is none. */
+function commandOutage(status: AnsweringMaster["status"]): string | undefined {
+  const command = commandOf(status);
+  switch (command?.kind) {
+    case undefined:
+      return undefined;
+    case "running":
+      return command.isReady === false ? "its command is not ready" : undefined;
+    case "stopped":
+      return "an operator has stopped the program";
+    case "starting":
+    case "stopping":
+      return `its command is ${command.kind}`;
+    default:
+      return "its command is not running";
+  }
+}
+
+/** No master that answers leads. Undefined if that is also certain of the others. */
+function whyOneMayServe(snapshot: ClusterSnapshot): string | undefined {
+  const { election, masters } = snapshot;
+  const silent = masters.filter(({ answer }) => answer.kind !== "master");
+  const finishing = answering(snapshot).find(({ status }) => commandOf(status)?.isReady);
+  if (finishing) return `the command runs on ${finishing.name}, but leadership is changing`;
+  if (election.kind === "seen" && election.damage === undefined) {
+    const published = publishedLeader(snapshot);
+    if (published?.isMasterd && publishedMaster(snapshot)?.answer.kind !== "master") {
+      return `there is no answer from the leader, ${published.name}`;
+    }
+    const former = possibleFailsafeLeader(snapshot, silent);
+    return former && `${former} may still lead in failsafe mode`;
+  }
+  if (silent.length === masters.length) return "no master answers";
+  if (silent.length > 0) return `there is no answer from ${namesOf(silent)}`;
+  const hasSurvey = masters.some(({ isListed }) => isListed !== undefined);
+  return hasSurvey ? undefined : "the other masters have not been asked yet";
+}
+
+/** Such a leader outlasts its publication. The next candidate waits for it, and says so only as text. */
+function possibleFailsafeLeader(
+  snapshot: ClusterSnapshot,
+  silent: readonly { name: string }[],
+): string | undefined {
+  return answering(snapshot).flatMap(({ status: { unconfirmedLeader, cannotLead } }) =>
+    unconfirmedLeader?.leader ??
+      silent.find(({ name }) =>
+        ["may ", "still leads"].some((verb) => cannotLead?.startsWith(`${name} ${verb}`))
+      )?.name ?? []
+  )[0];
+}
+
+function whyNoneServes(snapshot: ClusterSnapshot): string {
+  if (publishedLeader(snapshot)?.isMasterd === false) return "a program other than masterd leads";
+  const starting = answering(snapshot).find(({ status }) =>
+    status.command?.kind === "starting" || status.command?.kind === "running"
+  );
+  return starting ? `the command on ${starting.name} is not ready yet` : "no master leads";
+}
+
+/** Without ZooKeeper, views still show the last known leader, so they must say that it serves no more. */
+function releasedAddresses(snapshot: ClusterSnapshot): string {
+  const cutOff = answering(snapshot).filter(({ status }) => !isConnected(status));
+  const former = cutOff.find(({ status }) => status.lastService?.own);
+  const { name, status } = former ?? cutOff[0] ?? {};
+  if (status === undefined) return "";
+  const held = listed(status.virtualIps ?? ["leadership"]);
+  if (former) return `; ${name} has lost ZooKeeper and given up ${held}`;
+  return cutOff.length === 1 && status.virtualIps
+    ? `; ${name} has no connection to ZooKeeper and does not hold ${held}`
+    : "";
+}
+
+function down(reason: string, snapshot: ClusterSnapshot): ServiceStatus {
+  const since = downSince(snapshot);
+  const fact = since === null ? "is down" : `has been down since ${since}`;
+  return { ...service("down", `The service ${fact}: ${reason}`), since };
+}
+
+/** When the newest leadership stopped serving, according to the best witness; null if there is none. */
+function downSince(snapshot: ClusterSnapshot): string | null {
+  const { history: [recorded] = [], programStop } = snapshot.election;
+  const statuses = answering(snapshot).map(({ status }) => status);
+  const ends = statuses.flatMap(({ lastService }) => lastService ?? []);
+  const epochs = [recorded, ...ends, ...statuses.map(({ leader }) => leader)]
+    .map((one) => BigInt(one?.epoch ?? 0));
+  const isNewest = ({ epoch }: { epoch: string }) => epochs.every((one) => one <= BigInt(epoch));
+  const witnessed = (own: boolean) =>
+    ends.filter((end) => end.own === own && isNewest(end)).map(({ until }) => Date.parse(until));
+  const time = [
+    // A stop lasts through several leaderships.
+    Date.parse(programStop?.since ?? ""),
+    ...witnessed(true),
+    ...recorded?.endedAt && isNewest(recorded)
+      ? [Date.parse(recorded.endedAt) - (recorded.stopMs ?? 0)]
+      : [],
+    ...witnessed(false),
+  ].map((ms) => new Date(ms)).find((date) => !Number.isNaN(date.getTime()));
+  return time?.toISOString().replace(/\.\d+Z$/, "Z") ?? null;
+}
+
+function service(state: ServiceStatus["state"], text: string): ServiceStatus {
+  const sentence = shortText(text, MAX_SENTENCE);
+  return { state, master: null, addresses: [], since: null, sentence };
+}
+
+function namesOf(masters: readonly { name: string }[]): string {
+  return listed(masters.map(({ name }) => name));
+}

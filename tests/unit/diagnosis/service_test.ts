@@ -1,0 +1,101 @@
+import assert from "node:assert/strict";
+import type { MasterStatus } from "../../../src/diagnosis/collect/master_status.ts";
+import { judgeService } from "../../../src/diagnosis/service.ts";
+import type { ClusterSnapshot, MasterSnapshot } from "../../../src/diagnosis/snapshot.ts";
+import {
+  cluster,
+  election,
+  LEADER,
+  leading,
+  master,
+  PAUSE,
+  reports,
+  silent,
+  UNREACHABLE,
+  vacant,
+} from "../../support/examples/snapshots.ts";
+
+type Facts = Partial<ClusterSnapshot>;
+
+const virtualIps = ["10.0.0.9", "fd00::9"];
+const FAILING = { kind: "failing" };
+const ENDED = { epoch: "7", until: "2026-01-02T03:04:05.678Z", own: true };
+const CUT_OFF = { connection: { kind: "suspended" } };
+const DEAD = master("c:8081", silent(), { isRegistered: false });
+
+function saying(name: string, more: Partial<MasterStatus> = {}): MasterSnapshot {
+  return master(name, { kind: "master", status: { ...reports().status, virtualIps, ...more } });
+}
+
+function led(more: Partial<MasterStatus> = {}): Facts {
+  const command = { kind: "running", isReady: true };
+  return { masters: [saying("a:8081", { role: "leader", command, ...more }), DEAD] };
+}
+
+const RESIGNED = saying("a:8081", { ...CUT_OFF, lastService: ENDED });
+
+const CASES: readonly [state: string, Facts, RegExp][] = [
+  ["up", led(), /^The service is up on a:8081, at 10.0.0.9 and fd00::9$/],
+  ["up", { ...led(CUT_OFF), election: UNREACHABLE }, /on a:8081/],
+  ["up", { masters: [leading("a:8081", { leader: { serviceAddress: "a:80" } })] }, /at a:80$/],
+  ["degraded", led({ missingVirtualIps: ["fd00::9"] }), /at 10.0.0.9: it does not hold fd00::9$/],
+  ["degraded", led({ hostCheck: FAILING }), /its host check fails$/],
+  ["degraded", led({ virtualIpConflicts: [{ address: "x", mac: "m" }] }), /also answers for x$/],
+  ["down", led({ missingVirtualIps: virtualIps }), /leads, but does not hold 10.0.0.9 and/],
+  ["down", led({ command: { kind: "running", isReady: false } }), /is not ready$/],
+  [
+    "down",
+    led({ command: { kind: "waiting" }, lastService: ENDED }),
+    /since 2026-01-02T03:04:05Z: /,
+  ],
+  [
+    "down",
+    { ...led({ command: { kind: "stopped" } }), election: election({ programStop: PAUSE }) },
+    /since 2025.* an operator/,
+  ],
+  ["down", { election: vacant(), masters: [DEAD] }, /^The service is down: no master leads$/],
+  [
+    "down",
+    { election: UNREACHABLE, masters: [RESIGNED, saying("b:8081", CUT_OFF)] },
+    /since 2026.*a:8081 has lost ZooKeeper and given up 10.0.0.9/,
+  ],
+  [
+    "unknown",
+    { election: UNREACHABLE, masters: [RESIGNED, DEAD] },
+    /from c:8081; a:8081 .* given up/,
+  ],
+  ["unknown", { election: UNREACHABLE, masters: [DEAD] }, /no master answers$/],
+  [
+    "unknown",
+    { election: UNREACHABLE, masters: [{ ...RESIGNED, isListed: undefined }] },
+    /not been asked/,
+  ],
+  ["unknown", { masters: [master("a:8081", silent())] }, /no answer from the leader, a:8081$/],
+  ["unknown", { masters: [LEADER, leading("b:8081")] }, /each claim to lead$/],
+  ["unknown", led({ command: null, hostCheck: FAILING }), /fails its host check$/],
+  ["unknown", {
+    election: vacant(),
+    masters: [DEAD, saying("b:8081", { cannotLead: "c:8081 may rely on a promise" })],
+  }, /c:8081 may still lead/],
+];
+
+Deno.test("judgeService() says up or down only with evidence", () => {
+  for (const [expected, facts, pattern] of CASES) {
+    const { state, sentence, master } = judgeService(cluster(facts));
+    assert.equal(state, expected, sentence);
+    assert.match(sentence, pattern);
+    assert.equal(master, state === "up" || state === "degraded" ? "a:8081" : null);
+  }
+});
+
+Deno.test("judgeService() takes the start of an outage from the best witness of the newest leadership", () => {
+  const since = (...ends: typeof ENDED[]) => {
+    const masters = ends.map((lastService, n) => saying(`m${n}:8081`, { lastService }));
+    return judgeService(cluster({ election: vacant(), masters })).since;
+  };
+  const seen = { epoch: "7", until: "2026-01-02T04:00:00Z", own: false };
+  assert.equal(since(seen, ENDED), "2026-01-02T03:04:05Z");
+  assert.equal(since({ ...seen, epoch: "10" }, ENDED), seen.until);
+  assert.equal(since({ ...ENDED, epoch: "6" }), null);
+  assert.equal(since({ ...ENDED, until: "nonsense" }), null);
+});
