@@ -3,7 +3,7 @@ import { Flag, orNull, Printable, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
 import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis.ts";
 import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
-import type { ClusterSnapshot } from "../../diagnosis/snapshot.ts";
+import { type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
 import type { ServiceStatus } from "../../api/cluster_document.ts";
 import { withConsequences } from "../../diagnosis/rules/finding.ts";
@@ -69,17 +69,20 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
     .filter((one, index) =>
       index === 0 ? one.severity !== "ok" : obstacles.includes(one) && one.name !== "remarks"
     )
-    .flatMap((
-      one,
-    ) => [one, ...one.consequences?.filter(({ name }) => NAMING_FAILED_NODES.has(name)) ?? []])
+    .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])
     .flatMap(({ name, sentence }) => {
       // Other findings name whichever master leads, or change the servers that they name during one outage.
-      const named = NAMING_FAILED_NODES.has(name)
-        ? nodes.filter((node) => sentence.includes(node))
-        : [];
+      if (!namesFailedNodes({ name })) return [name];
+      // That sentence also names a leader that has no standby left.
+      const healthy = name === "masters-missing" ? leaderName(snapshot) : undefined;
+      const named = nodes.filter((node) => node !== healthy && sentence.includes(node));
       return [name, ...named.map((node) => shortText(`${name} ${node}`))];
     });
   return { findings, problems };
+}
+
+function namesFailedNodes({ name }: Pick<Finding, "name">): boolean {
+  return NAMING_FAILED_NODES.has(name);
 }
 
 /** A service that is not up counts as a problem, so that each lasting change of its state is an event. */

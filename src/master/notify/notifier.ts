@@ -68,6 +68,8 @@ export class Notifier {
   #alone: { token: string; announced: Announced; counts: Map<string, number> } | undefined;
   /** The first pending event with its member, and when this master saw that first. */
   #first: { key: string; since: number } | undefined;
+  /** What it has announced alone, until it has corrected that; `since` is when the record returned. */
+  #ownAlarm: { token: string; announced: Announced; since: number } | undefined;
   #isTestDue = false;
 
   constructor(options: NotifierOptions, values: FollowedValues) {
@@ -217,10 +219,17 @@ export class Notifier {
 
   /** A master that was cut off may have reported the lack of a leader that the others have never missed. */
   #endOwnAlarm({ announced: { leader, isLeaderless }, leaderlessToken }: NotifyRecord): void {
-    const { token, announced } = this.#alone ?? {};
+    const alarm = this.#alone ? { ...this.#alone, since: monotonicNow() } : this.#ownAlarm;
+    this.#ownAlarm = undefined;
+    const { token, announced, since = 0 } = alarm ?? {};
     if (!announced?.isLeaderless || token === leaderlessToken || isLeaderless || !leader) return;
     const leadership = { kind: "other", leader } as const;
     const service = serviceOf(this.#options.status(), this.#options.snapshot());
+    // The leader has not been asked again yet, and no later event would correct this one.
+    if (service.state === "unknown" && monotonicNow() - since < SETTLE_MS) {
+      this.#ownAlarm = alarm;
+      return;
+    }
     const observation = {
       leadership,
       service,

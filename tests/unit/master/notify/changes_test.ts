@@ -139,3 +139,9 @@ Deno.test("a change of the service alone is an event, also after the event of a 
   assert.equal(see({ ...MISSING, leadership }, 60).length, 1);
   assert.equal(see({ ...MISSING, leadership, service }, 60).length, 1);
 });
+
+Deno.test("a leader without a standby does not count as a missing master", () => {
+  const masters = [LEADER, master("b:8081", silent())];
+  const { problems } = judge(cluster({ election: election({ queue: [] }), masters }));
+  assert.deepEqual(problems, ["masters-missing", "masters-missing b:8081"]);
+});
