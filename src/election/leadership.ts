@@ -121,7 +121,12 @@ export class LeadershipLostError extends Error {
 
 /** Why a leadership ended: it was lost, handed over or the master stops; or another master should lead. */
 export type LeadershipEnd =
-  | { kind: "ended"; wasKilled?: boolean }
+  | {
+    kind: "ended";
+    wasKilled?: boolean;
+    /** Its watchdog needed the rest of the lease. */
+    wasLost?: boolean;
+  }
   | { kind: "gave-up"; defect: Defect; wasKilled?: boolean };
 
 /**

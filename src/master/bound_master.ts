@@ -176,6 +176,7 @@ export class BoundMaster {
       (signal) => workers.watch(signal),
       (signal) => state?.watch(signal) ?? aborted(signal),
       (signal) => components.virtualIps?.watch(signal) ?? aborted(signal),
+      (signal) => components.watchdog?.watch(signal) ?? aborted(signal),
       (signal) => components.program?.run(signal) ?? aborted(signal),
       (signal) => this.#watchProgram(signal),
       (signal) => this.#host.run(signal),
@@ -215,14 +216,15 @@ export class BoundMaster {
   }
 
   get #reports(): Reports {
-    const { services, command, virtualIps, state } = this.#components ?? {};
+    const { services, command, virtualIps, watchdog, state } = this.#components ?? {};
     return {
       isElected: this.role.term !== undefined,
       command: command?.report,
       hostCheck: this.#check.status.value,
       address: virtualIps?.defect,
-      // Without a command or an address, a takeover needs no disk.
-      runDirectory: (command ?? virtualIps) && this.#host.obstacle,
+      watchdog: watchdog?.problem,
+      // Without a command, an address or a watchdog, a takeover needs no disk.
+      runDirectory: (command ?? virtualIps ?? watchdog) && this.#host.obstacle,
       requiredFile: this.#programProblem,
       storage: state?.obstacle,
       lease: services?.leaseProblem,

@@ -18,6 +18,8 @@ import type { StateService } from "./state/state_service.ts";
 import { addressRemovalOf } from "../diagnosis/preflight/lease_check.ts";
 import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
+import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
+import { openWatchdog } from "./open_watchdog.ts";
 import type { MasterOptions } from "./options.ts";
 
 /** The components that a master opens after binding its ports. */
@@ -27,6 +29,8 @@ export interface Components {
   command: LeaderCommand | undefined;
   /** Held while this master leads; undefined if none are configured. */
   virtualIps: VirtualIps | undefined;
+  /** Armed while this master leads; undefined if none is configured. */
+  watchdog: Watchdog | undefined;
   /** Writable while this master leads; undefined if no state is stored. */
   state: StateService | undefined;
   /** Follows `masterd program`; undefined if ZooKeeper is not used. */
@@ -100,6 +104,9 @@ export async function openComponents(
       logger,
     }),
   );
+  const watchdog = stack.use(
+    await openWatchdog(options, { address: master.address, services, recorder, command }),
+  );
   const { zookeeper } = services;
   const state = zookeeper && await openStateService({
     configuration,
@@ -118,7 +125,7 @@ export async function openComponents(
     address: master.address,
     command,
   });
-  return { services, command, virtualIps, state, program, heartbeat };
+  return { services, command, virtualIps, watchdog, state, program, heartbeat };
 }
 
 /** Loads the code for ZooKeeper only if it is used. */

@@ -10,6 +10,7 @@ export interface Reports {
   command?: CommandReport;
   hostCheck?: HostCheckStatus;
   address?: Defect;
+  watchdog?: Obstacle;
   runDirectory?: Obstacle;
   requiredFile?: Obstacle;
   /** Why it could not read the state or restore the files that the command needs. */
@@ -41,7 +42,11 @@ export function defectsOf(reports: Reports): Defect[] {
   const obstacles = isElected && !failure
     ? []
     : takeoverDefects(reports).map((defect) => ({ ...defect, isPending: isElected }));
-  return [...obstacles, address, failure, checkDefect(reports)].filter((one) => one !== undefined);
+  const unfenced: Defect | undefined = reports.watchdog &&
+    { level: "barred", cause: "host", ...reports.watchdog };
+  return [unfenced, ...obstacles, address, failure, checkDefect(reports)].filter((one) =>
+    one !== undefined
+  );
 }
 
 export function isCommandReady(state: CommandState | undefined): boolean {

@@ -19,6 +19,7 @@ import { describeProbe, probe } from "../supervisor/health/probe.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
 import { type RestartLoopOptions, runWithRestarts } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
+import type { Lease } from "../supervisor/virtual_ip/guarded_addresses.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
 import type { AccessSettings } from "../zookeeper/access/settings.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
@@ -62,6 +63,8 @@ export interface StartedCommand extends AsyncDisposable {
 export interface StartOptions extends Pick<RestartLoopOptions, "pause"> {
   /** The address of this master. */
   address: LeaderAddress;
+  /** The shorter lease of a watchdog, which then also waits for the cleanup after the stop. */
+  lease?: Lease;
   /** Additional variables for the command. */
   environment?: Readonly<Record<string, string>>;
   /** The timeout of the session that leadership depends on, if it depends on one. */
@@ -214,6 +217,11 @@ export class LeaderCommand implements AsyncDisposable {
     }
   }
 
+  /** Repeats the cleanup of a stopped command once if necessary; returns why it may still be active. */
+  cleanUp(): Promise<string | undefined> {
+    return this.#supervisor.cleanUp({ needsProof: true });
+  }
+
   /** With hot standbys, keeps one running until the result is disposed of. The signal is that of the master. */
   standBy(address: LeaderAddress, signal: AbortSignal): AsyncDisposable | undefined {
     const { command: { standby }, confDir, logger } = this.#options;
@@ -271,7 +279,7 @@ export class LeaderCommand implements AsyncDisposable {
           this.#options.logger.error("cannot stop the command", { error });
         });
         ended[Symbol.dispose]();
-        await this.#untilDead(leadership);
+        if (options.lease === undefined) await this.#untilDead(leadership);
         this.state.set({ kind: "idle" });
       },
     };
@@ -368,19 +376,19 @@ export class LeaderCommand implements AsyncDisposable {
 
   #contextOf(
     leadership: Leadership,
-    { address, environment, sessionTimeoutMs }: StartOptions,
+    { address, environment, sessionTimeoutMs, lease = leadership }: StartOptions,
   ) {
     const { confDir, command: { afterStop } } = this.#options;
     return {
       environment: { ...leaderEnvironment(leadership, address, confDir), ...environment },
-      deadline: () => leadership.deadline() - (afterStop?.timeoutMs ?? 0),
+      deadline: () => lease.deadline() - (afterStop?.timeoutMs ?? 0),
       onRenewal: (listener: () => void) => {
-        const unsubscribe = leadership.onRenewal(listener);
+        const unsubscribe = lease.onRenewal(listener);
         // The loss moves the deadline, too, and must end a planned stop that is in progress.
-        leadership.lost.addEventListener("abort", listener);
+        lease.lost.addEventListener("abort", listener);
         return () => {
           unsubscribe();
-          leadership.lost.removeEventListener("abort", listener);
+          lease.lost.removeEventListener("abort", listener);
         };
       },
       maxStopGraceMs: this.#maxStopGraceMs(sessionTimeoutMs),
@@ -415,7 +423,7 @@ export class LeaderCommand implements AsyncDisposable {
     const { lost } = leadership;
     const deadline = leadership.deadline();
     while (!lost.aborted) {
-      const reason = await this.#supervisor.cleanUp({ needsProof: true });
+      const reason = await this.cleanUp();
       if (reason === undefined) return;
       const leftMs = deadline - system.now();
       if (leftMs <= 0) {

@@ -12,6 +12,7 @@ import type { MasterObserver } from "./master_observer.ts";
 import type { MasterRole, Term } from "./role.ts";
 import type { FencedLeadership, OpenedState, StateService } from "./state/state_service.ts";
 import type { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
+import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import type { WorkerRegistry } from "./worker_registry.ts";
 import { GiveUpError } from "../election/fitness.ts";
 import type { AutomaticMoves } from "./automatic_moves.ts";
@@ -34,6 +35,8 @@ export interface Candidate {
   program?: Pick<ProgramFollower, "untilCurrent">;
   /** Absent where none are configured. */
   virtualIps?: Pick<VirtualIps, "hold">;
+  /** Absent where none is configured. */
+  watchdog?: Pick<Watchdog, "arm">;
   observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
   logger: Logger;
   /** How long publishing the address, and releasing leadership, may take. */
@@ -104,10 +107,21 @@ async function serveTerm(
 ): Promise<LeadershipEnd> {
   const own = new AbortController();
   using ended = new AnySignal([signal, leadership.lost, leadership.handover, own.signal]);
+  let wasLost = false;
   const term: Term = {
     leadership,
     ended: ended.signal,
     giveUp: (defect) => own.abort(new GiveUpError(defect)),
+    lose: (reason) => {
+      wasLost = !leadership.lost.aborted;
+      if (wasLost) {
+        candidate.logger.warn("leadership lost", {
+          epoch: leadership.epoch,
+          reason: asError(reason),
+        });
+      }
+      own.abort(reason);
+    },
   };
   const { worst } = candidate.standing;
   if (worst?.level === "barred") return { kind: "gave-up", defect: worst };
@@ -119,7 +133,7 @@ async function serveTerm(
     const { reason } = term.ended;
     return reason instanceof GiveUpError
       ? { kind: "gave-up", defect: reason.defect, ...stop }
-      : { kind: "ended", ...stop };
+      : { kind: "ended", ...stop, ...wasLost ? { wasLost } : {} };
   } finally {
     own.abort();
   }
@@ -162,7 +176,12 @@ async function lead(
   if (recovery?.kind === "refused") return term.giveUp(recovery.defect);
   if (recovery?.kind === "interrupted") return;
 
-  await using ips = candidate.virtualIps?.hold(leadership, signal);
+  await using armed = await candidate.watchdog?.arm(leadership, signal);
+  const lease = armed?.lease;
+  lease?.lost.addEventListener("abort", () => term.lose(lease.lost.reason));
+  if (lease?.lost.aborted) return term.lose(lease.lost.reason);
+
+  await using ips = candidate.virtualIps?.hold(lease ?? leadership, signal);
   if (ips !== undefined && !await ips.ready) return;
 
   if (candidate.command && candidate.program) {
@@ -171,6 +190,7 @@ async function lead(
   }
   await using command = candidate.command?.start(leadership, {
     address,
+    lease,
     environment: recovery?.environment,
     sessionTimeoutMs: sessionTimeoutOf(services),
     pause: (ms, signal) => beforeRestart(term, candidate, { state, ms, signal }),

@@ -4,6 +4,7 @@ import { loadHighAvailability } from "../coordination/open.ts";
 import type { ServiceManager } from "../os/systemd/service_manager.ts";
 import type { DaemonLog } from "../os/log/daemon_log.ts";
 import type { Logger } from "../base/log/logger.ts";
+import type { WatchdogSystem } from "../supervisor/watchdog/device.ts";
 import type { Candidate } from "./leader_lifecycle.ts";
 import type { NodeAddress } from "./possible_addresses.ts";
 
@@ -21,6 +22,8 @@ export interface MasterOptions {
   ready?: (statusUrl: string) => Promise<void>;
   serviceManager?: ServiceManager;
   loadServices?: typeof loadHighAvailability;
+  /** The kernel by default. */
+  watchdogSystem?: WatchdogSystem;
   /** The session file, with which others release the session if this master dies. */
   sessionFile?: string;
   /** Timeouts and pauses of the election. */

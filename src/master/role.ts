@@ -8,6 +8,8 @@ export interface Term {
   /** Aborts on everything that ends it: its loss, a handover, the stop of the master, and `giveUp`. */
   ended: AbortSignal;
   giveUp(defect: Defect): void;
+  /** With a watchdog, the term is lost before its leadership is. */
+  lose(reason: unknown): void;
 }
 
 /** The phases of a master. ARCHITECTURE.md has their diagram. */

@@ -24,6 +24,7 @@ high-availability.zookeeper.quorum: ${HERE}:2181
 high-availability.zookeeper.client.session-timeout: 90 s
 masterd.zookeeper.tick-time: 1 s
 masterd.zookeeper.server: embedded
+high-availability.storageDir: "zookeeper:"
 masterd.failsafe: true
 masterd.jobmanager.stop-grace: 1 s
 END

@@ -83,6 +83,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     const epoch = String(leadership.epoch);
     const written = this.#written;
     if (fence === undefined || lost.aborted || written?.epoch !== epoch) return;
+    if (end.kind === "ended" && end.wasLost) return;
     const ending = endingOf(leadership, end);
     this.#written = undefined;
     const endedAt = new Date().toISOString();

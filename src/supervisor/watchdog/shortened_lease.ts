@@ -1,14 +1,14 @@
 import { DeadlineTimer } from "../../base/async/deadline_timer.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { type Leadership, LeadershipLostError } from "../../election/leadership.ts";
-
-export type Lease = Pick<Leadership, "deadline" | "onRenewal" | "lost">;
+import { LeadershipLostError } from "../../election/leadership.ts";
+import type { Lease } from "../virtual_ip/guarded_addresses.ts";
 
 /** A lease without its last part. Like the whole one, it is never extended after its deadline. */
 export class ShortenedLease implements Lease, Disposable {
   readonly #whole: Lease;
   readonly #lost = new AbortController();
   readonly #timer = new DeadlineTimer(() => this.#check());
+  readonly #onLoss = (): void => this.#check();
   readonly #unsubscribe: () => void;
   #deadline = Infinity;
 
@@ -21,7 +21,7 @@ export class ShortenedLease implements Lease, Disposable {
     };
     // The first listener, so that those of `onRenewal()` see the new deadline.
     this.#unsubscribe = whole.onRenewal(renew);
-    whole.lost.addEventListener("abort", () => this.#check(), { signal: this.#lost.signal });
+    whole.lost.addEventListener("abort", this.#onLoss);
     renew();
   }
 
@@ -46,6 +46,7 @@ export class ShortenedLease implements Lease, Disposable {
 
   [Symbol.dispose](): void {
     this.#unsubscribe();
+    this.#whole.lost.removeEventListener("abort", this.#onLoss);
     this.#timer[Symbol.dispose]();
   }
 

@@ -14,8 +14,9 @@ import { delay, sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import type { Lease } from "../virtual_ip/guarded_addresses.ts";
 import { DEVICE_FAULTS, WatchdogDevice, WatchdogError, type WatchdogSystem } from "./device.ts";
-import { type Lease, ShortenedLease } from "./shortened_lease.ts";
+import { ShortenedLease } from "./shortened_lease.ts";
 import {
   FEED_INTERVAL_MS,
   resetWithinMs,

@@ -37,7 +37,7 @@ export async function runHook(
 }
 
 /** Runs the hook of a workload whose processes were killed, if it has one. */
-async function runAfterStop(
+export async function runAfterStop(
   { id, afterStop }: Workload,
   { logger, onSpawn, isGuard }: CleanUpOptions,
 ): Promise<Remains | undefined> {

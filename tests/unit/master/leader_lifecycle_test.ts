@@ -268,6 +268,30 @@ for (const step of ["state", "address", "command", "publication"] as const) {
   });
 }
 
+Deno.test("takePartInElections() serves within the lease of an armed watchdog", async () => {
+  const lost = new AbortController();
+  const lease = { lost: lost.signal, deadline: () => Infinity, onRenewal: () => () => {} };
+  const steps: string[] = [];
+  const step = (name: string, given: unknown = lease) => {
+    steps.push(given === lease ? name : "another lease");
+    return { [Symbol.asyncDispose]: () => Promise.resolve(void steps.push(`no ${name}`)) };
+  };
+  await using candidate = take({
+    watchdog: { arm: () => Promise.resolve({ lease, ...step("watchdog") }) },
+    virtualIps: { hold: (lease) => ({ ready: Promise.resolve(true), ...step("address", lease) }) },
+    command: commandWith((_, options) => ({
+      ...fakeCommand(options, () => {}),
+      ...step("command", options.lease ?? null),
+    })),
+  });
+  candidate.services.elect();
+  await candidate.published(0);
+  lost.abort(new Error("the rest is reserved"));
+  await candidate.log.line(/leadership lost.*the rest is reserved/);
+  await candidate.services.leaderships[0]!.released.promise;
+  assert.equal(steps.join(), "watchdog,address,command,no command,no address,no watchdog");
+});
+
 Deno.test("takePartInElections() leads without a command where none is configured", async () => {
   await using candidate = take({ command: undefined });
   candidate.services.elect();

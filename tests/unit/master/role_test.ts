@@ -3,7 +3,7 @@ import { MasterRole, roleName, type Term } from "../../../src/master/role.ts";
 import { FakeLeadership, FakeServices } from "../../support/fakes/services.ts";
 
 function termOf(leadership = new FakeLeadership(new FakeServices(), 1n)): Term {
-  return { leadership, ended: leadership.lost, giveUp() {} };
+  return { leadership, ended: leadership.lost, giveUp() {}, lose() {} };
 }
 
 Deno.test("MasterRole is leader only while it is published, and never leaves stopping", () => {
