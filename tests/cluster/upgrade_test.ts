@@ -169,6 +169,18 @@ Deno.test({
       assert.deepEqual(await filesIn(cluster, "masterd bin conf"), old);
     });
 
+    await test.step("refuses a version that ignores a key, and shows its warnings", async () => {
+      const binary = `#!/bin/bash\n[[ $1 != check-config ]] || echo a warning >&2`;
+      const { code, errors } = await upgrade(cluster, `echo '${binary}' >masterd`);
+      assert.equal(code, 78, errors);
+      assert.match(errors, /^host2: a warning$/m);
+      assert.match(
+        errors,
+        /ignores settings that are in use: .*masterd\.jobmanager\.ready.*--force/,
+      );
+      assert.deepEqual(await filesIn(cluster, "masterd bin conf"), old);
+    });
+
     await test.step("restores files and daemons if the last daemon does not start", async () => {
       const outcome = await underLoad(
         cluster,

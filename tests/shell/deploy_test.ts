@@ -236,6 +236,38 @@ Deno.test("deploy-cluster.sh --partial switches the reachable hosts", async () =
   assert.ok(await exists(deployment.on("n1", "current", "masterd")));
 });
 
+Deno.test("deploy-cluster.sh needs --force to overwrite a deployment that this host has missed", async () => {
+  await using deployment = await Deployment.create("n1", "n2");
+  await deployment.run();
+  await writeFile(deployment.on("n1", ".deployment"), "deployment 2 from n1\n");
+  await writeFile(deployment.on("n1", "conf", "app"), "new");
+  await deployment.write("conf/app", "old");
+  for (const option of ["--dry-run", "--partial"]) {
+    const { code, errors } = await deployment.run(option);
+    assert.equal(code, 1);
+    assert.match(errors, /newer deployment on n1, .* --force/);
+  }
+  assert.equal(await readFile(deployment.on("n1", "conf", "app"), "utf8"), "new");
+  assert.ok(!await exists(deployment.on("n2", "conf", "app")));
+  assert.equal((await deployment.run("--force")).code, 0);
+  assert.equal(await readFile(deployment.on("n1", "conf", "app"), "utf8"), "old");
+  for (const file of [deployment.source.path(".deployment"), deployment.on("n2", ".deployment")]) {
+    assert.equal(await readFile(file, "utf8"), `deployment 3 from ${Deno.hostname()}\n`);
+  }
+});
+
+Deno.test("deploy-cluster.sh copies the manual, and only warns where it cannot", async () => {
+  await using deployment = await Deployment.create("n1", "n2");
+  await mkdir(deployment.source.path("docs"));
+  for (const name of ["a.md", "b.md"]) await deployment.write(`docs/${name}`, name);
+  await mkdir(deployment.on("n2"), { recursive: true });
+  await writeFile(deployment.on("n2", "docs"), "");
+  const { code, errors } = await deployment.run();
+  assert.equal(code, 0);
+  assert.match(errors, /^n2: \[WARN\] Cannot update the manual/);
+  assert.equal(await readFile(deployment.on("n1", "docs", "b.md"), "utf8"), "b.md");
+});
+
 Deno.test("deploy-cluster.sh recognizes two names of the same host", async () => {
   await using deployment = await Deployment.create("n1", "n1.invalid");
   const outcome = await deployment.run();

@@ -20,13 +20,27 @@ import { quoted } from "../../base/text/shell_word.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import receiveScript from "./receive_configuration.sh" with { type: "text" };
+import {
+  type HostSerial,
+  nextSerial,
+  parseSerial,
+  readOwnSerial,
+  readSerialCommand,
+  type Serial,
+  SERIAL_FILE,
+  writeOwnSerial,
+  writeSerialCommand,
+} from "./serial.ts";
 
 const CONF_FILES = "flink-conf.yaml config.yaml masters workers zoo.cfg";
 
 export interface DeployOptions {
   /** Refuses a version that would start the program. */
   readonly isProgramStopped?: boolean;
-  readonly mode?: "deploy" | "dry-run" | "rollback";
+  /** Overwrites a newer deployment. */
+  readonly isForced?: boolean;
+  /** `install` gives new hosts what this one has, which does not make the others outdated. */
+  readonly mode?: "deploy" | "install" | "dry-run" | "rollback";
   /** Switches the hosts that are ready, even if others have failed. */
   readonly isPartial?: boolean;
 }
@@ -35,7 +49,7 @@ export interface DeployOptions {
 export async function deployTo(
   hosts: readonly Host[],
   operation: Operation,
-  { mode = "deploy", isPartial, isProgramStopped }: DeployOptions = {},
+  { mode = "deploy", isPartial, isProgramStopped, isForced }: DeployOptions = {},
 ): Promise<{ exitCode: number; hasSwitched: boolean }> {
   const { installation, signal } = operation;
   const problem = await whyNotDeployable(installation);
@@ -43,17 +57,47 @@ export async function deployTo(
   const manifest = () =>
     readManifest(installation.homeDir, { parts: PARTS, version: installation.version, signal });
   await using deployment = new Deployment(hosts, operation);
+  const hasSwitched = () => deployment.targets.some(({ progress }) => progress.kind === "switched");
   try {
     if (mode === "rollback") await deployment.stagePrevious();
     else if (mode === "dry-run") await deployment.preview(await manifest());
     else await deployment.stage(await manifest());
+    let serial = await readOwnSerial(installation.homeDir);
+    if (mode === "deploy" || mode === "dry-run") {
+      serial = nextSerial(await readSerials(deployment), { own: serial, isForced });
+    }
     await deployment.switch({ isPartial, isDryRun: mode === "dry-run", isProgramStopped });
-    if (mode === "deploy") await deployment.prune();
+    if (mode === "deploy" || mode === "install") {
+      const hasTakenPlace = isPartial || deployment.exitCode === 0 || hasSwitched();
+      if (serial && hasTakenPlace) await writeSerials(deployment, { serial, operation });
+      await deployment.finish({ sourceDir: installation.homeDir });
+    }
   } finally {
     deployment.printSummary();
   }
-  const hasSwitched = deployment.targets.some(({ progress }) => progress.kind === "switched");
-  return { exitCode: deployment.exitCode, hasSwitched };
+  return { exitCode: deployment.exitCode, hasSwitched: hasSwitched() };
+}
+
+async function readSerials(deployment: Deployment): Promise<HostSerial[]> {
+  const found: HostSerial[] = [];
+  await deployment.forEach(async ({ host: { name }, session, progress }) => {
+    const serial = parseSerial(await session.run(readSerialCommand('"$home"')));
+    found.push({ name, serial, wouldChange: progress.kind === "ready" });
+  });
+  return found;
+}
+
+async function writeSerials(
+  deployment: Deployment,
+  { serial, operation }: { serial: Serial; operation: Operation },
+): Promise<void> {
+  const directory = quoted(operation.installation.homeDir);
+  await writeOwnSerial(writeSerialCommand(serial, { directory }), operation);
+  // A host that is up to date may be read-only.
+  const command = `${writeSerialCommand(serial, { directory: '"$home"' })} 2>/dev/null || true`;
+  await deployment.forEach(({ session, progress }) =>
+    session.run(progress.kind === "shared" ? ":" : command)
+  );
 }
 
 /** Why the local installation cannot be copied to other hosts; undefined if it can. */
@@ -135,28 +179,39 @@ export async function installOnNewHosts(
   const missing = others.filter((host) => calls.failureOf(host)?.exitCode === EXIT_NO_PROGRAM);
   if (missing.length === 0 || installation.package) return;
   output.print(`Installing masterd on ${names(missing)}.`);
-  await deployTo(missing, operation, { isPartial: true });
+  await deployTo(missing, operation, { mode: "install", isPartial: true });
 }
 
 /** Copies the configuration directory to hosts whose program comes from a package. Returns the exit code. */
 export async function deployConfiguration(
   hosts: readonly Host[],
   operation: Operation,
+  { isForced }: Pick<DeployOptions, "isForced"> = {},
 ): Promise<number> {
   const { installation, signal } = operation;
   const { confDir } = installation;
   // The checksum of gzip detects an incomplete transfer.
-  const args = ["-czf", "-", "-C", confDir, "."];
+  const args = ["-czf", "-", "-C", confDir, `--exclude=./${SERIAL_FILE}`, "."];
   const { success, stdout, stderr } = await new Deno.Command("tar", { args, signal }).output();
   if (!success) {
     throw new OperationError(`Cannot read ${confDir}: ${new TextDecoder().decode(stderr).trim()}`);
   }
-  const script = `${requireInstallation(installation)}; conf=${quoted(confDir)}; ` +
-    `$(mkdir -p "$conf" 2>/dev/null && [[ -w $conf ]] || echo sudo -n) ` +
-    `bash -c ${quoted(withoutComments(receiveScript))} masterd "$conf"`;
+  const directory = quoted(confDir);
   const calls = new HostCalls(operation);
+  const found: HostSerial[] = [];
+  await calls.forEach(hosts, async (host) => {
+    const { output, failure } = await runShell(host, readSerialCommand(directory), operation);
+    found.push({ name: host.name, serial: parseSerial(output.join("\n")), wouldChange: true });
+    return failure;
+  });
+  const serial = nextSerial(found, { own: await readOwnSerial(confDir), isForced });
+  const prefix = `$(mkdir -p ${directory} 2>/dev/null && [[ -w ${directory} ]] || echo sudo -n)`;
+  const record = writeSerialCommand(serial, { directory, prefix });
+  await writeOwnSerial(record, operation);
+  const script = `${requireInstallation(installation)}; ` +
+    `${prefix} bash -c ${quoted(withoutComments(receiveScript))} masterd ${directory} && ${record}`;
   await calls.forEach(
-    hosts,
+    hosts.filter((host) => calls.failureOf(host) === undefined),
     (host) => pipeToShell(host, script, { ...operation, input: new Blob([stdout]).stream() }),
   );
   calls.printSummary((_, failure) => failure?.reason ?? `copied ${confDir}`);

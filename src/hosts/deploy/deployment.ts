@@ -12,6 +12,7 @@ import { ShellSession, StepError } from "./shell_session.ts";
 import { checkLock, lockInstallation, stageVersion, verifyVersion } from "./staging.ts";
 import { type Layout, readInventory, readLayout, readProcesses } from "./survey.ts";
 import { installedName, partsOf, switchCommands, unusedVersions, versionOf } from "./versions.ts";
+import { sendManual } from "./manual.ts";
 
 /** The switch of a host to another version. */
 export interface Change {
@@ -147,17 +148,20 @@ export class Deployment implements AsyncDisposable {
     });
   }
 
-  /** Deletes unused versions on the hosts that have switched. A failure is only a warning. */
-  async prune(): Promise<void> {
+  /** Deletes unused versions on the hosts that have switched, and sends them the manual of `source`. A failure is only a warning. */
+  async finish(source?: Pick<Manifest, "sourceDir">): Promise<void> {
     const { ssh, output } = this.#operation;
     const switched = this.targets.filter(({ progress }) => progress.kind === "switched");
     await inParallel(switched, ssh.parallel, async ({ host, session }) => {
+      let act = "delete old versions";
       try {
         const unused = unusedVersions(await readLayout(session), await readProcesses(session));
         await session.run(unused.map((version) => `rm -rf versions/${quoted(version)}`).join("\n"));
+        act = "update the manual";
+        if (source) await sendManual(session, source.sourceDir);
       } catch (error) {
         if (!(error instanceof StepError)) throw error;
-        output.printError(`${host.name}: [WARN] Cannot delete old versions: ${error.message}`);
+        output.printError(`${host.name}: [WARN] Cannot ${act}: ${error.message}`);
       }
     });
   }
@@ -173,7 +177,7 @@ export class Deployment implements AsyncDisposable {
   printSummary(): void {
     this.#calls.printSummary((host, failure) => {
       const target = this.#targets.get(host);
-      if (failure === undefined) return describeTarget(target!);
+      if (failure === undefined) return describeTarget(target!, this.exitCode !== 0);
       const isUnknown = target?.progress.kind === "switching";
       return isUnknown ? `not known whether it has switched: ${failure.reason}` : failure.reason;
     });
@@ -236,7 +240,7 @@ function changeToPrevious(layout: Layout): Change {
   throw new OperationError(`There is no binary in ${layout.home}/versions/${version}.`);
 }
 
-function describeTarget({ layout, progress }: Target): string {
+function describeTarget({ layout, progress }: Target, haveOthersFailed: boolean): string {
   const installed = printableLine(installedName(layout));
   switch (progress.kind) {
     case "up to date":
@@ -244,7 +248,7 @@ function describeTarget({ layout, progress }: Target): string {
     case "shared":
       return "the installation of another host in this list";
     case "ready":
-      return `not switched, because others failed (${installed})`;
+      return `not switched${haveOthersFailed ? ", because others failed" : ""} (${installed})`;
     default: {
       const { version, plan } = progress.change;
       const sent = plan ? ` (files sent: ${plan.send.length}, bytes: ${totalSize(plan.send)})` : "";

@@ -2,7 +2,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import { monitorCluster } from "../cluster_monitor.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, Host } from "../host.ts";
-import { inCluster, type Operation, requireInstallation } from "../installation.ts";
+import type { Operation } from "../installation.ts";
 import { isProgramStopped } from "../maintenance.ts";
 import {
   daemonName,
@@ -11,10 +11,10 @@ import {
   RollingRestart,
   scriptRestarter,
 } from "../rolling_restart.ts";
-import { printableLine, runShell } from "../ssh.ts";
+import { printableLine } from "../ssh.ts";
 import { SystemdUnits } from "../systemd_restarter.ts";
 import { Deployment, type Target } from "./deployment.ts";
-import { StepError } from "./shell_session.ts";
+import { checkTargetVersion } from "./target_version.ts";
 import { readLayout, readProcesses } from "./survey.ts";
 import { copyDocumentation, unpackTarball } from "./tarball.ts";
 import { linkVersion, versionOf, versionRunBy } from "./versions.ts";
@@ -26,6 +26,8 @@ export interface UpgradeOptions {
   readonly configuration: Configuration;
   /** If it is not set, only the files are replaced. */
   readonly restartPlan?: RestartPlan;
+  /** Accepts a version that ignores keys which are in use. */
+  readonly isForced?: boolean;
 }
 
 const DAEMON_COMMANDS = ["jobmanager", "taskmanager", "zookeeper", "run"];
@@ -43,7 +45,7 @@ export class Upgrade {
 
   /** Throws at the first failure. Call `rollBack()` then. */
   async run(operation: Operation): Promise<void> {
-    const { tarball, hosts, configuration } = this.#options;
+    const { tarball, hosts, configuration, isForced } = this.#options;
     const { installation, output } = operation;
     await using manifest = await unpackTarball(tarball, operation);
     await using rolling = await this.#openRestart(operation);
@@ -55,7 +57,7 @@ export class Upgrade {
       await deployment.stage(manifest);
       this.#targets = deployment.targets;
       await deployment.forEach((target) =>
-        checkConfiguration(target, { ...operation, stagedDir: deployment.stagedDir })
+        checkTargetVersion(target, { ...operation, isForced, stagedDir: deployment.stagedDir })
       );
       await deployment.switch({
         isProgramStopped: await isProgramStopped(configuration, operation.signal),
@@ -68,7 +70,7 @@ export class Upgrade {
     await this.#restart?.run();
     try {
       await deployment.forEach(reportOldDaemons);
-      await deployment.prune();
+      await deployment.finish(manifest);
       await copyDocumentation(manifest, operation);
     } catch (error) {
       // The upgrade is complete, so Ctrl-C only ends the cleanup.
@@ -118,7 +120,7 @@ export class Upgrade {
           "and run masterd upgrade with the old or the new tarball.",
       );
     }
-    await deployment.prune();
+    await deployment.finish();
     output.printError("Rolled back: all hosts have the version that they had before this command.");
   }
 
@@ -144,28 +146,6 @@ export class Upgrade {
       [Symbol.asyncDispose]: () => cluster[Symbol.asyncDispose](),
     };
   }
-}
-
-/** Lets the new binary check the configuration of a host, in the environment that the scripts give to daemons. */
-async function checkConfiguration(
-  { host, progress }: Target,
-  { stagedDir, ...operation }: Operation & { stagedDir: string },
-): Promise<void> {
-  const { installation } = operation;
-  const { homeDir, properties } = installation;
-  if (progress.kind === "shared") return;
-  const binary = progress.kind === "ready"
-    ? `${homeDir}/${stagedDir}/masterd`
-    : `${homeDir}/masterd`;
-  const argv = [
-    `MASTERD_HOME=${homeDir}`,
-    binary,
-    "check-config",
-    ...properties.flatMap((text) => ["-D", text]),
-  ];
-  const script = `${requireInstallation(installation)}; ${inCluster(argv, installation)}`;
-  const { errors, failure } = await runShell(host, script, operation);
-  if (failure !== undefined) throw new StepError(failure, errors);
 }
 
 /** Compares no version numbers: the deployment has compared checksums, and this program may have another version. */

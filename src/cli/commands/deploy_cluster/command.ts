@@ -6,7 +6,7 @@ export const DEPLOY_CLUSTER: Declaration = {
   name: "deploy-cluster",
   task: "setup",
   summary: "Copies masterd, bin and conf to all other hosts",
-  scriptUsage: "deploy-cluster.sh [--dry-run | --partial] [--rollback [--partial]]",
+  scriptUsage: "deploy-cluster.sh [--dry-run | --partial] [--force] [--rollback [--partial]]",
   notes: [
     "Each host in conf/masters, conf/workers and conf/zoo.cfg receives the files that it lacks, and verifies",
     "them. When all hosts are ready, each switches to the new version and keeps the old one as `previous`.",
@@ -16,6 +16,7 @@ export const DEPLOY_CLUSTER: Declaration = {
   options: {
     "dry-run": flag("Prints what would be changed"),
     "partial": flag("Switches the hosts that are ready, even if others fail"),
+    "force": flag("Overwrites a newer deployment that this host has missed"),
     "rollback": flag("Switches the other hosts to their previous version"),
     ...COMMON,
   },

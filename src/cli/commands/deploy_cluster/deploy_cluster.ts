@@ -26,9 +26,13 @@ export async function deployCluster(context: CommandContext): Promise<number> {
         `Nothing to deploy: the files in ${installation.confDir} contain no other host.`,
       );
     }
-    if (installation.package && !mode) return await deployConfiguration(hosts, operation);
+    const isForced = context.options.flag("force");
+    if (installation.package && !mode) {
+      return await deployConfiguration(hosts, operation, { isForced });
+    }
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
+      isForced,
       isProgramStopped: mode === "rollback" &&
         await isProgramStopped(configuration, operation.signal),
       isPartial: context.options.flag("partial"),

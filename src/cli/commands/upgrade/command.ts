@@ -16,14 +16,14 @@ export const UPGRADE: Declaration = {
     "Exit codes:",
     "   0  all hosts are upgraded",
     "   1  the tarball is invalid, the cluster is not healthy, or a host failed",
-    "  78  the new version rejects the configuration",
+    "  78  the new version rejects the configuration, or ignores a key that is in use",
     " 124  a host did not respond within MASTERD_SSH_TIMEOUT",
     " 255  SSH failed",
   ],
   options: {
     "zookeeper": flag("Also restarts the ZooKeeper servers"),
     "force": flag(
-      "Upgrades a cluster that is unhealthy or has only one master; may lose unsaved files",
+      "Accepts ignored keys, an unhealthy cluster or a single master; may lose unsaved files",
     ),
     "no-restart": flag("Only replaces the files"),
     ...COMMON,

@@ -48,6 +48,7 @@ export async function upgrade(context: CommandContext): Promise<number> {
     tarball: resolve(context.workingDirectory, options.operands[0]!),
     hosts: distinctHosts([...await clusterHosts(configuration, directories), localHost()]),
     configuration,
+    isForced: options.flag("force"),
     restartPlan: isRestarting ? await restartPlanFor(context, configuration) : undefined,
   });
   const operate = (act: (operation: Operation) => Promise<number>) =>
