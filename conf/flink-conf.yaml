@@ -244,6 +244,11 @@ rest.bind-address: localhost
 # number of old files to keep.
 # masterd.command.log-size: 64 mb
 
+# --- Configuration drift --------------------------------------------------------------------------
+
+# Keys and files that are meant to differ between masters.
+# masterd.drift.ignore: masterd.jobmanager.command, conf/node.ini
+
 # --- Drills --------------------------------------------------------------------------------------
 
 # Whether `masterd drill` is allowed to cause failovers in this cluster to measure them.

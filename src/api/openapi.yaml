@@ -48,6 +48,11 @@ paths:
       tags: [status]
       operationId: status
       summary: The status of this master
+      parameters:
+        - name: configuration
+          in: query
+          description: With any value, adds the field `configuration`, for which the master reads its disk
+          schema: { type: string }
       security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
@@ -340,6 +345,7 @@ paths:
               required: [leaderSessionId]
               properties:
                 leaderSessionId: { type: string }
+                unapplied: { $ref: "#/components/schemas/Unapplied" }
       responses:
         "204": { description: The worker stays registered }
         "400": { $ref: "#/components/responses/Error" }
@@ -724,6 +730,19 @@ components:
                 enum: [full, almost-full, read-only, hung, failing, stale]
                 description: "stale: a lookup is slow or fails, and earlier addresses are used"
               detail: { type: string }
+        configuration:
+          type: object
+          description: The configuration on the disk of this master; only on request
+          required: [digests, ignored, unapplied]
+          properties:
+            digests:
+              type: [array, "null"]
+              description: Of the keys and files of the service, without secrets; null if the configuration is invalid
+              items:
+                type: object
+                properties: { name: { type: string }, digest: { type: string } }
+            ignored: { type: array, items: { type: string } }
+            unapplied: { $ref: "#/components/schemas/Unapplied" }
         notifyProblem:
           type: string
           description: Why the last run of masterd.notify on this master failed; absent if it succeeded
@@ -784,6 +803,16 @@ components:
         address: { type: string, description: The IP address from which it registered }
         pid: { type: integer }
         millisecondsSinceHeartbeat: { type: number }
+        unapplied: { $ref: "#/components/schemas/Unapplied" }
+    Unapplied:
+      type: array
+      description: Keys and files whose change on disk is not in effect; of a worker, only the first
+      items:
+        type: object
+        required: [name, needs]
+        properties:
+          name: { type: string }
+          needs: { enum: [correction, restart, reload, program-reload] }
     Command:
       type: object
       description: Further fields describe it in more detail

@@ -7,6 +7,7 @@ import type { Route } from "../net/http/server/router.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";
 import type { StateAccess, StateStatus } from "../state/status.ts";
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
+import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
@@ -25,6 +26,8 @@ export interface NodeStatus {
     clockStepMs: number;
   };
   clusterId: string;
+  /** Only with the query `?configuration`, because it needs the disk. */
+  configuration?: ConfigurationReport;
   role: Role;
   leader: LeaderStatus | null;
   connection: ConnectionStatus;
@@ -165,10 +168,15 @@ export interface WorkerStatus {
   address?: string;
   pid: number;
   millisecondsSinceHeartbeat: number;
+  /** The first change on its disk that is not in effect; absent if it reports none. */
+  unapplied?: UnappliedChange[];
 }
 
 /** Routes for people, load balancers and health checks. */
-export function statusRoutes(status: (options?: { maxWorkers: number }) => NodeStatus): Route[] {
+export function statusRoutes(
+  status: (options?: { maxWorkers: number }) => NodeStatus,
+  configuration?: () => Promise<ConfigurationReport | undefined>,
+): Route[] {
   // Load balancers ask several times a second, and there may be thousands of workers.
   const route = (path: string, answer: (status: NodeStatus) => Response): Route => ({
     method: "GET",
@@ -183,7 +191,10 @@ export function statusRoutes(status: (options?: { maxWorkers: number }) => NodeS
       path: "/api/v1/status",
       access: "status",
       isHealthCheck: true,
-      answer: () => statusResponse(status()),
+      answer: async ({ url }) => {
+        const report = /[?&]configuration\b/.test(url) ? await configuration?.() : undefined;
+        return statusResponse({ ...status(), configuration: report });
+      },
     },
     route("/leader", (now) => roleResponse(now, "leader")),
     route("/standby", (now) => roleResponse(now, "standby")),

@@ -3,12 +3,14 @@ import { readJson } from "../net/http/server/request_body.ts";
 import { emptyResponse, jsonResponse, RequestError } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 import { clientAddress } from "../net/http/server/server.ts";
-import { Count } from "../base/schema.ts";
+import { Count, orAbsent } from "../base/schema.ts";
 import { asObject } from "../base/json_document.ts";
+import { type UnappliedChange, WorkerChanges } from "./configuration_report.ts";
 
 const Name = v.pipe(v.string(), v.regex(/^[A-Za-z0-9._:-]{1,255}$/));
 /** The leadership that the worker follows; the leader refuses requests for any other. */
 const Following = v.object({ leaderSessionId: Name });
+const Heartbeat = v.object({ ...Following.entries, unapplied: orAbsent(WorkerChanges) });
 const Registration = v.object({
   workerId: Name,
   host: Name,
@@ -38,7 +40,11 @@ export type HeartbeatAnswer = { kind: "alive" } | { kind: "unknown" } | Refusal;
 /** The functions that answer workers. */
 export interface WorkerCalls {
   register(registration: WorkerRegistration): RegistrationAnswer;
-  heartbeat(workerId: string, leaderSessionId: string): HeartbeatAnswer;
+  heartbeat(
+    workerId: string,
+    leaderSessionId: string,
+    unapplied?: UnappliedChange[],
+  ): HeartbeatAnswer;
   unregister(workerId: string, leaderSessionId: string, address?: string): HeartbeatAnswer;
 }
 
@@ -62,8 +68,8 @@ export function workerRoutes(calls: WorkerCalls): Route[] {
       path: "/rpc/v1/workers/:id/heartbeat",
       access: "workers",
       answer: async (request, { id }) => {
-        const { leaderSessionId } = parse(Following, await readJson(request));
-        return heartbeatResponse(calls.heartbeat(id!, leaderSessionId));
+        const { leaderSessionId, unapplied } = parse(Heartbeat, await readJson(request));
+        return heartbeatResponse(calls.heartbeat(id!, leaderSessionId, unapplied));
       },
     },
     {

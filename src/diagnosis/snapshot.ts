@@ -12,6 +12,7 @@ import type { MasterStatus } from "./collect/master_status.ts";
 import type { ServerState } from "./ensemble/server_state.ts";
 import type { WorkerCount } from "./collect/worker_count.ts";
 import { isSameName } from "./text.ts";
+import type { ConfigurationReport } from "../api/configuration_report.ts";
 
 /**
  * Everything that is known about a cluster at one moment: the source for status, doctor, the HTTP API, the
@@ -123,6 +124,8 @@ export interface MasterSnapshot {
   isLocal?: boolean;
   registration?: Registration;
   answer: MasterAnswer;
+  /** From the last survey; absent if it is unknown, as with earlier releases. */
+  configuration?: ConfigurationReport;
 }
 
 /** The result of a request for the status of a master. */

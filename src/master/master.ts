@@ -39,7 +39,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     isReadProtected ? "read" : undefined,
   );
   const confinement = await leaderConfinement(configuration);
-  const { applied, checks } = options.reloads ?? withoutReloads(configuration);
+  const { applied, checks, drift } = options.reloads ?? withoutReloads(configuration);
   const masterCount = new LatestValue(applied.value.masters.length);
   const switchovers = openSwitchoverService(options);
   const webClient = new WebClient(
@@ -119,6 +119,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       link: (master) => webClient.link(master),
       status: (options) => master.status(options),
       role: () => master.role.name,
+      configuration: drift && (() => drift.report()),
       cluster: watch.calls,
       metrics: async () => metrics.read(await watch.findings()),
       switchovers,
@@ -159,6 +160,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       master.serve(components, { commandMemory: metrics.commandMemory, notifications }, signal),
     (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
     (signal) => watch.audit.run(signal),
+    (signal) => command && drift ? drift.follow(command.state, signal) : aborted(signal),
   ], signal);
 }
 

@@ -21,12 +21,14 @@ import { failsafeRoutes } from "./failsafe_calls.ts";
 import { type ProgramCalls, programRoutes } from "./program/routes.ts";
 import type { StateService } from "./state/state_service.ts";
 import type { SwitchoverService } from "../switchover/switchover_service.ts";
+import type { ConfigurationReport } from "../api/configuration_report.ts";
 
 export type Answer = (request: Request) => Promise<Response>;
 
 export interface WebCalls {
   status: (options?: { maxWorkers?: number }) => NodeStatus;
   role: () => Role;
+  configuration?: () => Promise<ConfigurationReport | undefined>;
   /** The page of a master. */
   link?: (master: HostPort) => string | undefined;
   cluster: ClusterCalls;
@@ -47,10 +49,10 @@ export function webAnswer(calls: WebCalls): Answer {
 
 /** All routes of the web UI port. */
 export function webRoutes(
-  { status, link, cluster, metrics, switchovers, program, member, access }: WebCalls,
+  { status, configuration, link, cluster, metrics, switchovers, program, member, access }: WebCalls,
 ): Route[] {
   return [
-    ...statusRoutes(status),
+    ...statusRoutes(status, configuration),
     ...dashboardRoutes(access.isOpen("status") ? () => withLeaderLink(status(), link) : undefined),
     ...clusterRoutes(cluster),
     ...metricsRoutes(metrics),

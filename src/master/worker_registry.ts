@@ -11,6 +11,7 @@ import type {
 import type { Logger } from "../base/log/logger.ts";
 import { isHeld, type Leadership } from "../election/leadership.ts";
 import { monotonicNow } from "../base/clock.ts";
+import type { UnappliedChange } from "../api/configuration_report.ts";
 
 export interface WorkerRegistryOptions {
   heartbeatIntervalMs: number;
@@ -37,6 +38,7 @@ export type RegistryLeadership = Pick<Leadership, "leaderSessionId" | "lost" | "
 
 interface Worker extends WorkerRegistration {
   lastHeartbeatMs: number;
+  unapplied?: UnappliedChange[];
 }
 
 /** Limits the memory of a leader, and the length of its status. */
@@ -94,13 +96,18 @@ export class WorkerRegistry implements WorkerCalls {
     return { kind: "registered", heartbeatIntervalMs: this.#options.heartbeatIntervalMs };
   }
 
-  heartbeat(workerId: string, leaderSessionId: string): HeartbeatAnswer {
+  heartbeat(
+    workerId: string,
+    leaderSessionId: string,
+    unapplied?: UnappliedChange[],
+  ): HeartbeatAnswer {
     const refusal = this.#refusal(leaderSessionId);
     if (refusal) return refusal;
     const worker = this.#workers.get(workerId);
     // Checks only this worker: reading all of them for each heartbeat would block a leader of thousands.
     if (!worker || this.#removeIfSilent(worker)) return { kind: "unknown" };
     worker.lastHeartbeatMs = this.#now();
+    worker.unapplied = unapplied;
     return { kind: "alive" };
   }
 
@@ -133,12 +140,13 @@ export class WorkerRegistry implements WorkerCalls {
     this.#removeSilent();
     const now = this.#now();
     return this.#workers.values().take(limit)
-      .map(({ workerId, host, address, pid, lastHeartbeatMs }) => ({
+      .map(({ workerId, host, address, pid, lastHeartbeatMs, unapplied }) => ({
         workerId,
         host,
         ...(address === undefined ? {} : { address }),
         pid,
         millisecondsSinceHeartbeat: Math.round(now - lastHeartbeatMs),
+        ...(unapplied?.length ? { unapplied } : {}),
       })).toArray();
   }
 

@@ -9,6 +9,7 @@ const RELOADABLE = new Set([
   KEYS.logLevel,
   KEYS.failbackDelay,
   KEYS.shutdownTimeout,
+  KEYS.driftIgnore,
   KEYS.notify,
   KEYS.notifyTimeout,
   KEYS.jobmanagerReady,

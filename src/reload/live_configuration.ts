@@ -15,6 +15,7 @@ import {
 } from "../diagnosis/collect/configured_cluster.ts";
 import { requireLease } from "../diagnosis/preflight/lease_check.ts";
 import { type Changes, type DaemonRole, planChanges } from "./changes.ts";
+import { DriftCheck } from "./drift/drift_check.ts";
 
 /** The settings that are in effect in a daemon. Workers do not read the lists of hosts. */
 export interface AppliedConfiguration extends Pick<ConfiguredCluster, "masters" | "workerHosts"> {
@@ -25,7 +26,7 @@ export interface AppliedConfiguration extends Pick<ConfiguredCluster, "masters" 
 export type ReloadCheck = (next: Configuration, signal: AbortSignal) => Promise<void>;
 
 /** What the parts of a daemon need to follow reloads. */
-export type Reloads = Pick<LiveConfiguration, "applied" | "checks">;
+export type Reloads = Pick<LiveConfiguration, "applied" | "checks"> & { drift?: DriftCheck };
 
 interface Origin {
   role: DaemonRole;
@@ -48,6 +49,7 @@ export class LiveConfiguration {
   readonly applied: LatestValue<AppliedConfiguration>;
   readonly checks: ReloadCheck[] = [];
   readonly origin: Origin;
+  readonly drift: DriftCheck;
   #given: GivenSettings;
 
   static async open(
@@ -64,6 +66,8 @@ export class LiveConfiguration {
     this.applied = new LatestValue(applied);
     this.#given = given;
     this.origin = origin;
+    const { configuration } = applied;
+    this.drift = new DriftCheck({ ...origin, configuration, running: () => this.#given });
   }
 
   /** Applies the changes that need no restart. If this rejects, nothing has changed. Calls must not overlap. */

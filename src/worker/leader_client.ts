@@ -2,6 +2,7 @@ import { abandonAfter, isTimeoutError } from "../base/async/abortable.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import { type Answer, call, type CallOptions, rpcOrigin } from "../api/client/call.ts";
 import type { TlsClientSettings } from "../net/tls/connect.ts";
+import type { UnappliedChange } from "../api/configuration_report.ts";
 
 /** How a worker identifies itself. */
 export interface WorkerIdentity {
@@ -46,9 +47,15 @@ export class LeaderClient {
     return this.#call(this.#baseUrl, { method: "POST", body }, options);
   }
 
-  heartbeat(options: { timeoutMs: number; signal: AbortSignal }): Promise<CallOutcome> {
+  heartbeat(
+    { unapplied, ...options }: {
+      unapplied?: UnappliedChange[];
+      timeoutMs: number;
+      signal: AbortSignal;
+    },
+  ): Promise<CallOutcome> {
     const url = `${this.#baseUrl}/${this.#options.worker.workerId}/heartbeat`;
-    const body = { leaderSessionId: this.#leaderSessionId };
+    const body = { leaderSessionId: this.#leaderSessionId, unapplied };
     return this.#call(url, { method: "PUT", body }, options);
   }
 

@@ -9,6 +9,7 @@ import type { LeaderDetails, LeaderInformation } from "../election/leadership.ts
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { type ClientOptions, LeaderClient } from "./leader_client.ts";
+import type { DriftCheck } from "../reload/drift/drift_check.ts";
 
 /** Whether this worker is registered with a leader. */
 export type RegistrationState =
@@ -18,6 +19,7 @@ export type RegistrationState =
 export interface RegistrationOptions extends ClientOptions {
   configuration: Pick<Configuration, "registration" | "heartbeat">;
   state: LatestValue<RegistrationState>;
+  drift?: Pick<DriftCheck, "report">;
   /** Aborts when the worker stops. Only then does it unregister; a former leader does not need that. */
   stopping: AbortSignal;
   logger: Logger;
@@ -168,9 +170,10 @@ async function keepAlive(
   let deadlineMs = monotonicNow() + heartbeat.timeoutMs;
   while (monotonicNow() < deadlineMs) {
     await delay(intervalMs, { signal });
+    const { unapplied } = await options.drift?.report(intervalMs / 10) ?? {};
     const leftMs = Math.max(1, deadlineMs - monotonicNow());
     const timeoutMs = Math.min(leftMs, Math.max(intervalMs, MIN_HEARTBEAT_LIMIT_MS));
-    const outcome = await client.heartbeat({ timeoutMs, signal });
+    const outcome = await client.heartbeat({ unapplied, timeoutMs, signal });
     switch (outcome.kind) {
       case "alive":
         deadlineMs = monotonicNow() + heartbeat.timeoutMs;

@@ -53,6 +53,7 @@ export async function runWorker(
     tls: configuration.http.internalTls?.client,
     token: () => tokenFile?.tokens.for("worker"),
     state: registration,
+    drift: options.reloads?.drift,
     stopping: signal,
     logger,
   };

@@ -1,8 +1,9 @@
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parseDuration, parsePositiveDuration } from "../values/duration.ts";
-import { parseBoolean } from "../values/plain_values.ts";
+import { parseBoolean, splitList } from "../values/plain_values.ts";
 import { parsePortRange } from "../values/port_range.ts";
+import { invalidText } from "../../base/config_error.ts";
 
 /** What masterd may do to the daemons of a cluster. */
 export const KEYS = {
@@ -25,6 +26,10 @@ export const KEYS = {
     description:
       "Port or range on which the supervisors of Apache Flink's JobManagers serve health checks, status and metrics.",
   }),
+  driftIgnore: defineKey("masterd.drift.ignore", parseDriftNames, {
+    description:
+      "Keys, and files such as conf/node.ini, that are meant to differ between masters, separated by commas.",
+  }),
   drillAllowed: defineKey("masterd.drill.allowed", parseBoolean, {
     default: "false",
     description: "Whether `masterd drill` may cause failovers in this cluster.",
@@ -32,13 +37,27 @@ export const KEYS = {
 };
 
 export function resolveOperations(resolver: SettingResolver) {
+  const driftIgnored = resolver.get(KEYS.driftIgnore);
   return {
+    ...(driftIgnored && { driftIgnored }),
     isManaged: resolver.get(KEYS.managed),
     isDrillAllowed: resolver.get(KEYS.drillAllowed),
     flinkTimeoutMs: resolver.get(KEYS.flinkTimeout),
     flinkLeaseMs: resolver.get(KEYS.flinkLease),
     flinkStatusPort: resolver.get(KEYS.flinkStatusPort),
   };
+}
+
+function parseDriftNames(text: string): string[] {
+  const names = splitList(text).map((name) => name.replace(/\/$/, ""));
+  const bad = names.find((name) =>
+    !/^(masterd|high-availability)\.[\w.-]+$|^conf(\/[^\s*]+)?$/.test(name)
+  );
+  if (bad === undefined) return names;
+  throw invalidText(
+    bad,
+    "is neither a key of the service nor a path in conf; write for example masterd.jobmanager.command, conf/node.ini",
+  );
 }
 
 /** A shorter lease would leave no time to find another ZooKeeper server. */

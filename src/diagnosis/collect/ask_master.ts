@@ -15,6 +15,8 @@ export interface AskOptions {
   web?: WebClient;
   resolve: ResolveHost;
   limitMs: number;
+  /** Lets the master compare itself with its disk. */
+  withConfiguration?: boolean;
   signal: AbortSignal;
 }
 
@@ -84,11 +86,11 @@ async function firstMaster(answers: readonly Promise<MasterAnswer>[]): Promise<M
 
 async function askAddress(
   master: WebPort,
-  { clusterId, web, limitMs, signal }: AskOptions,
+  { clusterId, ...options }: AskOptions,
 ): Promise<MasterAnswer> {
   const name = formatHostPort(master);
   const askedAt = Date.now();
-  const { httpStatus, status } = await requestStatus(master, { web, limitMs, signal });
+  const { httpStatus, status } = await requestStatus(master, options);
   if (status === undefined) {
     return { kind: "foreign", fact: `another program answers there (HTTP ${httpStatus})` };
   }

@@ -110,6 +110,7 @@ function toMaster(
     host,
     port,
     isListed: surveyed?.isListed,
+    ...(surveyed?.configuration && { configuration: surveyed.configuration }),
     answer: surveyed?.answer ?? { kind: "unasked" } as const,
     isRegistered: registration !== undefined,
     ...(registration === undefined ? {} : { registration }),

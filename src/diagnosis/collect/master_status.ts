@@ -20,6 +20,7 @@ import {
   validItems,
 } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
+import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
 
 type OwnFields = Pick<
   NodeStatus,
@@ -68,12 +69,19 @@ export interface StatusAnswer {
 /** Requests the status of the master at one address. Does not wrap connection errors. */
 export async function requestStatus(
   master: WebPort,
-  options: { web?: WebClient; maxWorkers?: number; limitMs?: number; signal: AbortSignal },
+  options: {
+    web?: WebClient;
+    maxWorkers?: number;
+    limitMs?: number;
+    withConfiguration?: boolean;
+    signal: AbortSignal;
+  },
 ): Promise<StatusAnswer> {
   const { web = new WebClient(), limitMs: timeoutMs = LIMIT_MS, signal, ...limits } = options;
   const name = formatHostPort(master);
+  const path = `/api/v1/status${options.withConfiguration ? "?configuration" : ""}`;
   const request = (signal: AbortSignal) =>
-    web.get(master, "/api/v1/status", { maxBytes: MAX_ANSWER_BYTES, signal });
+    web.get(master, path, { maxBytes: MAX_ANSWER_BYTES, signal });
   const act = `Requesting the status of ${name}`;
   const { status: httpStatus, body } = await abandonAfter(request, { act, timeoutMs, signal });
   return { httpStatus, status: parseMasterStatus(body, limits) };
@@ -125,6 +133,7 @@ const Worker = v.object({
   address: orAbsent(Printable),
   pid: OrZero,
   millisecondsSinceHeartbeat: OrZero,
+  unapplied: orAbsent(WorkerChanges),
 });
 const Broken = v.fallback(v.object({ name: OrMark, problem: OrMark }), { name: "?", problem: "?" });
 const State = v.object({
@@ -157,6 +166,7 @@ const HostProblem = v.object({
 const Status = v.object({
   node: Node,
   clusterId: Printable,
+  configuration: orAbsent(ConfigurationReport),
   role: v.pipe(v.string(), v.transform((role) => ROLES.find((known) => known === role))),
   leader: orNull(Leader),
   connection: v.fallback(Connection, { kind: "unknown" }),

@@ -105,7 +105,13 @@ export class NodeSurvey {
     options: CollectOptions,
   ): Promise<MasterSnapshot> {
     const { clusterId } = this.#settings.highAvailability;
-    const asking = { ...options, clusterId, web: this.#web, resolve: resolveHost };
+    const asking = {
+      ...options,
+      clusterId,
+      web: this.#web,
+      resolve: resolveHost,
+      withConfiguration: true,
+    };
     const answers = await Promise.all(
       ports.map(async (port) => ({ port, answer: await askMaster({ host, port }, asking) })),
     );
@@ -115,7 +121,17 @@ export class NodeSurvey {
         { answer: { kind: "unreachable", cause: "its port is not known" } };
     const isListed = expected !== undefined;
     const name = nameOf({ host, port });
-    return { name, host, port, isListed, isRegistered, answer, ...(isListed ? { expected } : {}) };
+    const { configuration } = answer.kind === "master" ? answer.status : {};
+    return {
+      name,
+      host,
+      port,
+      isListed,
+      isRegistered,
+      answer,
+      ...(configuration && { configuration }),
+      ...(isListed ? { expected } : {}),
+    };
   }
 
   async #countWorkers(

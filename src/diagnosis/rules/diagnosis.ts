@@ -1,5 +1,6 @@
 import type { ClusterSnapshot } from "../snapshot.ts";
 import { CLOCK_RULES } from "./clock_rules.ts";
+import { DRIFT_RULES } from "./drift_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
 import { FAILSAFE_ACTIVE, FAILSAFE_OFF, FAILSAFE_UNCONFIRMED } from "./failsafe_rules.ts";
@@ -45,6 +46,7 @@ export const RULES: readonly Rule[] = [
   ...WORKER_RULES,
   ...CLOCK_RULES,
   NOTIFY_FAILING,
+  ...DRIFT_RULES,
   ...LAST_RULES,
 ];
 

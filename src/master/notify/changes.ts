@@ -7,6 +7,7 @@ import { type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
 import type { ServiceStatus } from "../../api/cluster_document.ts";
 import { withConsequences } from "../../diagnosis/rules/finding.ts";
+import { isDrift } from "../../diagnosis/rules/drift_rules.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
 const MAX_PROBLEMS = 100;
@@ -67,7 +68,9 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
   // The workers of a lost host are missed later than its master.
   const problems = findings
     .filter((one, index) =>
-      index === 0 ? one.severity !== "ok" : obstacles.includes(one) && one.name !== "remarks"
+      index === 0
+        ? one.severity !== "ok"
+        : isDrift(one) || obstacles.includes(one) && one.name !== "remarks"
     )
     .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])
     .flatMap(({ name, sentence }) => {

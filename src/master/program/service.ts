@@ -10,9 +10,11 @@ import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import type { LeaderCommand } from "../leader_command.ts";
 import { actOn } from "./actions.ts";
 import { followByEachSession } from "../../election/watch_loop.ts";
+import type { Reloads } from "../../reload/live_configuration.ts";
 
 export interface ProgramServiceOptions {
   configuration: Configuration;
+  reloads?: Reloads;
   source: SessionSource;
   address: LeaderAddress;
   command: LeaderCommand | undefined;
@@ -33,7 +35,13 @@ export class ProgramService extends ProgramFollower {
       participant: formatHostPort({ host: address.host, port: address.webuiPort }),
       hasCommand: command !== undefined,
       onWanted: (wanted) => command?.switch.set(wanted),
-      act: (request, signal) => actOn(command, request, signal),
+      act: async (request, signal) => {
+        const reply = await actOn(command, request, signal);
+        if (request.action === "reload" && reply.outcome === "done") {
+          rest.reloads?.drift?.programReloaded();
+        }
+        return reply;
+      },
       logger,
     });
     this.run = (signal) => followProgram(this, { source, logger }, signal);

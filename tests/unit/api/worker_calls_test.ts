@@ -53,10 +53,11 @@ Deno.test("workerRoutes() answers 503 when there is no room", async () => {
 
 Deno.test("workerRoutes() accepts a heartbeat", async () => {
   const { calls, answer } = serve();
-  const body = JSON.stringify({ leaderSessionId: "s-1" });
+  const unapplied = [{ name: "masterd.taskmanager.command", needs: "restart" }];
+  const body = JSON.stringify({ leaderSessionId: "s-1", unapplied });
   const response = await answer(request("PUT", "/rpc/v1/workers/w-1/heartbeat", body));
   assert.equal(response.status, 204);
-  assert.deepEqual(calls, [["heartbeat", "w-1", "s-1"]]);
+  assert.deepEqual(calls, [["heartbeat", "w-1", "s-1", unapplied]]);
 });
 
 Deno.test("workerRoutes() answers 404 to the heartbeat of an unknown worker", async () => {

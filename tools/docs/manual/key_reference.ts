@@ -33,7 +33,13 @@ const SECTIONS: readonly (readonly [title: string, prefixes: readonly string[]])
     "security.kerberos.",
   ]],
   ["Flink", ["masterd.flink."]],
-  ["Operation", ["masterd.notify", "masterd.drill.", "masterd.cluster.", "cluster.services."]],
+  ["Operation", [
+    "masterd.notify",
+    "masterd.drift.",
+    "masterd.drill.",
+    "masterd.cluster.",
+    "cluster.services.",
+  ]],
   ["Logs, directories and SSH", ["env."]],
 ];
 

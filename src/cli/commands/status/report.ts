@@ -34,6 +34,7 @@ import { counted } from "../../../base/text/phrases.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
 import { judgeService } from "../../../diagnosis/service.ts";
 import type { Finding } from "../../../diagnosis/rules/finding.ts";
+import { isDrift } from "../../../diagnosis/rules/drift_rules.ts";
 
 /** The first line of status and doctor. */
 export function serviceLine(snapshot: ClusterSnapshot, style: Style = PLAIN): string {
@@ -134,9 +135,11 @@ export function formatJson(status: ClusterStatus): string {
   });
 }
 
-/** A pause or a maintenance is shown as a warning, but the operator has asked for it, and maintenance scripts rely on exit code 0. */
+/** A pause, a maintenance and drift are shown as warnings, but occur during planned work, whose scripts rely on exit code 0. */
 export function isWell({ problems }: ClusterStatus): boolean {
-  return problems.every(({ name }) => name === "paused" || name === "maintenance-without-reserve");
+  return problems.every(({ name }) =>
+    name === "paused" || name === "maintenance-without-reserve" || isDrift({ name })
+  );
 }
 
 function problemsJson({ snapshot, problems }: ClusterStatus): { kind: string; message: string }[] {

@@ -246,6 +246,7 @@ Deno.test("all views and operations give the same verdict, and its advice ends t
     conf: `high-availability.cluster-id: /one
 high-availability.storageDir: "zookeeper:"
 masterd.drill.allowed: true
+masterd.drift.ignore: masterd.jobmanager.command
 `,
     files: { "conf/workers": "" },
     sessionTimeout: "30 s",

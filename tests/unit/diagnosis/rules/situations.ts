@@ -16,6 +16,7 @@ import {
   UNREACHABLE,
   withStandby,
 } from "../../../support/examples/snapshots.ts";
+import type { ConfigurationReport } from "../../../../src/api/configuration_report.ts";
 
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
@@ -657,6 +658,16 @@ export const SITUATIONS: readonly [
     /^Masters of different versions are running: 0\.1\.0 on a:8081 and 0\.2\.0 on b:8081$/,
   ],
   [
+    "configuration-differs",
+    configured({ digests: [{ name: "masterd.failsafe", digest: "1" }] }),
+    /^The masters are configured differently: masterd\.failsafe on a:8081 versus b:8081$/,
+  ],
+  [
+    "configuration-not-applied",
+    configured({ unapplied: [{ name: "masterd.notify", needs: "reload" }] }),
+    /^The configuration on disk differs from the one in use: masterd\.notify on b:8081$/,
+  ],
+  [
     "notify-failing",
     withStandby({ notifyProblem: "its exit code is 7" }),
     /^Notifications may be lost: masterd\.notify failed on b:8081 \(its exit code is 7\)$/,
@@ -763,3 +774,11 @@ export const SITUATIONS: readonly [
     /^b:8081 cannot lead: app is missing$/,
   ],
 ];
+
+function configured(ofStandby: Partial<ConfigurationReport>): Partial<ClusterSnapshot> {
+  const masters = withStandby({}).masters!.map((master, index) => ({
+    ...master,
+    configuration: { digests: [], ignored: [], unapplied: [], ...(index > 0 && ofStandby) },
+  }));
+  return { masters };
+}

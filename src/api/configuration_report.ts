@@ -1,0 +1,32 @@
+import * as v from "valibot";
+import { Printable, validItems } from "../base/schema.ts";
+
+const MAX_NAMES = 200;
+
+/** A key or a file that has changed on the disk of a daemon, and what applies or fixes it. */
+export type UnappliedChange = v.InferOutput<typeof UnappliedChange>;
+const UnappliedChange = v.object({
+  name: Printable,
+  needs: v.picklist(["correction", "restart", "reload", "program-reload"]),
+});
+
+/** Only the first, and with a short name: the status of a leader must have room for thousands of workers. */
+export const WorkerChanges = validItems(
+  v.object({ ...UnappliedChange.entries, name: v.pipe(v.string(), v.regex(/^[\w./-]{1,80}$/)) }),
+  1,
+);
+
+/** What a master says about the configuration on its disk. */
+export type ConfigurationReport = v.InferOutput<typeof ConfigurationReport>;
+export const ConfigurationReport = v.object({
+  /** Of the keys that do not have their default, and of the files that they name. Null if the configuration is invalid. */
+  digests: v.nullable(validItems(v.object({ name: Printable, digest: Printable }), MAX_NAMES)),
+  /** The keys and files that may differ between masters. */
+  ignored: validItems(Printable, MAX_NAMES),
+  unapplied: validItems(UnappliedChange, MAX_NAMES),
+});
+
+/** Whether a list names this key or file, or a directory that contains it. */
+export function covers(list: readonly string[], name: string): boolean {
+  return list.some((item) => name === item || name.startsWith(`${item}/`));
+}

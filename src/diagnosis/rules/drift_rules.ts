@@ -1,0 +1,94 @@
+import { covers, type UnappliedChange } from "../../api/configuration_report.ts";
+import { listed } from "../../base/text/phrases.ts";
+import { actingLeader, type ClusterSnapshot } from "../snapshot.ts";
+import { type Rule, rule, some } from "./finding.ts";
+
+const REMEDIES: Readonly<Record<UnappliedChange["needs"], string>> = {
+  "correction":
+    "Run `masterd check-config` on that host and fix the errors, or the next start fails",
+  "restart": "Run `masterd rolling-restart`",
+  "reload": "Run `masterd reload`",
+  "program-reload": "Run `masterd program reload` or `masterd program restart`; " +
+    "if the program rereads or writes the file itself, list it in masterd.drift.ignore",
+};
+
+/** Whether a failover or a restart would change the service. Daemons that report nothing are not compared. */
+export const DRIFT_RULES: readonly Rule[] = [
+  rule({
+    name: "configuration-differs",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => some(differences(snapshot)),
+    sentence: (found) => `The masters are configured differently: ${describe(found)}`,
+    advice: () =>
+      "Run `masterd deploy-cluster` on the host with the right configuration, or copy its files " +
+      "and -D options; then run `masterd reload`. If the difference is intended, list the key or " +
+      "file in masterd.drift.ignore",
+  }),
+  rule({
+    name: "configuration-not-applied",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => some(unappliedChanges(snapshot)),
+    sentence: (changes) => {
+      const found = [...Map.groupBy(changes, ({ name }) => name)].map(([name, all]) => (
+        { name, where: `on ${listed([...new Set(all.map(({ daemon }) => daemon))])}` }
+      ));
+      return `The configuration on disk differs from the one in use: ${describe(found)}`;
+    },
+    advice: (changes, { mode }) => {
+      const needed = new Set(changes.map(({ needs }) => needs));
+      if (needed.has("correction")) return REMEDIES.correction;
+      if (!needed.has("restart")) return [...needed].map((needs) => REMEDIES[needs]).join(". ");
+      return mode === "none"
+        ? "Run `masterd stop-cluster` and `masterd start-cluster`"
+        : REMEDIES.restart;
+    },
+  }),
+];
+
+export function isDrift(finding: { name: string }): boolean {
+  return DRIFT_RULES.some(({ name }) => name === finding.name);
+}
+
+interface Difference {
+  name: string;
+  where: string;
+}
+
+function describe(found: readonly Difference[]): string {
+  return [...Map.groupBy(found, ({ where }) => where)]
+    .map(([where, all]) => `${listed(all.map(({ name }) => name))} ${where}`).join("; ");
+}
+
+/** In one order, so that all views have the same sentence. */
+function reports({ masters }: ClusterSnapshot) {
+  return masters.flatMap(({ name, configuration }) =>
+    configuration ? [{ daemon: name, ...configuration }] : []
+  )
+    .sort((one, other) => one.daemon < other.daemon ? -1 : 1);
+}
+
+function differences(snapshot: ClusterSnapshot): Difference[] {
+  const all = reports(snapshot).filter(({ digests }) => digests !== null);
+  const ignored = all.flatMap(({ ignored }) => ignored);
+  const names = new Set(all.flatMap(({ digests }) => digests!.map(({ name }) => name)));
+  return [...names].filter((name) => !covers(ignored, name)).flatMap((name) => {
+    const groups = Map.groupBy(
+      all,
+      ({ digests }) => digests!.find((one) => one.name === name)?.digest,
+    );
+    // A key without a digest has its default, whereas such a file is unknown.
+    if (name.startsWith("conf/")) groups.delete(undefined);
+    const sides = [...groups.values()].map((group) => listed(group.map(({ daemon }) => daemon)));
+    return sides.length > 1 ? [{ name, where: `on ${sides.join(" versus ")}` }] : [];
+  });
+}
+
+function unappliedChanges(snapshot: ClusterSnapshot): (UnappliedChange & { daemon: string })[] {
+  const workers = (actingLeader(snapshot)?.status.workers ?? [])
+    .map(({ host, unapplied = [] }) => ({ daemon: `the worker ${host}`, unapplied }));
+  return [...reports(snapshot), ...workers].flatMap(({ daemon, unapplied }) =>
+    unapplied.map((change) => ({ ...change, daemon }))
+  );
+}

@@ -1,0 +1,103 @@
+import { createHash } from "node:crypto";
+import { readdir } from "node:fs/promises";
+import { join, relative, resolve } from "node:path";
+import { covers } from "../../api/configuration_report.ts";
+import type { ConfigurationSource } from "../../config/sources.ts";
+import { digestOf, isSecretOption, publicText } from "./digest.ts";
+
+/** A file or directory in `conf` at one moment. */
+export interface FileState {
+  /** Changes with the content. It never leaves this process. */
+  readonly checksum: string;
+  /** Undefined if the file may be a secret. */
+  readonly digest?: string;
+  readonly children?: readonly string[];
+}
+
+type Directories = Pick<ConfigurationSource, "confDir" | "homeDir">;
+
+export const MAIN_FILES = ["flink-conf.yaml", "config.yaml"];
+const MAX_FILES = 100;
+/** Files are read on the thread of the daemon. Larger ones are compared by size. */
+const MAX_BYTES = 256 * 1024;
+const MISSING: FileState = { checksum: "missing", digest: "missing" };
+
+/** The paths in `conf` among arguments, also within options and shell commands. */
+export function pathsInConf(words: readonly string[], { confDir, homeDir }: Directories): string[] {
+  const parts = words.flatMap((word) =>
+    word.replaceAll(`${confDir}/`, "$MASTERD_CONF_DIR/").split(/[\s'"=,;:@()<>|&]+/)
+  );
+  return parts.filter((_, index) => !isSecretOption(parts[index - 1] ?? ""))
+    .map((part) => part.replace(/^\$\{?(MASTERD|FLINK)_CONF_DIR\}?/, () => confDir))
+    .map((part) => part.replace(/^\$\{?(PWD|MASTERD_HOME)\}?/, "."))
+    // Their names are published, so no other argument may pass for one.
+    .filter((part) => part.includes("/"))
+    .map((part) => resolve(homeDir, part))
+    .filter((path) => path.startsWith(`${confDir}/`))
+    .filter((path) => !MAIN_FILES.includes(relative(confDir, path)));
+}
+
+/** Differs after each change or replacement of a file. */
+export function stampOf({ ino, size, ctime }: Deno.FileInfo): string {
+  return `${ino} ${size} ${ctime?.getTime()}`;
+}
+
+/** Reads files in `conf`, each only after a change. */
+export class NamedFiles {
+  readonly #confDir: string;
+  readonly #known = new Map<string, { stamp: string; state: FileState }>();
+
+  constructor(confDir: string) {
+    this.#confDir = confDir;
+  }
+
+  /** By names such as `conf/app.ini`, with the content of directories. Leaves out what this user cannot read. */
+  async read(
+    paths: readonly string[],
+    { except }: { except: readonly string[] },
+  ): Promise<Map<string, FileState>> {
+    if (this.#known.size > 2 * MAX_FILES) this.#known.clear();
+    const states = new Map<string, FileState>();
+    const queue = new Set(paths);
+    for (const path of queue.values().filter((path) => !covers(except, path)).take(MAX_FILES)) {
+      const name = join("conf", relative(this.#confDir, path));
+      const state = await this.#stateOf(path, name).catch((error) =>
+        error instanceof Deno.errors.NotFound ? MISSING : undefined
+      );
+      if (state !== undefined) states.set(name, state);
+      for (const child of state?.children ?? []) queue.add(join(path, child));
+    }
+    return states;
+  }
+
+  async #stateOf(path: string, name: string): Promise<FileState> {
+    const info = await Deno.stat(path);
+    const [stamp, known] = [stampOf(info), this.#known.get(path)];
+    if (known?.stamp === stamp) return known.state;
+    const state = await readState(path, { name, info });
+    this.#known.set(path, { stamp, state });
+    return state;
+  }
+}
+
+async function readState(
+  path: string,
+  { name, info }: { name: string; info: Deno.FileInfo },
+): Promise<FileState> {
+  const isPrivate = (info.mode! & 0o004) === 0;
+  if (info.isDirectory) {
+    // Editors leave hidden files and backups.
+    const children = (await readdir(path)).filter((child) => !/^\.|~$/.test(child)).sort();
+    const checksum = children.join("/");
+    return isPrivate ? { checksum } : { checksum, digest: digestOf(checksum), children };
+  }
+  const isRead = info.isFile && info.size <= MAX_BYTES;
+  const text = isRead
+    ? new TextDecoder("latin1").decode(await Deno.readFile(path))
+    : `${info.size}`;
+  const shown = isPrivate ? undefined : publicText(name, text);
+  return {
+    checksum: createHash("sha256").update(text).digest("hex"),
+    digest: shown === undefined ? undefined : digestOf(shown),
+  };
+}
