@@ -752,6 +752,9 @@ components:
         cannotLeadAdvice:
           type: string
           description: What to do about cannotLead; absent if this master does not know
+        hasOutdatedUnit:
+          type: boolean
+          description: Set if the watchdog of its systemd unit would leave the command running
         startsAtBoot:
           type: boolean
           description: Whether an enabled systemd unit runs this master; absent under an unknown supervisor

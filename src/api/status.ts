@@ -51,6 +51,8 @@ export interface NodeStatus {
   stateAccess?: StateAccess;
   /** Whether an enabled systemd unit runs this master; absent under an unknown supervisor. */
   startsAtBoot?: boolean;
+  /** Set if the watchdog of its systemd unit would leave the command running. */
+  hasOutdatedUnit?: boolean;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;
   /** Why this master cannot add or announce the virtual IP address; absent if it can. */

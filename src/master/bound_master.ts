@@ -134,6 +134,7 @@ export class BoundMaster {
       standing: { ...this.standing.status, ...this.#moves.status, ...(hostCheck && { hostCheck }) },
       hasHotStandby: configuration.jobmanager.command?.standby === "hot",
       startsAtBoot: this.#options.serviceManager?.startsAtBoot,
+      hasOutdatedUnit: this.#options.serviceManager?.hasOutdatedUnit,
       rejectedWorkers: workers.rejectedCount,
     });
   }

@@ -33,6 +33,7 @@ export interface NodeFacts extends LeaderAddress {
   state: StateStatus | null;
   /** Whether this standby can read the state. */
   stateAccess?: StateAccess;
+  hasOutdatedUnit?: boolean;
   startsAtBoot?: boolean;
   rejectedWorkers?: number;
   virtualIpProblem?: string;
@@ -89,6 +90,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.droppedLogLines ? { droppedLogLines: facts.droppedLogLines } : {}),
     ...(facts.notifyProblem && { notifyProblem: facts.notifyProblem }),
     ...(facts.unconfirmedLeader && { unconfirmedLeader: facts.unconfirmedLeader }),
+    ...(facts.hasOutdatedUnit && { hasOutdatedUnit: true }),
     ...(facts.startsAtBoot !== undefined && { startsAtBoot: facts.startsAtBoot }),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
     ...(isStandbyStarting ? { isStandbyStarting } : {}),

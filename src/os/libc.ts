@@ -36,6 +36,12 @@ const SYMBOLS = {
   timerfd_settime: { parameters: ["i32", "i32", "buffer", "buffer"], result: "i32" },
   waitpid: { parameters: ["i32", "buffer", "i32"], result: "i32" },
   write: { parameters: ["i32", "buffer", "usize"], result: "i32" },
+  createTimer: { name: "syscall", parameters: ["i64", "i32", "buffer", "buffer"], result: "i32" },
+  changeTimer: {
+    name: "syscall",
+    parameters: ["i64", "i32", "i32", "buffer", "buffer"],
+    result: "i32",
+  },
   // These run on another thread, which has its own errno.
   closeInBackground: inBackground("close", "i32"),
   fsyncInBackground: inBackground("fsync", "i32"),

@@ -191,6 +191,7 @@ const Status = v.object({
   unconfirmedLeader: orAbsent(
     v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),
   ),
+  hasOutdatedUnit: orAbsent(v.boolean()),
   startsAtBoot: orAbsent(v.boolean()),
   rejectedWorkers: orAbsent(Finite),
   priority: orAbsent(Amount),

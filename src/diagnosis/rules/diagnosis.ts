@@ -16,6 +16,7 @@ import { NOTIFY_FAILING } from "./notify_rules.ts";
 import { PROGRAM_RULES } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
 import { HOST_DOWN } from "./silent_hosts.ts";
+import { UNIT_OUTDATED } from "./unit_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
 
@@ -47,6 +48,7 @@ export const RULES: readonly Rule[] = [
   ...CLOCK_RULES,
   NOTIFY_FAILING,
   ...DRIFT_RULES,
+  UNIT_OUTDATED,
   ...LAST_RULES,
 ];
 

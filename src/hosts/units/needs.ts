@@ -15,8 +15,10 @@ import type { UnitNeeds } from "./unit_file.ts";
 export const LOW_PORT_CAPABILITY = "CAP_NET_BIND_SERVICE";
 /** For daemons without a lease. */
 const SLOW_WATCHDOG_MS = 30_000;
-/** systemd's timers can be this late. */
-const TIMER_ACCURACY_MS = 250;
+/** The kill follows two timers of systemd, each of which can be 250 ms late. */
+const KILL_DELAY_MS = 500;
+/** From the kill until the files of a process are closed. */
+const EXIT_MS = 250;
 /** From the kill until `masterd release` has removed an address. */
 const RELEASE_MS = 300;
 
@@ -64,7 +66,7 @@ export async function unitNeeds(
       watchdogMs: Math.min(
         masterWatchdogMs(loaded, servers.length > 0 ? zooCfg : undefined),
         // Killing a frozen master saves its host from the reset.
-        (watchdog?.timeoutMs ?? Infinity) - FEED_INTERVAL_MS - 2 * TIMER_ACCURACY_MS,
+        (watchdog?.timeoutMs ?? Infinity) - FEED_INTERVAL_MS - KILL_DELAY_MS - EXIT_MS,
       ),
       ...watchdog && { device: watchdog.path },
       hasReleaseUnit: mode.kind === "zookeeper" && !jobmanager.command?.afterStop && !watchdog,
@@ -89,7 +91,7 @@ function masterWatchdogMs(loaded: LoadedConfiguration, zooCfg: ZooCfg | undefine
   const hookMs = loaded.configuration.jobmanager.command?.afterStop?.timeoutMs ?? 0;
   const releaseMs = lease.virtualIpRemoval === "guard" ? RELEASE_MS : 0;
   return Math.floor(
-    Math.max(lease.heldMs - hookMs - releaseMs - TIMER_ACCURACY_MS, lease.heldMs / 2),
+    Math.max(lease.heldMs - hookMs - releaseMs - KILL_DELAY_MS, lease.heldMs / 2),
   );
 }
 

@@ -7,6 +7,7 @@ import {
   EXIT_USAGE,
 } from "../../base/exit_codes.ts";
 import { BOOT_TARGETS, type Scope } from "../../os/systemd/boot.ts";
+import { WATCHDOG_SETTINGS } from "../../os/systemd/watchdog_settings.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { type DaemonKind, type DaemonSettings, logFileOf } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
@@ -179,7 +180,7 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
       `ExecReload=${commandLine([program, "reload"])} --pid $MAINPID`,
       "TimeoutStartSec=5min",
       `WatchdogSec=${watchdogMs}ms`,
-      "WatchdogSignal=SIGKILL",
+      ...WATCHDOG_SETTINGS,
     ],
     // A leader in failsafe mode needs the promises of a restarted master within about 2 s.
     ["Restart=always", `RestartSec=${kind === "standalonesession" ? "100ms" : "1s"}`],

@@ -3,8 +3,10 @@ import { delay, untilTickMs } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { KillTimer } from "../kill_timer.ts";
 import { startsAtBoot } from "./boot.ts";
 import { notify } from "./notify_socket.ts";
+import { readWatchdogReach } from "./watchdog_settings.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -25,6 +27,8 @@ const MAX_STATUS_LENGTH = 500;
 export class ServiceManager implements AsyncDisposable {
   /** Undefined if an unknown supervisor has started this daemon. Updated with the status line. */
   startsAtBoot: boolean | undefined;
+  /** Whether the watchdog of its unit would leave the command running. */
+  hasOutdatedUnit = false;
   readonly #environment: Environment;
   readonly #socket: string | undefined;
   readonly #watchdogIntervalMs: number | undefined;
@@ -32,6 +36,7 @@ export class ServiceManager implements AsyncDisposable {
   /** The variables that must still be sent; a newer value replaces an older one. */
   readonly #unsent = new Map<string, string>();
   #sending: Promise<void> | undefined;
+  #killTimer: KillTimer | undefined;
   #status = "";
   #hasFailed = false;
 
@@ -84,7 +89,7 @@ export class ServiceManager implements AsyncDisposable {
     let wasHealthy = true;
     while (true) {
       const healthy = isHealthy();
-      if (healthy) this.#notify({ WATCHDOG: "1" });
+      if (healthy) this.#beat(this.#watchdogIntervalMs);
       else this.#unsent.delete("WATCHDOG");
       if (wasHealthy && !healthy) {
         this.#logger.error("unhealthy: the service manager will kill this daemon");
@@ -94,9 +99,30 @@ export class ServiceManager implements AsyncDisposable {
     }
   }
 
+  /**
+   * If the watchdog would not kill the command, lets the kernel kill a hung daemon one beat earlier, until the signal
+   * aborts. systemd then kills all other processes, as after any crash.
+   */
+  async backUpWatchdog(signal: AbortSignal): Promise<void> {
+    if (this.#watchdogIntervalMs === undefined) return await aborted(signal);
+    const reach = await readWatchdogReach(this.#environment, signal);
+    if (reach === undefined || reach === "all") return await aborted(signal);
+    this.hasOutdatedUnit = reach === "outdated-unit";
+    using _ = this.#killTimer = new KillTimer();
+    this.#beat(this.#watchdogIntervalMs);
+    this.#logger.info("the kernel will kill this daemon if it hangs", { reason: reach });
+    await aborted(signal);
+    this.#killTimer = undefined;
+  }
+
   /** Waits for the current notification. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#sending;
+  }
+
+  #beat(intervalMs: number): void {
+    this.#killTimer?.killAfter((WATCHDOG_BEATS - 1) * intervalMs);
+    this.#notify({ WATCHDOG: "1" });
   }
 
   #notify(variables: Readonly<Record<string, string>> = {}): Promise<void> {
@@ -175,7 +201,7 @@ export async function reportToServiceManager(
       const isConnected = ({ kind }: { kind: string }) => kind === "connected" || kind === "none";
       await services.connection.until(isConnected, { signal });
       await manager.ready();
-      await aborted(signal);
+      await manager.backUpWatchdog(signal);
     },
   ], signal);
 }

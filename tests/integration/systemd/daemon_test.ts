@@ -90,3 +90,19 @@ Deno.test("a master is ready for systemd only once ZooKeeper is connected", asyn
   await receiver.line("READY=1");
   await receiver.line("WATCHDOG=1", { from: receiver.lines.length });
 });
+
+Deno.test("the kernel kills a frozen master if systemd is too old to kill its command", async () => {
+  await using receiver = await NotifyReceiver.open();
+  await using home = await MasterdHome.create({
+    "conf/flink-conf.yaml": standalone(freePorts(2)).join("\n"),
+    "systemctl": "#!/bin/sh\necho KillMode=mixed\n",
+  });
+  await Deno.chmod(`${home.homeDir}/systemctl`, 0o755);
+  const master = home.startBy([
+    ...["env", "-u", "MASTERD_READY_FILE", `PATH=${home.homeDir}:${Deno.env.get("PATH")}`],
+    ...[`NOTIFY_SOCKET=${receiver.path}`, "WATCHDOG_USEC=8000000", "MASTERD_UNIT=test.service"],
+  ], "jobmanager");
+  await master.waitForLine("the kernel will kill this daemon");
+  master.signal("SIGSTOP");
+  assert.equal((await master.ends()).signal, "SIGKILL");
+});

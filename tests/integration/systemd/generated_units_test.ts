@@ -54,6 +54,7 @@ Deno.test("each local daemon gets a valid unit with what the configuration needs
     const texts = needs.map((one) => unitText(one, setup));
     const [, master = "", worker = ""] = texts;
     assert.match(master, /^AmbientCapabilities=CAP_NET_ADMIN CAP_NET_RAW CAP_NET_BIND_SERVICE$/m);
+    assert.match(master, /^WatchdogSignal=SIGCONT\nTimeoutAbortSec=1ms$/m);
     assert.match(worker, /^AmbientCapabilities=$/m);
     assert.match(master, /^ReadWritePaths=.* -\/srv\/identity "-\/srv\/shared state"$/m);
     assert.match(master, /^After=.*remote-fs\.target\nAfter=.*server\.service$/m);

@@ -35,6 +35,7 @@ export interface Reported {
   virtualIpConflicts?: MasterStatus["virtualIpConflicts"];
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
+  hasOutdatedUnit?: boolean;
   notifyProblem?: string;
   failback?: MasterStatus["failback"];
   hostCheck?: MasterStatus["hostCheck"];
@@ -93,6 +94,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.failback && { failback: more.failback }),
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
+    ...(more.hasOutdatedUnit && { hasOutdatedUnit: true }),
     ...(more.notifyProblem && { notifyProblem: more.notifyProblem }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),

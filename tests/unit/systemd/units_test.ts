@@ -33,9 +33,10 @@ async function heldMs(): Promise<number> {
 
 Deno.test("the watchdog kills a master that hangs before its lease ends, T4", async () => {
   const unit = await UnitFile.read(MASTER);
-  assert.ok(unit.milliseconds("WatchdogSec") < await heldMs());
-  // A stopped process receives no other signal.
-  assert.equal(unit.one("WatchdogSignal"), "SIGKILL");
+  assert.ok(unit.milliseconds("WatchdogSec") + 500 < await heldMs());
+  // If the daemon died of the signal, systemd would run ExecStopPost= before it kills the command.
+  assert.equal(unit.one("WatchdogSignal"), "SIGCONT");
+  assert.equal(unit.one("TimeoutAbortSec"), "1ms");
 });
 
 Deno.test("processes left by a dead master are killed before its lease ends, T16 and T20", async () => {

@@ -668,6 +668,11 @@ export const SITUATIONS: readonly [
     /^The configuration on disk differs from the one in use: masterd\.notify on b:8081$/,
   ],
   [
+    "unit-outdated",
+    withStandby({ hasOutdatedUnit: true }),
+    /^The systemd unit of b:8081 has outdated/,
+  ],
+  [
     "notify-failing",
     withStandby({ notifyProblem: "its exit code is 7" }),
     /^Notifications may be lost: masterd\.notify failed on b:8081 \(its exit code is 7\)$/,

@@ -17,6 +17,7 @@ Deno.test("reportToServiceManager() reports a daemon as ready only when it is co
       await aborted(signal);
     },
     watchdog: (signal: AbortSignal) => aborted(signal),
+    backUpWatchdog: (signal: AbortSignal) => aborted(signal),
     ready: () => {
       received.push("ready");
       ready.resolve();

@@ -1,0 +1,43 @@
+import { constants } from "node:os";
+import { abandonAfter } from "../../base/async/abortable.ts";
+
+/**
+ * With `KillMode=mixed`, the watchdog signals only the daemon. If that dies of it, systemd waits for ExecStopPost=
+ * before it kills the command. If it survives the timeout, systemd kills all processes first.
+ */
+export const WATCHDOG_SETTINGS = ["WatchdogSignal=SIGCONT", "TimeoutAbortSec=1ms"] as const;
+
+/** Whether the watchdog of a unit kills all its processes, or why not. systemd has the settings since version 243. */
+export type WatchdogReach = "all" | "outdated-unit" | "old-systemd";
+
+const QUERY_LIMIT_MS = 30_000;
+
+/** Asks systemd, so that drop-in files count. Undefined without a unit, or without an answer. */
+export async function readWatchdogReach(
+  { MASTERD_UNIT: unit, MANAGERPID = "1" }: Readonly<Record<string, string | undefined>>,
+  signal: AbortSignal,
+): Promise<WatchdogReach | undefined> {
+  if (!unit) return undefined;
+  const args = [
+    // Otherwise, newer versions of systemctl report their own exit.
+    ...["-u", "NOTIFY_SOCKET", "systemctl", MANAGERPID === "1" ? "--system" : "--user"],
+    ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec", "--", unit],
+  ];
+  return await abandonAfter(
+    (signal) => new Deno.Command("env", { args, stderr: "null", signal }).output(),
+    { act: "systemctl", timeoutMs: QUERY_LIMIT_MS, signal },
+  ).then(({ stdout }) => watchdogReachOf(new TextDecoder().decode(stdout)), () => undefined);
+}
+
+/** Judges the output of `systemctl show`. */
+export function watchdogReachOf(properties: string): WatchdogReach | undefined {
+  const { KillMode: mode, WatchdogSignal: signal, TimeoutAbortUSec: timeout } = Object.fromEntries(
+    properties.split("\n").map((line) => line.split("=")),
+  );
+  const { SIGKILL, SIGCONT } = constants.signals;
+  if (mode === undefined) return undefined;
+  if (mode === "control-group" && Number(signal) === SIGKILL) return "all";
+  if (timeout === undefined) return "old-systemd";
+  const isCurrent = mode === "mixed" && Number(signal) === SIGCONT && timeout === "1ms";
+  return isCurrent ? "all" : "outdated-unit";
+}
