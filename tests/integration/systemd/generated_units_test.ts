@@ -71,7 +71,7 @@ Deno.test("each local daemon gets a valid unit with what the configuration needs
     const fenced = unitText((await unitNeeds(loaded, setup))[1]!, setup);
     assert.match(fenced, /^ExecStartPre=-\+.* chown masterd \/dev\/watchdog1$/m);
     assert.match(fenced, /^DevicePolicy=closed\nDeviceAllow=\/dev\/watchdog1 w$/m);
-    assert.match(fenced, /^WatchdogSec=2000ms$/m);
+    assert.match(fenced, /^WatchdogSec=1750ms$/m);
     assert.doesNotMatch(fenced, /PrivateDevices/);
     assert.throws(
       () => unitText(needs[1]!, { ...setup, homeDir: "/a\nUser=root" }),
