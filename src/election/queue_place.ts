@@ -1,11 +1,12 @@
-import { ChangeListener, isFinal, type Watcher, type ZooKeeper } from "zookeeper";
+import type { Watcher, ZooKeeper } from "zookeeper";
 import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
-import { readChildren } from "./candidates.ts";
+import { readQueue } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";
-import { latchQueue, rankOf } from "./latch_order.ts";
+import { rankOf } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "./maintenance.ts";
 import { RANKS } from "./fitness.ts";
+import { keepWatching } from "./watch_loop.ts";
 
 /** What decides whether and where a master stands in the queue. */
 export interface Eligibility {
@@ -40,30 +41,25 @@ export async function watchPlace(
   signal: AbortSignal,
 ): Promise<void> {
   const { eligibility, node, onLeave } = options;
-  using changes = new ChangeListener(zk);
+  let wake = (): void => {};
   let rank = rankOf(node.name);
   const compareRanks = (): void => {
-    if (rank !== eligibility.rank()) changes.notify();
+    if (rank !== eligibility.rank()) wake();
     timer = setTimeout(compareRanks, untilTickMs(RANK_INTERVAL_MS));
   };
   let timer = setTimeout(compareRanks, untilTickMs(RANK_INTERVAL_MS));
-  while (!signal.aborted && !isFinal(zk.state)) {
-    try {
-      await delay(CHECK_DELAY_MS, { signal });
-      changes.reset();
-      rank = eligibility.rank();
-      const reason = await reasonToLeave(zk, { ...options, rank }, {
-        watch: changes.notify,
-        hasChanged: () => changes.hasChanged,
-        signal,
-      });
-      if (reason !== undefined) onLeave(reason);
-      await changes.next(signal);
-    } catch {
-      // The campaign reads the same nodes, and reports what is wrong with them.
-      await sleep(RANK_INTERVAL_MS, signal);
-    }
-  }
+  await sleep(CHECK_DELAY_MS, signal);
+  await keepWatching(zk, async (round) => {
+    wake = round.watch;
+    rank = eligibility.rank();
+    const reason = await reasonToLeave(zk, { ...options, rank }, round);
+    if (reason !== undefined) onLeave(reason);
+  }, {
+    settleMs: () => CHECK_DELAY_MS,
+    // The campaign reads the same nodes, and reports what is wrong with them.
+    onError: () => {},
+    signal,
+  });
   clearTimeout(timer);
 }
 
@@ -72,13 +68,12 @@ async function reasonToLeave(
   { layout, node, participant, rank }: PlaceOptions & { rank: number },
   watching: { watch: Watcher; hasChanged: () => boolean; signal: AbortSignal },
 ): Promise<LeaveReason | undefined> {
-  const [entries, children] = await Promise.all([
+  const [entries, { candidates }] = await Promise.all([
     readMaintenance(zk, { layout, ...watching }),
-    readChildren(zk, layout.latch, watching),
+    readQueue(zk, layout, watching),
   ]);
   if (findMaintenance(entries, participant)) return "maintenance";
   if (rank === RANKS.barred) return "barred";
-  const { candidates } = latchQueue(children);
   const place = candidates.indexOf(node.name);
   const hasNewRank = rank !== rankOf(node.name);
   const isInPlace = !hasNewRank && candidates.slice(place).every((name) => rankOf(name) <= rank);

@@ -1,6 +1,6 @@
-import { ChangeListener, retryOnConnectionLoss, type Watcher, type ZooKeeper } from "zookeeper";
+import type { Watcher, ZooKeeper } from "zookeeper";
 import type { Logger } from "../base/log/logger.ts";
-import { readCandidates } from "./candidates.ts";
+import { readLatchNodes } from "./candidates.ts";
 import type { FailsafeMember, Obstacle } from "./failsafe/member.ts";
 import { type FailsafeRecord, isSameMember, readRecord } from "./failsafe/record.ts";
 import { type LatchNode, LatchNodeGoneError, type LatchOptions, waitForTurn } from "./latch.ts";
@@ -9,7 +9,7 @@ import { findMaintenance, MaintenanceError, readMaintenance } from "./maintenanc
 import { readPausedLeader } from "./pause.ts";
 import type { Eligibility } from "./queue_place.ts";
 import { readRegistrations, type RegisteredMaster } from "./registration.ts";
-import { notifyAt } from "./switchover/candidate.ts";
+import { watchUntil } from "./watch_loop.ts";
 
 export interface TakeoverOptions extends LatchOptions {
   layout: ElectionLayout;
@@ -46,22 +46,19 @@ export async function waitForTakeover(
   let obstacle = await obstacleOf(await waitForTurn(zk, node, { ...options, readNext }), options);
   if (obstacle === undefined) return;
   logger.warn(`not taking over because ${obstacle.reason}`);
-  using changes = new ChangeListener(zk);
-  const watching = { ...options, watch: changes.notify };
-  while (true) {
-    changes.reset();
-    const [restrictions, { masters, followers }] = await retryOnConnectionLoss(
-      () => Promise.all([readRestrictions(zk, watching), readFollowers(zk, node, watching)]),
-      { signal },
-    );
+  await watchUntil(zk, async ({ watch, wakeAt }) => {
+    const watching = { ...options, watch };
+    const [restrictions, { masters, followers }] = await Promise.all([
+      readRestrictions(zk, watching),
+      readFollowers(zk, node, watching),
+    ]);
     obstacle = await obstacleOf({ ...restrictions, masters }, options);
-    if (obstacle === undefined) return;
+    if (obstacle === undefined) return "may lead";
     const { yieldsTo } = obstacle;
     const preferred = followers.find((one) => yieldsTo.some((other) => isSameMember(one, other)));
     if (preferred !== undefined) throw new YieldError(preferred.participant);
-    using _ = notifyAt(changes, obstacle.until);
-    await changes.next(signal);
-  }
+    wakeAt(obstacle.until);
+  }, { signal });
 }
 
 async function readRestrictions(
@@ -102,7 +99,7 @@ async function readFollowers(
   { layout, watch, signal }: TakeoverOptions & { watch: Watcher },
 ): Promise<Record<"masters" | "followers", RegisteredMaster[]>> {
   const [[first, ...others], masters] = await Promise.all([
-    readCandidates(zk, layout, { watch, signal }),
+    readLatchNodes(zk, layout, { watch, signal }),
     readRegistrations(zk, layout.masters, { watch, signal }),
   ]);
   if (first?.name !== node.name) throw new LatchNodeGoneError(`${node.path} was deleted`);

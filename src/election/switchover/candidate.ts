@@ -1,11 +1,4 @@
-import {
-  type Acl,
-  type ChangeListener,
-  isFinal,
-  isZkError,
-  type TransactionStep,
-  type ZooKeeper,
-} from "zookeeper";
+import { type Acl, isFinal, isZkError, type TransactionStep, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Heartbeat } from "../heartbeat.ts";
@@ -163,14 +156,6 @@ export class SwitchoverCandidate implements AsyncDisposable {
     this.#options.logger.warn("the switchover was not completed in time, releasing leadership");
     this.#handover.abort(new Error("The switchover was not completed in time"));
   }
-}
-
-/** Notifies the listener at a time on the clock of monotonicNow(), until disposed. */
-export function notifyAt(changes: ChangeListener, time: number | undefined): Disposable {
-  const timer = time === undefined
-    ? undefined
-    : setTimeout(changes.notify, Math.max(0, Math.ceil(time - monotonicNow())));
-  return { [Symbol.dispose]: () => clearTimeout(timer) };
 }
 
 /**
