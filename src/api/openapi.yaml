@@ -1085,6 +1085,14 @@ components:
             - expired
             - zookeeper unavailable
             - command failed
+            - failback
+            - maintenance
+            - rolling restart
+            - drill
+            - host check failed
+            - address failed
+            - storage failed
+            - host unfit
             - unknown
     Pause:
       type: object

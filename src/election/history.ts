@@ -2,9 +2,25 @@ import * as v from "valibot";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { Digits, NonEmpty, orAbsent, orNull, Port, tryParse, validItems } from "../base/schema.ts";
 
-/** Why a leader gave up leadership deliberately. */
-export type Ending = typeof ENDINGS[number];
-const ENDINGS = ["switchover", "stopped", "command failed"] as const;
+/**
+ * Why a leader gave up leadership deliberately, and the closest reason that earlier releases know. They would take any
+ * other for a crash, and ignore `stopMs`.
+ */
+const BASIC_ENDINGS = {
+  "switchover": "switchover",
+  "failback": "switchover",
+  "maintenance": "switchover",
+  "rolling restart": "switchover",
+  "drill": "switchover",
+  "stopped": "stopped",
+  "command failed": "command failed",
+  "host check failed": "command failed",
+  "address failed": "command failed",
+  "storage failed": "command failed",
+  "host unfit": "command failed",
+} as const;
+export type Ending = keyof typeof BASIC_ENDINGS;
+const ENDINGS = Object.keys(BASIC_ENDINGS) as Ending[];
 
 /** Why a leadership started: the reason for the end of the previous one. */
 export type LeadershipCause = typeof CAUSES[number];
@@ -36,9 +52,9 @@ const PastLeadership = v.object({
   endedAt: orNull(Text),
   /** Null unless the leader recorded a reason before it gave up leadership. */
   ending: orNull(v.picklist(ENDINGS)),
-  /** How long its command had been stopping or down when it gave up leadership. */
+  /** The time from its last evidence of service until it gave up leadership. */
   stopMs: orAbsent(Span),
-  /** Its command has failed and is being restarted. */
+  /** Its command is being restarted after a failure, or its host check or an address fails. */
   isDown: orAbsent<boolean>(v.literal(true)),
   /** Its command did not stop in time, and got SIGKILL. */
   wasKilled: orAbsent<boolean>(v.literal(true)),
@@ -48,6 +64,31 @@ const PastLeadership = v.object({
   /** The leader's process and session, from which others can determine later how it ended. */
   process: orNull(v.object({ pid: v.number(), startedAt: Text, sessionId: Text })),
 });
+
+/** In ZooKeeper, `ending` and `cause` have only the values of earlier releases. */
+const StoredLeadership = v.pipe(
+  v.object({
+    ...PastLeadership.entries,
+    exactEnding: orAbsent(v.picklist(ENDINGS)),
+    exactCause: orAbsent(v.picklist(ENDINGS)),
+  }),
+  v.transform(({ exactEnding, exactCause, ...stored }): PastLeadership => ({
+    ...stored,
+    ending: exactEnding ?? stored.ending,
+    cause: exactCause ?? stored.cause,
+  })),
+);
+
+function toStored(past: PastLeadership): object {
+  const basic: Partial<Record<LeadershipCause, Ending>> = BASIC_ENDINGS;
+  const ending = past.ending && basic[past.ending];
+  const cause = basic[past.cause] ?? past.cause;
+  return {
+    ...past,
+    ...(ending !== past.ending && { ending, exactEnding: past.ending }),
+    ...(cause !== past.cause && { cause, exactCause: past.cause }),
+  };
+}
 
 /**
  * The content of the history node. `other-format` must not be overwritten; `garbage` is replaced by
@@ -65,7 +106,7 @@ const MAX_LEADERSHIPS = 50;
 /** Encodes the newest leaderships as JSON, newest first. */
 export function encodeHistory(leaderships: readonly PastLeadership[]): Uint8Array {
   const newest = leaderships.slice(0, MAX_LEADERSHIPS);
-  return encodeJson({ format: FORMAT, leaderships: newest });
+  return encodeJson({ format: FORMAT, leaderships: newest.map(toStored) });
 }
 
 /** Decodes untrusted data; ignores invalid entries. */
@@ -73,7 +114,7 @@ export function decodeHistory(bytes: Uint8Array): HistoryDocument {
   const { format, leaderships } = parseObject(bytes);
   if (typeof format === "number" && format !== FORMAT) return { kind: "other-format" };
   const valid = format === FORMAT &&
-    tryParse(validItems(PastLeadership, MAX_LEADERSHIPS), leaderships);
+    tryParse(validItems(StoredLeadership, MAX_LEADERSHIPS), leaderships);
   return valid ? { kind: "readable", leaderships: valid } : { kind: "garbage" };
 }
 
@@ -106,7 +147,7 @@ export function withEnded(
   return leaderships.map((one) => one.epoch === epoch ? { ...one, ...end } : one);
 }
 
-/** Records whether the command of a leadership is down; returns the same list if nothing changes. */
+/** Records whether the service of a leadership is down; returns the same list if nothing changes. */
 export function withDown(
   leaderships: readonly PastLeadership[],
   { epoch, isDown }: { epoch: string; isDown: boolean },

@@ -1,4 +1,4 @@
-import type { Watcher, ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "zookeeper";
 import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { readQueue } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";
@@ -6,7 +6,7 @@ import { rankOf } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "./maintenance.ts";
 import { RANKS } from "./fitness.ts";
-import { keepWatching } from "./watch_loop.ts";
+import { keepWatching, type Round } from "./watch_loop.ts";
 
 /** What decides whether and where a master stands in the queue. */
 export interface Eligibility {
@@ -66,7 +66,7 @@ export async function watchPlace(
 async function reasonToLeave(
   zk: ZooKeeper,
   { layout, node, participant, rank }: PlaceOptions & { rank: number },
-  watching: { watch: Watcher; hasChanged: () => boolean; signal: AbortSignal },
+  watching: Round,
 ): Promise<LeaveReason | undefined> {
   const [entries, { candidates }] = await Promise.all([
     readMaintenance(zk, { layout, ...watching }),

@@ -114,6 +114,7 @@ export async function monitorCluster(
       try {
         const result = await planAndSwitchOver(configuration, {
           to: undefined,
+          cause: "rolling-restart",
           timeoutMs,
           isForced,
           onPlan: ({ from, target }) =>

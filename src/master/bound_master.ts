@@ -150,7 +150,15 @@ export class BoundMaster {
     const { services, command, state, heartbeat } = components;
     const { address, role, leader } = this;
     const { connection, zookeeper } = services;
-    const followed = { leader, connection, zookeeper, heartbeat, command: command?.state };
+    const evidence = [this.#check, components.virtualIps].flatMap((part) => part?.evidence ?? []);
+    const followed = {
+      leader,
+      connection,
+      zookeeper,
+      heartbeat,
+      command: command?.state,
+      evidence,
+    };
     const candidate = {
       ...components,
       address,

@@ -6,6 +6,7 @@ import type { ConnectionState, SessionSource } from "../coordination/services.ts
 import type { Logger } from "../base/log/logger.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import type { WorkerChange } from "./worker_registry.ts";
+import type { ServiceEvidence } from "../supervisor/health/service_evidence.ts";
 
 /** Receives the events of a master, for the journal, the history, metrics and the cluster view. */
 export interface MasterObserver {
@@ -41,6 +42,8 @@ export interface FollowedValues {
   heartbeat?: ObservedHeartbeat;
   /** The state of the leader's command; absent if none is configured. */
   command?: LatestValue<CommandState>;
+  /** What the host check and the virtual IP addresses show about the service. */
+  evidence?: readonly ServiceEvidence[];
 }
 
 /** Combines observers into one that never fails: errors are logged, and must not end a leadership. */

@@ -18,7 +18,8 @@ import { recordAction, type RecordOptions } from "../api/access/audit_records.ts
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { StartError } from "../base/start_error.ts";
 import { checkSwitchover, findFilesProblem } from "./target_check.ts";
-import type { MoveCause } from "../election/fitness.ts";
+import { MOVE_CAUSES } from "../election/fitness.ts";
+import type { SwitchoverCause } from "../election/switchover/documents.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
@@ -26,8 +27,8 @@ export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | 
   timeoutMs: number;
   /** Accepts the loss of files that are not saved, and a target that seems unable to lead. */
   isForced?: boolean;
-  /** Why the leader itself asks for it; absent if an operator does. */
-  cause?: MoveCause;
+  /** Absent if an operator asks only for the switchover. */
+  cause?: SwitchoverCause;
   /** Called before anything is changed. */
   onPlan: (plan: SwitchoverPlan) => void | Promise<void>;
   /** Called once if the target is not ready yet. */
@@ -53,7 +54,7 @@ export async function planAndSwitchOver(
   options: PlannedSwitchoverOptions,
 ): Promise<PlannedSwitchover> {
   const { to, timeoutMs, isForced, cause, onPlan, actor, logger, signal } = options;
-  const isAutomatic = cause !== undefined;
+  const isAutomatic = MOVE_CAUSES.some((one) => one === cause);
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") {
     throw new StartError("A switchover requires high-availability: zookeeper in the configuration");

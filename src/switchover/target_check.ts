@@ -8,19 +8,20 @@ import type { MasterStatus } from "../diagnosis/collect/master_status.ts";
 import { filesProblem } from "../diagnosis/rules/files_rules.ts";
 import { describePause } from "../diagnosis/text.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { type MoveCause, RANKS } from "../election/fitness.ts";
+import { RANKS } from "../election/fitness.ts";
 import { rankOf } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import { findMaintenance, readMaintenance } from "../election/maintenance.ts";
 import type { SwitchoverCheck, SwitchoverPlan } from "../election/switchover/plan.ts";
 import { prepareSwitchover } from "../election/switchover/switch_over.ts";
+import type { SwitchoverCause } from "../election/switchover/documents.ts";
 
 export interface CheckOptions {
   to: string | undefined;
   /** How long to wait for a target that is starting. */
   timeoutMs: number;
   isForced?: boolean;
-  cause?: MoveCause;
+  cause?: SwitchoverCause;
   onWait?: (message: string) => void;
   signal: AbortSignal;
 }

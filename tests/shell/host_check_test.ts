@@ -68,12 +68,20 @@ Deno.test("a host check without a command moves leadership", async (test) => {
   });
 
   await test.step("it stays during a pause, and then switches over", async () => {
+    const failedAt = performance.now();
     await masterd(0, "pause");
     await setCheck(b, "true");
     await untilCheck(b, /recovering|passing/);
     assert.match(await masterd(1, "status"), /stays because failovers are paused/);
+    const outageMs = performance.now() - failedAt;
     await masterd(0, "resume");
     await untilLeader(b);
+    const { cause, gapMs } = await until(
+      async () => JSON.parse((await masterd(0, "history --json")).split("\n")[0]!)[0],
+      ({ port }) => port === b,
+    );
+    assert.equal(cause, "host check failed");
+    assert.ok(gapMs >= outageMs, `${gapMs} ms are recorded for more than ${outageMs} ms`);
   });
 
   await test.step("a reload removes the check", async () => {

@@ -108,5 +108,13 @@ const REASONS = {
   expired: "after the session expired",
   "zookeeper unavailable": "after ZooKeeper was unavailable",
   "command failed": "after the command failed",
+  failback: "at a failback",
+  maintenance: "for maintenance",
+  "rolling restart": "at a rolling restart",
+  drill: "at a drill",
+  "host check failed": "after the host check failed",
+  "address failed": "after a virtual IP address failed",
+  "storage failed": "after the storage failed",
+  "host unfit": "after the host became unfit",
   unknown: "for an unknown reason",
 };

@@ -7,7 +7,7 @@ import type { ElectionLayout } from "../layout.ts";
 import { MaintenanceError } from "../maintenance.ts";
 import { type Eligibility, type LeaveReason, watchPlace } from "../queue_place.ts";
 import { decideAction, mustStepAside, type SwitchoverState } from "./protocol.ts";
-import { encodeReady, type SwitchoverRequest } from "./documents.ts";
+import { encodeReady, type SwitchoverRequest, SwitchoverRequestedError } from "./documents.ts";
 import type { SwitchoverReader } from "./state_reader.ts";
 import { keepWatching, type Round, warnOnce, watchUntil } from "../watch_loop.ts";
 
@@ -110,10 +110,13 @@ export class SwitchoverCandidate implements AsyncDisposable {
     wakeAt(reader.deadlineOf(state.request));
   }
 
-  #abort(controller: AbortController, { target, id }: SwitchoverRequest, event: string): void {
+  #abort(controller: AbortController, request: SwitchoverRequest, event: string): void {
     if (controller.signal.aborted) return;
-    this.#options.logger.info(event, { target: target.participant, switchover: id });
-    controller.abort(new Error(`A switchover to ${target.participant} was requested`));
+    this.#options.logger.info(event, {
+      target: request.target.participant,
+      switchover: request.id,
+    });
+    controller.abort(new SwitchoverRequestedError(request));
   }
 
   #leave(reason: LeaveReason): void {

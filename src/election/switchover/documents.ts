@@ -3,6 +3,10 @@ import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { NonEmpty, orAbsent, tryParse } from "../../base/schema.ts";
 import { MOVE_CAUSES } from "../fitness.ts";
 
+/** Why a switchover is requested: by the leader itself, or as a step of an operator's command. */
+export type SwitchoverCause = typeof CAUSES[number];
+const CAUSES = [...MOVE_CAUSES, "maintenance", "rolling-restart", "drill"] as const;
+
 /** The request for a planned switchover. */
 export type SwitchoverRequest = v.InferOutput<typeof SwitchoverRequest>;
 const SwitchoverRequest = v.object({
@@ -19,9 +23,16 @@ const SwitchoverRequest = v.object({
   timeoutMs: v.pipe(v.number(), v.gtValue(0), v.transform((ms) => Math.min(ms, MAX_SWITCHOVER_MS))),
   /** The operator accepts the loss of files that are not saved. */
   isForced: orAbsent<boolean>(v.literal(true)),
-  /** Why the leader itself asks for it; absent if an operator does. */
-  cause: orAbsent(v.picklist(MOVE_CAUSES)),
+  /** Absent if an operator asks only for the switchover. */
+  cause: orAbsent(v.picklist(CAUSES)),
 });
+
+/** The reason why a candidate leaves the queue, or a leader hands over. */
+export class SwitchoverRequestedError extends Error {
+  constructor(readonly request: SwitchoverRequest) {
+    super(`A switchover to ${request.target.participant} was requested`);
+  }
+}
 
 /** The version of the format; other versions are ignored. */
 const FORMAT = 1;

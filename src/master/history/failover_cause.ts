@@ -1,9 +1,36 @@
 import { type MasterStatus, requestStatus } from "../../diagnosis/collect/master_status.ts";
-import type { LeadershipCause, PastLeadership } from "../../election/history.ts";
-import type { LeaderInformation } from "../../election/leadership.ts";
+import type { Ending, LeadershipCause, PastLeadership } from "../../election/history.ts";
+import type { LeaderInformation, Leadership, LeadershipEnd } from "../../election/leadership.ts";
+import {
+  type SwitchoverCause,
+  SwitchoverRequestedError,
+} from "../../election/switchover/documents.ts";
+import { MaintenanceError } from "../../election/maintenance.ts";
 
 /** Errors that show that a host is unreachable, but not whether its processes are running. */
 const UNREACHABLE = ["HostUnreachable", "NetworkUnreachable", "TimedOut", "TimeoutError"];
+
+const ENDINGS: Record<SwitchoverCause, Ending> = {
+  "failback": "failback",
+  "maintenance": "maintenance",
+  "rolling-restart": "rolling restart",
+  "drill": "drill",
+  "command": "command failed",
+  "host-check": "host check failed",
+  "address": "address failed",
+  "storage": "storage failed",
+  "host": "host unfit",
+};
+
+/** Why this master releases a leadership that it has not lost. */
+export function endingOf({ handover }: Pick<Leadership, "handover">, end: LeadershipEnd): Ending {
+  const { aborted, reason } = handover;
+  if (reason instanceof MaintenanceError) return "maintenance";
+  if (end.kind === "gave-up") return ENDINGS[end.defect.cause];
+  if (!aborted) return "stopped";
+  const cause = reason instanceof SwitchoverRequestedError && reason.request.cause;
+  return cause ? ENDINGS[cause] : "switchover";
+}
 
 /** Requests the status of a former leader. */
 export type AskLeader = (

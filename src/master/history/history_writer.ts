@@ -4,10 +4,8 @@ import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { LeaderInformation, Leadership, LeadershipEnd } from "../../election/leadership.ts";
-import type { CommandState } from "../../supervisor/command_state.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
-  type Ending,
   type LeadershipCause,
   type PastLeadership,
   withBegun,
@@ -22,11 +20,12 @@ import {
 } from "../../election/history_node.ts";
 import type { NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../base/clock.ts";
 import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "../master_observer.ts";
 import type { FencedLeadership } from "../state/state_service.ts";
-import { type AskLeader, causeOf } from "./failover_cause.ts";
+import { type AskLeader, causeOf, endingOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";
+import { Downtime } from "./downtime.ts";
+import { nextVersion } from "../../zookeeper/wire/constants.ts";
 
 export interface HistoryWriterOptions {
   /** The node that holds the history. */
@@ -58,10 +57,10 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   readonly #failoverTimer = new FailoverTimer();
   readonly #leaderChange = new LatestValue<LeaderChange | undefined>(undefined);
   #written: WrittenHistory & { epoch: string } | undefined;
-  /** Since when the command is not ready: its stop signal, its exit, or the last check that it passed. */
-  #downSince: number | undefined;
-  /** The command has failed, and is not ready again yet. */
-  readonly #isDown = new LatestValue(false);
+  readonly #downtime = new Downtime();
+  /** Changes whenever `isDown` in the history may be out of date. */
+  readonly #markRequests = new LatestValue(0);
+  #isMarking = false;
   #lastEnding: Promise<void> = Promise.resolve();
 
   constructor(options: HistoryWriterOptions) {
@@ -70,6 +69,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
 
   published(leadership: Leadership): void {
     if (leadership.fence === undefined) return;
+    this.#downtime.published();
     const publishedAt = new Date().toISOString();
     this.#published.set({ leadership: leadership as FencedLeadership, publishedAt });
   }
@@ -87,17 +87,20 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     const ending = endingOf(leadership, end);
     this.#written = undefined;
     const endedAt = new Date().toISOString();
-    const stopMs = this.#downSince && Math.round(monotonicNow() - this.#downSince);
     const leaderships = withEnded(written.leaderships, {
       epoch,
       endedAt,
-      stopMs,
+      stopMs: this.#downtime.ms,
       ending,
       wasKilled: end.wasKilled,
     });
     const keeper = this.#keeper(fence);
+    // There is no time to learn whether a write of `isDown` comes first, so both cases are tried.
+    const versions = [written.version, ...this.#isMarking ? [nextVersion(written.version)] : []];
     const write = (signal: AbortSignal) =>
-      writeHistory(keeper, { leaderships, version: written.version }, signal);
+      Promise.any(
+        versions.map((version) => writeHistory(keeper, { leaderships, version }, signal)),
+      );
     this.#lastEnding = abandonAfter(write, { act: "Writing the end", timeoutMs: ENDING_LIMIT_MS })
       .then(() => {}, (error) => {
         this.#options.logger.debug("could not write the end of the leadership to the history", {
@@ -113,9 +116,11 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   }
 
   async follow(
-    { leader, connection, heartbeat, command }: FollowedValues,
+    { leader, connection, heartbeat, command, evidence = [] }: FollowedValues,
     signal: AbortSignal,
   ): Promise<void> {
+    const tests = evidence.map(({ missingSince }) => missingSince);
+    const observe = () => this.#downtime.observe(command?.value, tests.map(({ value }) => value));
     await runTogether([
       (signal) =>
         connection.follow(
@@ -123,8 +128,9 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
           signal,
         ),
       (signal) => leader.follow((seen) => this.#leaderSeen(seen, heartbeat?.silentSince), signal),
-      (signal) =>
-        command?.follow((state) => this.#commandChanged(state), signal) ?? aborted(signal),
+      (signal) => command?.follow(observe, signal) ?? aborted(signal),
+      ...tests.map((test) => (signal: AbortSignal) => test.follow(observe, signal)),
+      (signal) => this.#downtime.isDown.follow(() => this.#requestMark(), signal),
       (signal) => this.#recordAll(signal),
       (signal) => this.#recordFailures(signal),
     ], signal);
@@ -138,24 +144,22 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     this.#leaderChange.set(this.#failoverTimer.leaderChange);
   }
 
-  #commandChanged(state: CommandState): void {
-    const isReady = state.kind === "running" && state.isReady;
-    const unhealthyMs = state.kind === "stopping" ? state.unhealthyMs ?? 0 : 0;
-    this.#downSince = isReady ? undefined : this.#downSince ?? monotonicNow() - unhealthyMs;
-    const isDown = state.kind === "waiting" || this.#isDown.value && !isReady;
-    if (isDown !== this.#isDown.value) this.#isDown.set(isDown);
+  #requestMark(): void {
+    this.#markRequests.set(this.#markRequests.value + 1);
   }
 
-  /** If this master dies while it restarts its command, the next one must not count the gap from that death. */
+  /** If this master dies while its service is down, the next one must not count the gap from that death. */
   async #recordFailures(signal: AbortSignal): Promise<void> {
     const { limitMs: timeoutMs = 10_000, logger } = this.#options;
-    for await (const isDown of this.#isDown.changes({ signal })) {
+    for await (const _ of this.#markRequests.changes({ signal })) {
+      const isDown = this.#downtime.isDown.value;
       const [before, leadership] = [this.#written, this.#published.value?.leadership];
       if (before === undefined || before.epoch !== String(leadership?.epoch)) continue;
       const { epoch } = before;
       const mark = (all: readonly PastLeadership[]) =>
         Promise.resolve(withDown(all, { epoch, isDown }));
       using ended = new AnySignal([signal, leadership!.lost]);
+      this.#isMarking = true;
       try {
         const written = await abandonAfter(
           (signal) => changeHistory(this.#keeper(leadership!.fence), mark, signal),
@@ -163,11 +167,12 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
         );
         if (this.#written === before) this.#written = { ...written, epoch };
       } catch (error) {
-        logger.debug("could not write the state of the command to the history", {
+        logger.debug("could not write the state of the service to the history", {
           epoch,
           error: error as Error,
         });
       }
+      this.#isMarking = false;
     }
   }
 
@@ -202,6 +207,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     };
     const written = await changeHistory(this.#keeper(fence), add, signal);
     this.#written = { ...written, epoch: String(published.leadership.epoch) };
+    if (this.#downtime.isDown.value) this.#requestMark();
   }
 
   #begun(
@@ -242,9 +248,4 @@ function gapAfter(
   // It was alive to record its end. Each host measures its part with its own clock.
   const ownMs = gapMs ?? vacantMs;
   return ownMs === undefined ? null : ownMs + (newest.stopMs ?? 0);
-}
-
-function endingOf({ handover }: Leadership, end: LeadershipEnd): Ending {
-  if (end.kind === "gave-up") return "command failed";
-  return handover.aborted ? "switchover" : "stopped";
 }

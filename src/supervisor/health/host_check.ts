@@ -5,6 +5,7 @@ import { describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { CoolDown } from "../cool_down.ts";
 import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
+import { ServiceEvidence } from "./service_evidence.ts";
 
 export interface HostCheckSettings {
   readonly target: ProbeTarget;
@@ -42,6 +43,7 @@ const UNCHECKED: HostCheckStatus = { kind: "failing", error: "Its first run has 
 export class HostCheck {
   /** Set after each check; undefined while none is configured. */
   readonly status: LatestValue<HostCheckStatus | undefined>;
+  readonly evidence = new ServiceEvidence();
   readonly #options: HostCheckOptions;
   readonly #damping = new CoolDown(RECOVERY_MS);
   #failures = 0;
@@ -69,10 +71,12 @@ export class HostCheck {
   async run(signal: AbortSignal): Promise<never> {
     while (true) {
       const settings = this.#options.settings();
-      const nextAt = monotonicNow() + (settings?.intervalMs ?? untilTickMs(RELOAD_INTERVAL_MS));
+      const startedAt = monotonicNow();
+      const nextAt = startedAt + (settings?.intervalMs ?? untilTickMs(RELOAD_INTERVAL_MS));
       const error = settings && await this.#findError(settings, signal);
       signal.throwIfAborted();
       this.#hurry = new AbortController();
+      this.evidence.record({ hasPassed: error === undefined, at: startedAt });
       this.#report(settings && this.#judge(error, settings));
       using either = new AnySignal([signal, this.#hurry.signal]);
       await sleep(Math.max(0, nextAt - monotonicNow()), either.signal);

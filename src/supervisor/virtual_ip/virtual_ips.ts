@@ -13,6 +13,7 @@ import { type AddressSystem, LINUX } from "./address_system.ts";
 import { GuardedAddresses, type GuardedAddressesOptions, type Lease } from "./guarded_addresses.ts";
 import { Neighbors } from "./neighbors.ts";
 import { asAdded, isPlaced, type Place, type PlacedIp, placeProblem } from "./placement.ts";
+import { ServiceEvidence } from "../health/service_evidence.ts";
 
 export interface VirtualIpsOptions extends GuardedAddressesOptions {
   /** Called before the addresses are added, and without any when they are gone; rejects if they must not be added. */
@@ -36,6 +37,8 @@ interface Holding {
   error?: Error;
   /** How many more renewals may miss an address before that counts. */
   tolerated: number;
+  /** The most addresses that were reachable at once. A network that was dead all along is no outage of this leader. */
+  mostReachable?: number;
 }
 
 const MAX_FAILURES = 3;
@@ -44,6 +47,7 @@ const CHECK_INTERVAL_MS = 10_000;
 
 /** The addresses that this host has while its master leads. It holds those that it can, and retries the others. */
 export class VirtualIps implements AsyncDisposable {
+  readonly evidence = new ServiceEvidence();
   readonly #options: VirtualIpsOptions;
   readonly #system: AddressSystem;
   readonly #addresses: GuardedAddresses;
@@ -216,6 +220,11 @@ export class VirtualIps implements AsyncDisposable {
     const problems = this.#problems;
     const problem = problems.find(Boolean);
     const reachable = this.#places.filter((_, index) => !problems[index]).filter(isPlaced);
+    holding.mostReachable = Math.max(holding.mostReachable ?? 0, reachable.length);
+    this.evidence.record({
+      hasPassed: reachable.length === holding.mostReachable,
+      at: monotonicNow(),
+    });
     holding.tolerated = problem === undefined ? MAX_FAILURES : holding.tolerated - 1;
     if (holding.tolerated === 0) logger.error("cannot hold a virtual IP address", { problem });
     if (isDeepStrictEqual(reachable, holding.reachable.value)) return;

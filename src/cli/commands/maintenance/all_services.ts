@@ -177,7 +177,13 @@ async function undoOne(zk: ZooKeeper, service: Service): Promise<string | undefi
   const to = before.leader?.participant;
   if (to === undefined || !isOnHost(to, service) || leader?.participant === to) return undefined;
   const onPlan = () => context.printError(printable(`switching back to ${to}`));
-  const result = await planAndSwitchOver(configuration, { to, timeoutMs, onPlan, signal });
+  const result = await planAndSwitchOver(configuration, {
+    to,
+    cause: "maintenance",
+    timeoutMs,
+    onPlan,
+    signal,
+  });
   const isBack = result.kind === "switched" || result.kind === "leads-already";
   return isBack ? undefined : switchoverText(result, timeoutMs);
 }

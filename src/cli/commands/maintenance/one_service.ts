@@ -99,7 +99,7 @@ export async function enter(
     async switchOver(to) {
       const onPlan = () => printError(printable(`switching over to ${to}`));
       const asked = { to, timeoutMs, isForced, onPlan, onWait: printError, signal };
-      const result = await planAndSwitchOver(configuration, asked);
+      const result = await planAndSwitchOver(configuration, { ...asked, cause: "maintenance" });
       if (result.kind === "refused" && result.refusal.kind === "files") {
         return result.refusal.problem;
       }

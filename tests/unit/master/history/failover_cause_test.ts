@@ -1,9 +1,14 @@
 import assert from "node:assert/strict";
 import type { MasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
-import { causeOf } from "../../../../src/master/history/failover_cause.ts";
+import { causeOf, endingOf } from "../../../../src/master/history/failover_cause.ts";
 import { FailoverTimer } from "../../../../src/master/history/failover_timer.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
+import {
+  decodeRequest,
+  SwitchoverRequestedError,
+} from "../../../../src/election/switchover/documents.ts";
+import { MaintenanceError } from "../../../../src/election/maintenance.ts";
 
 const { signal } = new AbortController();
 const PROCESS = { pid: 10, startedAt: "2025-12-31T00:00:00.000Z" };
@@ -100,4 +105,24 @@ Deno.test("causeOf() blames ZooKeeper if a leader withdrew with its session righ
     timer.observe({ ...predecessor(8n), leaderSessionId: "b" });
     assert.equal(await causeOf({ newest, ...timer.leaderChange! }, { ask, signal }), expected);
   }
+});
+
+Deno.test("endingOf() names the cause of a stored request, a forced maintenance and a defect", () => {
+  const after = (reason: Error) =>
+    endingOf({ handover: AbortSignal.abort(reason) }, { kind: "ended" });
+  const requested = (cause: string) => {
+    const stored = '{"format":1,"id":"i","target":{"participant":"b:1","latchName":"l"},' +
+      `"from":"a:1","timeoutMs":1,"cause":"${cause}"}`;
+    return after(new SwitchoverRequestedError(decodeRequest(new TextEncoder().encode(stored))!));
+  };
+  assert.deepEqual(
+    ["host-check", "failback", "maintenance", "rolling-restart", "drill", "newer"].map(requested),
+    ["host check failed", "failback", "maintenance", "rolling restart", "drill", "switchover"],
+  );
+  assert.equal(after(new MaintenanceError()), "maintenance");
+  const defect = { level: "down", cause: "address", reason: "" } as const;
+  assert.equal(
+    endingOf({ handover: new AbortController().signal }, { kind: "gave-up", defect }),
+    "address failed",
+  );
 });

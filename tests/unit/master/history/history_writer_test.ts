@@ -23,6 +23,7 @@ import { FakeLeadership, FakeServices } from "../../../support/fakes/services.ts
 import { recordedLog } from "../../../support/recorded_log.ts";
 import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
 import { FakeEnsemble } from "../../../support/fakes/ensemble.ts";
+import { ServiceEvidence } from "../../../../src/supervisor/health/service_evidence.ts";
 
 const CONNECTED: ConnectionState = {
   kind: "connected",
@@ -52,7 +53,11 @@ async function start(
   const connection = new LatestValue<ConnectionState>(CONNECTED);
   const stop = new AbortController();
   const command = new LatestValue<CommandState>({ kind: "idle" });
-  const following = recorder.follow({ leader, connection, command }, stop.signal);
+  const evidence = new ServiceEvidence();
+  const following = recorder.follow(
+    { leader, connection, command, evidence: [evidence] },
+    stop.signal,
+  );
   const fence = { zk: zk.asZooKeeper, path: "/latch/mine" };
   const fake = new FakeLeadership(new FakeServices(), 8n);
   const leadership: Leadership & FakeLeadership = Object.assign(fake, { fence });
@@ -62,6 +67,7 @@ async function start(
     log,
     leader,
     command,
+    evidence,
     recorder,
     leadership,
     /** Publishes the leadership, so that this master and others see it. */
@@ -234,4 +240,30 @@ Deno.test("HistoryWriter records that the command is down, and since when it was
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
   assert.ok(historyOf(zk)[0]!.stopMs! >= 30_000);
+});
+
+Deno.test("HistoryWriter counts a failing check from the publication at most, and its mark does not prevent the end", async () => {
+  await using started = await start();
+  const { recorder, zk, leadership, command, evidence } = started;
+  command.set({
+    kind: "running",
+    pid: 1,
+    startedAt: "",
+    isReady: true,
+    restarts: 0,
+    lastEnd: undefined,
+  });
+  evidence.record({ hasPassed: false, at: 0 });
+  await tick();
+  zk.beforeTransaction = (count) => {
+    if (count === 2) queueMicrotask(() => recorder.leadershipEnded(leadership, ENDED));
+  };
+  const before = performance.now();
+  recorder.published(leadership);
+  started.see();
+  await until(() => zk.transactions, ({ length }) => length > 2);
+  await recorder[Symbol.asyncDispose]();
+  const { ending, stopMs } = historyOf(zk)[0]!;
+  assert.equal(ending, "stopped");
+  assert.ok(stopMs! <= Math.ceil(performance.now() - before));
 });
