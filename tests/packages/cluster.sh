@@ -2,7 +2,7 @@
 # Operates clusters on fresh hosts with a real systemd, with the commands of the manual. Needs root.
 #   cluster.sh [tarball|deb|user|faults|flink|PART]...
 # PART runs tests/packages/PART.sh, such as flink_hosts.sh, with the directory of the packages as its argument.
-# faults takes SEED and STEPS.
+# faults takes SEED, STEPS, FAILOVER_MS and EARLIER.
 # flink needs MASTERD_FLINK_HOME from `make interop-extra`, and flink_hosts also the single binary in MASTERD_BIN.
 # PACKAGES is a directory with an existing tarball and .deb.
 set -euo pipefail
@@ -18,9 +18,11 @@ main() {
   (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip alerts keepalived
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
-    tools/build/packages.sh dist "${HOSTTYPE}"
+    [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
   tests/packages/image.sh
+  [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
+  export EARLIER
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")
     [[ "${part}" != faults ]] || script=(tests/packages/random_faults.sh)

@@ -7,5 +7,5 @@ readonly IMAGE=.cache/cluster-host
 tools/apt.sh mmdebstrap=mmdebstrap
 rm -rf --one-file-system "${IMAGE}.new"
 mmdebstrap --variant=apt bookworm "${IMAGE}.new" \
-  --include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
+  --include=systemd-sysv,dbus-user-session,procps,perl,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
 mv "${IMAGE}.new" "${IMAGE}"

@@ -11,9 +11,9 @@ cd -- "${tools}/.."
 source "${tools}/test/stages.sh"
 
 main() {
-  local rounds=() hours=25 archive=.cache/quick-starts/zookeeper.jsa
+  local rounds=() hours=25 steps=8 archive=.cache/quick-starts/zookeeper.jsa
   if [[ "${1:-}" == --soak ]]; then
-    rounds=(--runs 50) hours=1000
+    rounds=(--runs 50) hours=1000 steps=120
     MASTERD_TEST_FULL=1 stage "all tests on both kinds of server" "${tools}/test/suite.sh"
     MASTERD_TEST_FULL=1 stage "other clients" "${tools}/test/interop.sh"
     stage "load" "${faults}" hosts load
@@ -25,6 +25,7 @@ main() {
   stage "crashes, switchovers and short outages" "${faults}" crash switchover rolling brief "${rounds[@]}"
   stage "partitions and freezes" "${faults}" partition random frozen "${rounds[@]}"
   stage "state" "${faults}" state "${rounds[@]}"
+  STEPS="${steps}" stage "random faults, judged by a client" tests/packages/cluster.sh faults
   stage "loss of hosts" "${faults}" hosts --parallel 6
   summary
 }

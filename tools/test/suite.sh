@@ -59,7 +59,7 @@ unit_stage() {
   while read -r file; do
     count=$((count + 1))
     echo "import \"${PWD}/${file}\";" >>"${groups}/$((count % 12)).js"
-  done < <(find tests/unit -name '*_test.ts' | sort)
+  done < <(find tests/unit tests/packages -name '*_test.ts' | sort)
   deno_tests "unit tests" --config deno.json "${groups}"/*.js
   rm -r "${groups}"
 }

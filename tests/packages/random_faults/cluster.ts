@@ -1,0 +1,117 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Machines } from "./machines.ts";
+import { serverMode } from "./server_mode.ts";
+import type { Effect, Limits, RunRecord } from "./record.ts";
+import { type Condition, hostsUp, type Setup, type Situation } from "./situation.ts";
+
+interface RunOptions {
+  /** By default, the first host that is up. */
+  host?: number;
+  user?: string;
+  effect?: Effect;
+  /** Returns what is wrong on the hosts although the command has succeeded. */
+  inspect?: () => string[];
+}
+
+/** Returns whether the condition became true within the limit. */
+export async function within(
+  limitMs: number,
+  isMet: () => boolean | Promise<boolean>,
+  intervalMs = 200,
+): Promise<boolean> {
+  const end = performance.now() + limitMs;
+  while (!await isMet()) {
+    if (performance.now() >= end) return false;
+    await sleep(intervalMs);
+  }
+  return true;
+}
+
+/** The cluster as its operator uses it. Each command and each wait is recorded. */
+export class Cluster implements Situation {
+  readonly setup: Setup;
+  readonly limits: Limits;
+  readonly user: string;
+  readonly systemctl: string;
+  /** The default includes 90 s for a stop, which the program does not need. */
+  readonly timeoutOption: string;
+
+  constructor(readonly machines: Machines, readonly record: RunRecord) {
+    ({ setup: this.setup, limits: this.limits } = record.last("run")!);
+    // User units cannot have the capabilities for an address.
+    this.user = this.setup.hasAddress ? "root" : "ann";
+    this.systemctl = this.setup.hasAddress ? "systemctl" : "systemctl --user";
+    this.timeoutOption = `--timeout ${Math.ceil(this.limits.noticeMs / 1000)}`;
+  }
+
+  get conditions(): Condition[] {
+    return this.record.last("conditions")?.conditions ?? [];
+  }
+
+  /** Runs a shell command in the installation, and returns whether it has succeeded. */
+  async run(command: string, options: RunOptions = {}): Promise<boolean> {
+    const { host = hostsUp(this)[0] ?? 1, user = this.user, effect, inspect = () => [] } = options;
+    const from = Date.now();
+    // By default, a command waits 10 minutes for a host whose disk stalls.
+    const prefix = `cd /opt/masterd || exit; ${
+      hostsUp(this).length < 3 ? "export MASTERD_SSH_TIMEOUT=20;" : ""
+    }`;
+    const { code, output } = await this.machines.ssh(`${prefix} ${command}`, { host, user });
+    const to = Date.now();
+    if (code === 0) {
+      await within(
+        this.limits.effectMs,
+        () => (effect === undefined || this.isServedSince(to)) && inspect().length === 0,
+      );
+    }
+    const defects = code === 0 ? inspect() : [];
+    this.record.add("operation", {
+      command: `host${host}: ${command}`,
+      from,
+      to,
+      code,
+      output,
+      effect,
+      defects,
+    });
+    return code === 0;
+  }
+
+  /** Repeats a command without which the run cannot continue. */
+  async insist(command: string, options: RunOptions = {}): Promise<void> {
+    if (await within(this.limits.quorumMs, () => this.run(command, options), 3000)) return;
+    throw new Error(`${command} keeps failing:\n${this.record.last("operation")?.output}`);
+  }
+
+  /** Waits for something that the cluster owes. The run continues without it. */
+  async expect(
+    subject: string,
+    limitMs: number,
+    isMet: () => boolean | Promise<boolean>,
+  ): Promise<boolean> {
+    const wait = { subject, from: Date.now(), isMet: await within(limitMs, isMet) };
+    this.record.add("wait", wait);
+    if (!wait.isMet) await this.run("timeout 30 ./masterd doctor");
+    return wait.isMet;
+  }
+
+  async awaitHealth(): Promise<void> {
+    await this.expect(
+      "a healthy status",
+      0,
+      () => this.run(`./masterd status --wait=${this.limits.quorumMs / 1000}`),
+    );
+  }
+
+  /** Waits until the ZooKeeper server of one of these hosts serves. */
+  async awaitServer(hosts: number[]): Promise<void> {
+    const serves = async (): Promise<boolean> =>
+      (await Promise.all(hosts.map(serverMode))).some(Boolean);
+    if (await within(this.limits.quorumMs, serves, 500)) return;
+    throw new Error(`ZooKeeper does not serve on the hosts ${hosts.join(", ")}`);
+  }
+
+  isServedSince(since: number): boolean {
+    return (this.record.last("answer")?.askedAt ?? 0) >= since;
+  }
+}

@@ -1,0 +1,126 @@
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Cluster } from "./cluster.ts";
+import { expectService, tryPromise } from "./expectations.ts";
+import { FAULT_STEPS } from "./faults.ts";
+import { switchOver } from "./operations.ts";
+import { describeStep, possibleRepairs, type Step, STEPS } from "./plan.ts";
+import { timeOfDay } from "./record.ts";
+import { type Condition, conditionsAfter, hasQuorum, isMasterUp } from "./situation.ts";
+
+/** The leader removes a member this long after the end of its session. */
+const MEMBER_REMOVAL_MS = 30_000;
+/** The end of a repeated problem is reported after 60 s, and may then wait 30 s for its turn. */
+const ALL_CLEAR_MS = 100_000;
+
+/** The course of a run: the drawn steps, the repair of what is left, and two fixed trials. */
+export class Course {
+  readonly #cluster: Cluster;
+  /** Operations that still run while the next faults strike. */
+  #overlapping: Promise<unknown>[] = [];
+  #harmedAt = 0;
+
+  constructor(cluster: Cluster) {
+    this.#cluster = cluster;
+  }
+
+  async take(step: Step, number: number): Promise<void> {
+    const cluster = this.#cluster;
+    if (!(step.name in FAULT_STEPS) || step.name === "replace") await this.#awaitOperations();
+    this.#announce(`step ${number}: ${describeStep(step)}`);
+    const canAim = this.#overlapping.length === 0 && hasQuorum(cluster) &&
+      isMasterUp(cluster, step.host);
+    if (step.hitsLeader && canAim) await switchOver(cluster, step.host);
+    await this.#apply(step);
+    // The next step meets an operation in different phases.
+    if (step.pause === "none") return await sleep(number % 5 * 300);
+    await this.#awaitOperations();
+    const expiryMs = Math.max(8000, cluster.limits.failoverMs + 2000);
+    if (step.pause === "long") await expectService(cluster);
+    await sleep(step.pause === "long" ? expiryMs + MEMBER_REMOVAL_MS + 2000 : expiryMs);
+    await expectService(cluster);
+    await tryPromise(cluster, this.#harmedAt);
+  }
+
+  async restore(): Promise<void> {
+    const cluster = this.#cluster;
+    const { record } = cluster;
+    await this.#awaitOperations();
+    while (cluster.conditions.length > 0) {
+      const repair = { ...possibleRepairs(cluster)[0]!, isRepair: true };
+      this.#announce(`finally: ${describeStep(repair)}`);
+      await this.#apply(repair);
+    }
+    await expectService(cluster);
+    await cluster.awaitHealth();
+    await tryPromise(cluster, this.#harmedAt);
+    if (!cluster.setup.hasNotifications) return;
+    await cluster.expect("a last notification that agrees with the client", ALL_CLEAR_MS, () => {
+      const verdict = record.all("notification").findLast(({ event }) => event === "verdict");
+      return (verdict?.severity ?? "ok") === "ok" &&
+        record.last("notification")?.leader === record.last("answer")?.host;
+    });
+  }
+
+  /** systemd must restart the standby before its last promise ends. */
+  async crashStandbyDuringOutage(): Promise<void> {
+    const cluster = this.#cluster;
+    const { record, setup, limits } = cluster;
+    const outageMs = Math.max(8000, limits.failoverMs + 2000);
+    this.#announce("finally: crash of a standby without ZooKeeper");
+    await sleep(5000);
+    const { host: leader, instance } = record.last("answer")!;
+    this.#hold([1, 2, 3].map((host) => ({ name: "cut_zookeeper", host })));
+    for (const host of [1, 2]) await cluster.insist(`bin/zookeeper.sh stop ${host}`, { host });
+    await sleep(outageMs);
+    await STEPS.crash.take(cluster, leader % setup.masters.length + 1);
+    await sleep(outageMs);
+    const since = Date.now();
+    await cluster.expect(
+      "the same command after the crash of a standby",
+      limits.effectMs,
+      () => cluster.isServedSince(since) && record.last("answer")?.instance === instance,
+    );
+  }
+
+  async bootEachPair(): Promise<void> {
+    const cluster = this.#cluster;
+    for (const missing of [1, 2, 3]) {
+      this.#announce(`finally: power failure, and a start without host${missing}`);
+      this.#hold([1, 2, 3].map((host) => ({ name: "power_off", host })));
+      await cluster.machines.switchAllOff();
+      for (const host of [1, 2, 3]) {
+        if (host !== missing) await this.#apply({ name: "power_off", host, isRepair: true });
+      }
+      await expectService(cluster);
+    }
+  }
+
+  async #apply(step: Condition & { isRepair: boolean }): Promise<void> {
+    const cluster = this.#cluster;
+    const { name, host, isRepair } = step;
+    const kind = STEPS[name];
+    const after = conditionsAfter(cluster, step, kind);
+    if (isRepair) {
+      await kind.repair!(cluster, host);
+    } else {
+      this.#hold([...cluster.conditions, { name, host }]);
+      if (kind.canOverlap) this.#overlapping.push(kind.take(cluster, host));
+      else await kind.take(cluster, host);
+      if (name !== "switchover") this.#harmedAt = Date.now();
+    }
+    this.#hold(after);
+  }
+
+  async #awaitOperations(): Promise<void> {
+    await Promise.all(this.#overlapping.splice(0));
+  }
+
+  #hold(conditions: Condition[]): void {
+    this.#cluster.record.add("conditions", { conditions });
+  }
+
+  #announce(text: string): void {
+    console.log(timeOfDay(Date.now()), text);
+    this.#cluster.record.add("step", { text });
+  }
+}

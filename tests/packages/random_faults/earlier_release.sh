@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# Prints the path of the tarball of the previous release, after building it from the history unless it exists.
+set -euo pipefail
+
+readonly COMMIT=85bc3fd5
+readonly tarball="${PWD}/.cache/masterd-${COMMIT}.tar.gz" work="${PWD}/.cache/release.unfinished"
+if [[ ! -e "${tarball}" ]]; then
+  rm -rf -- "${work}"
+  git clone --quiet --no-checkout . "${work}"
+  git -C "${work}" checkout --quiet "${COMMIT}"
+  "${work}/tools/build/dist.sh" "${HOSTTYPE}" >&2
+  mv -- "${work}"/dist/masterd-*.tar.gz "${tarball}"
+  rm -rf -- "${work}"
+fi
+echo "${tarball}"

@@ -1,0 +1,82 @@
+/** What the test waits for and tries between its steps. */
+import { createHash } from "node:crypto";
+import { type Cluster, within } from "./cluster.ts";
+import { isLeader } from "./observers.ts";
+import { switchOver } from "./operations.ts";
+import { serverMode } from "./server_mode.ts";
+import { canServe, FAULTS, has, hostsUp } from "./situation.ts";
+
+/** Waits until a leader serves the client, if that is possible and safe. */
+export async function expectService(cluster: Cluster): Promise<void> {
+  if (!canServe(cluster) || has(cluster, ["program_stop"]) || !await awaitQuorum(cluster)) return;
+  const { serviceMs } = cluster.limits;
+  const since = Date.now();
+  const isServed = async (): Promise<boolean> => {
+    const { host = 0, at = 0 } = cluster.record.last("answer") ?? {};
+    return cluster.isServedSince(since) && Date.now() - at < 1000 &&
+      !has(cluster, ["maintenance"], host) &&
+      (has(cluster, ["stall_disk", "slow_link"], host) || await isLeader(host));
+  };
+  await cluster.expect(
+    "service",
+    0,
+    async () =>
+      await within(serviceMs, isServed) ||
+      (await resetFailsafe(cluster) && await within(serviceMs, isServed)),
+  );
+}
+
+/** If status has no finding although it had time to notice the last step, a switchover must work. */
+export async function tryPromise(cluster: Cluster, changedAt: number): Promise<void> {
+  const { record, limits, setup } = cluster;
+  const leader = record.last("answer")?.host ?? 0;
+  const seemsWell = (): boolean =>
+    record.all("status").findLast(({ host }) => host === leader)?.severity === "ok";
+  const standbys = setup.masters.filter((host) =>
+    host !== leader && !has(cluster, ["maintenance"], host)
+  );
+  if (standbys.length === 0 || !canServe(cluster)) return;
+  if (!has(cluster, FAULTS)) await within(limits.failoverMs, seemsWell);
+  if (await within(changedAt + limits.noticeMs - Date.now(), () => !seemsWell())) return;
+  if (!await cluster.run("./masterd status --json")) return;
+  if (/"severity": ?"(warning|critical)"/.test(record.last("operation")!.output)) return;
+  const suspect = standbys.find((host) => cluster.conditions.some((each) => each.host === host));
+  // Nothing shows that a hook will fail, or how a congested link will behave.
+  const isPromised = !has(cluster, ["failing_hook", "slow_link"]);
+  await switchOver(cluster, suspect ?? standbys.find((host) => host > leader) ?? standbys[0]!, {
+    isPromised,
+  });
+}
+
+/** Returns false if ZooKeeper keeps a slow or stalled leader, with which masterd promises nothing. */
+async function awaitQuorum(cluster: Cluster): Promise<boolean> {
+  const hosts = hostsUp(cluster);
+  if (has(cluster, ["slow_link", "stall_disk", "stall_binary"])) {
+    return (await Promise.all(hosts.map(serverMode))).includes("leader");
+  }
+  await cluster.awaitServer(hosts);
+  return true;
+}
+
+/** Follows the advice of status if failsafe mode has members, and none is up with the disk that it had then. */
+async function resetFailsafe(cluster: Cluster): Promise<boolean> {
+  await cluster.run("/usr/share/zookeeper/bin/zkCli.sh get /flink/cluster_one/masterd/failsafe");
+  const { output } = cluster.record.last("operation")!;
+  const identities = hostsUp(cluster).flatMap((host) => identitiesOf(cluster, host));
+  if (!output.includes('"members":[{') || identities.some((each) => output.includes(each))) {
+    return false;
+  }
+  if (
+    !await cluster.run("./masterd status 2>&1 >/dev/null | grep 'masterd reset-failsafe --force'")
+  ) return false;
+  await cluster.insist("./masterd reset-failsafe --force");
+  return true;
+}
+
+/** As in src/os/host_identity.ts. */
+function identitiesOf({ machines }: Cluster, host: number): string[] {
+  return [...Deno.readDirSync(machines.path(host, "disk/state"))]
+    .filter(({ name }) => /^masterd-host-.*\.id$/.test(name))
+    .map(({ name }) => `${name.slice(0, -3)}.${machines.read(host, `disk/state/${name}`)?.trim()}`)
+    .map((text) => createHash("sha256").update(text).digest("hex").slice(0, 32));
+}

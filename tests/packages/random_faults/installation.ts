@@ -1,0 +1,55 @@
+/** Installs the drawn setup with the commands of the manual. */
+import type { Cluster } from "./cluster.ts";
+import { RECEIVER, VIRTUAL_IP } from "./observers.ts";
+
+export async function install(cluster: Cluster): Promise<void> {
+  const { setup } = cluster;
+  for (const host of [1, 2, 3]) await addMachine(cluster, host);
+  const upgrade = await upgradeCommand(cluster, "current");
+  await cluster.insist(`cp -a /var/tmp/${setup.hasEarlierRelease ? "earlier" : "current"}/. .`);
+  await cluster.insist("mkdir -p conf && echo 1 >conf/app.conf");
+  await cluster.insist(`./masterd init ${initArguments(cluster).join(" ")}`);
+  await cluster.insist("./masterd install-units");
+  if (setup.hasEarlierRelease) {
+    await cluster.insist(`${upgrade} --no-restart`);
+    await cluster.insist(`${cluster.systemctl} restart 'masterd*jobmanager*'`);
+  }
+  await cluster.awaitHealth();
+}
+
+export async function addMachine(cluster: Cluster, host: number): Promise<void> {
+  await cluster.machines.call("create_machine", host, cluster.user);
+  await cluster.machines.call("switch_on", host);
+  if (cluster.setup.hasCommand) return;
+  await cluster.insist("systemctl enable --now /opt/app/server.service", { host });
+}
+
+/** Unpacks the releases on host 1, unless it has them, and returns the command that installs one from there. */
+export async function upgradeCommand(
+  cluster: Cluster,
+  release: "earlier" | "current",
+): Promise<string> {
+  for (const name of ["earlier", "current"]) {
+    await cluster.insist(
+      `cd /var/tmp; ! mkdir ${name} || tar -xzf /observed/${name}.tar.gz -C ${name} --strip-components=1`,
+      { host: 1 },
+    );
+  }
+  return `/var/tmp/current/masterd upgrade /observed/${release}.tar.gz`;
+}
+
+function initArguments({ setup, limits }: Cluster): string[] {
+  const check = setup.hasCommand ? "exec: /opt/app/check.sh 1" : "http://localhost:7000/";
+  const receiver = `http://${RECEIVER.hostname}:${RECEIVER.port}/`;
+  return [
+    setup.masters.length === 3 ? "host1 host2 host3" : "host1 host2 --witness host3",
+    `--failover-time ${limits.failoverMs}ms`,
+    setup.hasCommand && "--command '/srv/app/server 1 --config conf/app.conf' --ready 7000",
+    setup.hasHooks &&
+    "--before-start '/opt/app/hook.sh claim' --after-stop '/opt/app/hook.sh release'",
+    setup.hasFiles && "-D masterd.jobmanager.files=/srv/app/data/",
+    setup.hasAddress && `--virtual-ip ${VIRTUAL_IP}/24 --no-workers`,
+    setup.hasCheck && `--check '${check}' -D masterd.jobmanager.check-interval=${limits.checkMs}ms`,
+    setup.hasNotifications && `-D 'masterd.notify=curl -fsS -m 3 --data-binary @- ${receiver}'`,
+  ].filter((argument) => argument !== false);
+}

@@ -1,0 +1,147 @@
+import assert from "node:assert/strict";
+import { judge } from "./judgment.ts";
+import { type Effect, type Facts, limitsFor, RunRecord } from "./record.ts";
+import type { StepName } from "./situation.ts";
+
+/** Host 1 serves until second 100, and host 2 from second `resumesAt` until 300. */
+function move({ resumesAt = 101, version = "1.1", lostCounts = 0, epoch = "2" } = {}): RunRecord {
+  const record = new RunRecord();
+  const setup = {
+    masters: [1, 2, 3],
+    hasCommand: true,
+    hasHooks: true,
+    hasFiles: true,
+    hasAddress: true,
+    hasCheck: true,
+    hasNotifications: true,
+    hasEarlierRelease: false,
+  };
+  record.add("run", { seed: 1, setup, limits: limitsFor(3300), hasOtherRelease: true }, 0);
+  const serve = (second: number, answer: Omit<Facts["answer"], "askedAt">): void => {
+    record.add("answer", { ...answer, askedAt: second * 1000 }, second * 1000);
+    record.add("write", { instance: answer.instance, count: second }, second * 1000);
+  };
+  for (let second = 0; second <= 100; second++) {
+    serve(second, { host: 1, instance: "a", epoch: "1", version: "1.1", count: second });
+  }
+  record.add("miss", { host: 1 }, 100_200);
+  for (let second = resumesAt; second <= 300; second++) {
+    serve(second, { host: 2, instance: "b", epoch, version, count: second - lostCounts });
+  }
+  return record;
+}
+
+function suffer(record: RunRecord, name: StepName): RunRecord {
+  record.add("conditions", { conditions: [{ name, host: 1 }] }, 100_000);
+  return record;
+}
+
+function operate(
+  record: RunRecord,
+  effect: Effect,
+  facts: Partial<Facts["operation"]> = {},
+): RunRecord {
+  const operation = {
+    command: "masterd",
+    from: 99_000,
+    to: 101_000,
+    code: 0,
+    output: "",
+    defects: [],
+  };
+  record.add("operation", { ...operation, effect, ...facts }, 104_000);
+  return record;
+}
+
+function say(record: RunRecord, second: number, facts: Partial<Facts["status"]>): RunRecord {
+  record.add(
+    "status",
+    { host: 3, startedAt: 0, severity: "warning", sentence: "", ...facts },
+    second * 1000,
+  );
+  return record;
+}
+
+function assertBreaks(record: RunRecord, ...rules: string[]): void {
+  assert.deepEqual(judge(record).map(({ rule }) => rule), rules);
+}
+
+Deno.test("judge() accepts a switchover that keeps its promise", () => {
+  assertBreaks(operate(move(), { host: 2, isPromised: true }));
+});
+
+Deno.test("judge() reports every violation, but a lasting one only once", () => {
+  const record = move({ epoch: "0" });
+  record.add("start", { instance: "a", isSecond: false }, 0);
+  record.add("start", { instance: "b", isSecond: true }, 101_000);
+  for (const at of [101_000, 101_100]) record.add("holders", { hosts: [1, 2] }, at);
+  record.add("write", { instance: "b", count: 300 }, 301_000);
+  record.add("wait", { subject: "service", from: 0, isMet: false }, 60_000);
+  assertBreaks(record, "one copy", "one copy", "one copy", "state is kept", "in time");
+});
+
+Deno.test("judge() lets only a fault lose files, and only their last changes", () => {
+  assertBreaks(move({ lostCounts: 1 }), "files are kept");
+  assertBreaks(suffer(move({ lostCounts: 2 }), "power_off"));
+  assertBreaks(suffer(move({ lostCounts: 20 }), "power_off"), "files are kept");
+});
+
+Deno.test("judge() holds exit code 0 to its effect, unless a fault came in between", () => {
+  for (const effect of [{ host: 3 }, { formerHost: 2 }, { version: ".2" }, { isStopped: true }]) {
+    assertBreaks(operate(move(), effect), "exit code 0");
+    assertBreaks(operate(move(), effect, { code: 75 }));
+    assertBreaks(operate(suffer(move(), "crash"), effect));
+  }
+  assertBreaks(operate(move({ resumesAt: 110 }), {}), "exit code 0");
+  assertBreaks(operate(move(), { isRestarted: true }, { from: 101_000 }), "exit code 0");
+  assertBreaks(
+    operate(suffer(move(), "failing_hook"), {}, { defects: ["mounted"] }),
+    "exit code 0",
+  );
+});
+
+Deno.test("judge() expects the same version from a switchover after a status without findings", () => {
+  assertBreaks(operate(move({ version: "1.2" }), { isPromised: true }), "no findings");
+  assertBreaks(operate(move(), { isPromised: true }, { code: 1 }), "no findings");
+  assertBreaks(operate(move({ version: "1.2" }), {}));
+});
+
+Deno.test("judge() gives status time to notice a change, and then compares it with the client", () => {
+  assertBreaks(say(move({ resumesAt: 200 }), 105, { severity: "ok" }));
+  assertBreaks(say(move({ resumesAt: 200 }), 150, { service: "unknown" }));
+  assertBreaks(say(move({ resumesAt: 200 }), 150, { severity: "ok" }), "true status");
+  assertBreaks(say(move(), 150, { service: "down" }), "true status");
+  assertBreaks(say(move(), 150, { service: "up", leader: 1 }), "true status");
+});
+
+Deno.test("judge() expects the last notification to name the host that serves", () => {
+  const notified = (leaders: number[], record = move()): RunRecord => {
+    for (const leader of leaders) {
+      const event = {
+        host: leader,
+        event: "leader",
+        severity: "info",
+        message: "",
+        isAccepted: true,
+      };
+      record.add("notification", { ...event, leader }, 110_000);
+    }
+    return say(record, 180, {});
+  };
+  assertBreaks(notified([1, 2]));
+  assertBreaks(notified([2, 1]), "true notification");
+  assertBreaks(notified([1], move({ resumesAt: 200 })), "true notification");
+  assertBreaks(notified([2, 1], suffer(move(), "downgrade")));
+});
+
+Deno.test("judge() lets history shorten an outage by at most one check interval", () => {
+  const listed = (gapMs: number | null): RunRecord => {
+    const record = move({ resumesAt: 108 });
+    record.add("leadership", { host: 1, epoch: "1", publishedAt: 0, gapMs: null, cause: "first" });
+    record.add("leadership", { host: 2, epoch: "2", publishedAt: 108_000, gapMs, cause: "" });
+    return record;
+  };
+  assertBreaks(listed(6800));
+  assertBreaks(listed(null));
+  assertBreaks(listed(6700), "true history");
+});

@@ -1,0 +1,115 @@
+# shellcheck shell=bash disable=SC2154
+# The disks and links of the machines, and their faults. Sourced after hosts.sh. Each machine has a second link to the
+# network of the virtual IP address, masterd on a disk that can stall, and the program and its data on a volume.
+# All share /observed, also when they are cut off. Unless noted, the argument of a function is a machine.
+
+disks=()
+
+create_networks() {
+  create_network
+  ip link add clients address 02:00:00:00:01:fe up type bridge
+  ip address add 10.78.0.254/24 dev clients
+  install -d -m 777 "${hosts_dir}/observed"
+  install -m 666 /dev/null "${hosts_dir}/observed/starts"
+}
+
+attach_disks() {
+  local base="${hosts_dir}/$1"
+  mount --bind "${hosts_dir}/observed" "${base}/root/observed"
+  bindfs -f -o kernel_cache "${base}/disk" "${base}/root/opt/masterd" &
+  disks[$1]=$!
+  wait_for 60 mountpoint -q "${base}/root/opt/masterd"
+  # ZooKeeper syncs each write, which would be slow through bindfs.
+  mount --bind "${base}/disk/state" "${base}/root/opt/masterd/state"
+}
+
+create_machine() { # MACHINE USER
+  local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root"
+  create_host "$1"
+  mkdir -p "${base}/disk/state" "${root}"/{observed,opt/masterd,srv/app,volume/data,var/lib/systemd/linger}
+  cp -r tests/packages/random_faults/host "${root}/opt/app"
+  mv "${root}/opt/app/server" "${root}/volume"
+  echo '/volume /srv/app none bind,noauto' >>"${root}/etc/fstab"
+  touch "${root}/var/lib/systemd/linger/$2"
+  rm -f "${root}"/etc/systemd/system/*.wants/haproxy.service
+  attach_disks "$1"
+  chroot "${root}" chown -R "$2:" /opt/masterd /volume
+}
+
+# Without the ZooKeeper server, because two servers with one ID corrupt the data.
+clone_machine() { # ORIGINAL COPY
+  local base="${hosts_dir}/$2"
+  mkdir -p "${base}"/{work,root}
+  # Files disappear while the original runs.
+  cp -a "${hosts_dir}/$1"/{upper,disk} "${base}" 2>/dev/null || true
+  find "${base}/upper" -name 'masterd*zookeeper*.service' -delete
+  mount -t overlay -o "lowerdir=${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${base}/root"
+  attach_disks "$2"
+}
+
+connect_clients() {
+  wait_for 60 ip -n "host$1" link show eth0 &>/dev/null
+  ip link add "client$1" master clients up type veth peer eth1 address "02:00:00:00:01:0${1: -1}" netns "host$1"
+  printf '%s\n' "address add 10.78.0.${1: -1}/24 dev eth1" 'link set eth1 up' | ip -n "host$1" -batch -
+}
+
+switch_on_without_volume() {
+  connect_clients "$1" &
+  local connecting=$!
+  boot "$1"
+  wait "${connecting}"
+  ln -sfn "/proc/${machines[$1]}/net" "${hosts_dir}/$1/net"
+}
+
+switch_on() {
+  mount --bind "${hosts_dir}/$1"/root/{volume,srv/app}
+  switch_on_without_volume "$1"
+  umount "${hosts_dir}/$1/root/srv/app"
+}
+
+switch_off() { # MACHINE...
+  local n
+  for n; do
+    rm -f "${hosts_dir}/${n}/net"
+    ip link delete "client${n}"
+    kill -CONT "${disks[n]}"
+  done
+  power_off "$@"
+  for n; do rm -f "${hosts_dir}/${n}/root/var/tmp/claimed"; done
+}
+
+cut_off() { printf 'link set %s nomaster\n' "port$1" "client$1" | ip -batch -; }
+reconnect() { printf 'link set %s master %s\n' "port$1" switch "client$1" clients | ip -batch -; }
+# The masters still reach each other, so a leader can continue in failsafe mode.
+cut_zookeeper() { printf 'rule add priority 1 ipproto tcp %s 2181-3888 blackhole\n' sport dport | ip -n "host$1" -batch -; }
+reconnect_zookeeper() { ip -n "host$1" rule flush priority 1; }
+unplug_clients() { ip link set "client$1" down; }
+plug_clients() { ip link set "client$1" up; }
+# The traffic of the cluster fills the queue. Not all kernels have netem.
+slow_down() { tc qdisc add dev "port$1" root tbf rate 64kbit burst 2kb latency 2s; }
+speed_up() { tc qdisc delete dev "port$1" root; }
+stall_disk() { kill -STOP "${disks[$1]}"; }
+# As if the pages of the binary had to be read again.
+stall_binary() { signal_master "$1" STOP && stall_disk "$1"; }
+resume_disk() { kill -CONT "${disks[$1]}" && signal_master "$1" CONT; }
+
+signal_master() { # MACHINE SIGNAL
+  local pid
+  while read -r pid; do
+    [[ "$(readlink "/proc/${pid}/exe")" != */opt/masterd/* ]] || kill "-$2" "${pid}" || true
+  done < <(find "${cgroups}/$1" -name cgroup.procs \
+    \( -path '*-jobmanager*' -o -path '*-release*' \) -exec cat {} + || true)
+}
+
+keep_logs() { # DIRECTORY
+  local n
+  for n in "${!disks[@]}"; do
+    cp -r "${hosts_dir}/${n}/disk/log" "$1/${n}"
+    chroot "${hosts_dir}/${n}/root" sh -c 'mount -t proc proc /proc; journalctl -mq -o short-iso-precise' >"$1/${n}.journal"
+  done
+}
+
+remove_disks() {
+  umount --quiet --recursive "${hosts_dir}"/*/root/opt/masterd
+  kill "${disks[@]}" 2>/dev/null
+}

@@ -1,0 +1,135 @@
+/** Records what the client gets and what masterd reports, without starting a process. */
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Cluster } from "./cluster.ts";
+import type { Facts } from "./record.ts";
+import { has } from "./situation.ts";
+
+export const VIRTUAL_IP = "10.78.0.100";
+export const RECEIVER = { hostname: "10.77.0.254", port: 9000 };
+
+/** The fields of /api/v1/cluster that are judged. */
+interface ClusterReply {
+  leader: { host: string | null } | null;
+  masters: { isSelf: boolean; startedAt: string | null }[];
+  verdict: { name?: string; severity: string; sentence: string };
+  service?: { state: string };
+  history: {
+    host: string;
+    epoch: string;
+    publishedAt: string;
+    gapMs: number | null;
+    cause: string;
+  }[];
+}
+
+/** Observes until the signal is aborted. */
+export async function observe(cluster: Cluster, signal: AbortSignal): Promise<void> {
+  const { masters, hasAddress, hasCommand } = cluster.setup;
+  const every = async (intervalMs: number, look: () => unknown): Promise<void> => {
+    while (!signal.aborted) await Promise.all([look(), sleep(intervalMs)]);
+  };
+  const addresses = hasAddress ? [VIRTUAL_IP] : masters.map(addressOf);
+  await Promise.all([
+    ...addresses.map((address) => every(200, client(cluster, address))),
+    ...masters.map((host) => every(2000, () => readStatus(cluster, host))),
+    hasCommand && every(1000, () => write(cluster)),
+    hasCommand && every(500, () => readStarts(cluster)),
+    hasAddress && every(100, () => findHolders(cluster)),
+    Deno.serve({ ...RECEIVER, signal, onListen() {} }, (request) => receive(cluster, request))
+      .finished,
+  ]);
+}
+
+export async function isLeader(host: number): Promise<boolean> {
+  return await get(`${addressOf(host)}:8081/leader`, 3000) !== undefined;
+}
+
+function addressOf(host: number): string {
+  return `10.77.0.${host}`;
+}
+
+function hostOf(name: string | null | undefined): number | undefined {
+  return Number(name?.match(/host(\d)/)?.[1]) || undefined;
+}
+
+async function get<T>(url: string, timeoutMs: number): Promise<T | undefined> {
+  try {
+    const response = await fetch(`http://${url}`, { signal: AbortSignal.timeout(timeoutMs) });
+    const body = await response.text();
+    return response.ok ? JSON.parse(body) : undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError) throw error;
+    return undefined;
+  }
+}
+
+function client(cluster: Cluster, address: string): () => Promise<void> {
+  const { record } = cluster;
+  let host: number | undefined;
+  return async () => {
+    const askedAt = Date.now();
+    const timeoutMs = has(cluster, ["slow_link"]) ? 10_000 : 1000;
+    const answer = await get<Facts["answer"]>(`${address}:7000`, timeoutMs);
+    if (answer !== undefined) record.add("answer", { ...answer, askedAt });
+    else if (host !== undefined) record.add("miss", { host });
+    host = answer?.host;
+  };
+}
+
+async function write({ record, setup }: Cluster): Promise<void> {
+  const address = setup.hasAddress ? VIRTUAL_IP : addressOf(record.last("answer")?.host ?? 1);
+  const reply = await get<Facts["write"]>(`${address}:7001`, 7000);
+  if (reply !== undefined) record.add("write", reply);
+}
+
+function readStarts({ machines, record }: Cluster): void {
+  const lines = Deno.readTextFileSync(`${machines.directory}/observed/starts`).split("\n");
+  for (const line of lines.slice(record.all("start").length, -1)) {
+    const [instance = "", remark] = line.split(" ");
+    record.add("start", { instance, isSecond: remark !== undefined });
+  }
+}
+
+function findHolders({ machines, record }: Cluster): void {
+  const holds = (host: number): boolean =>
+    machines.read(host, "net/fib_trie")?.includes(`-- ${VIRTUAL_IP}\n`) ?? false;
+  const hosts = [1, 2, 3, 4].filter(holds);
+  // The address may have moved between two reads.
+  if (hosts.length > 1 && hosts.every(holds)) record.add("holders", { hosts });
+}
+
+async function readStatus({ record }: Cluster, host: number): Promise<void> {
+  const reply = await get<ClusterReply>(`${addressOf(host)}:8081/api/v1/cluster`, 3000);
+  if (reply === undefined) return;
+  const { name: finding, severity, sentence } = reply.verdict;
+  const leader = hostOf(reply.leader?.host);
+  const startedAt = Date.parse(reply.masters.find(({ isSelf }) => isSelf)?.startedAt ?? "");
+  record.add("status", {
+    host,
+    startedAt,
+    leader,
+    severity,
+    finding,
+    sentence,
+    service: reply.service?.state,
+  });
+  for (const { epoch, gapMs, cause, ...past } of reply.history.toReversed()) {
+    if (record.all("leadership").some((known) => known.epoch === epoch)) continue;
+    const publishedAt = Date.parse(past.publishedAt);
+    record.add("leadership", { host: hostOf(past.host)!, epoch, publishedAt, gapMs, cause });
+  }
+}
+
+async function receive(cluster: Cluster, request: Request): Promise<Response> {
+  const { reportedBy, event, leader, severity, message } = await request.json();
+  const isAccepted = !has(cluster, ["receiver_down"]);
+  cluster.record.add("notification", {
+    host: hostOf(reportedBy)!,
+    event,
+    leader: hostOf(leader),
+    severity,
+    message,
+    isAccepted,
+  });
+  return new Response(null, { status: isAccepted ? 204 : 503 });
+}

@@ -1,0 +1,103 @@
+/** Draws the setup and the steps of a run. They depend only on the seed, never on what the cluster does. */
+import { type RandomSource, randomSource } from "../../support/random_source.ts";
+import {
+  type Condition,
+  conditionsAfter,
+  type Setup,
+  type Situation,
+  type StepName,
+} from "./situation.ts";
+import { FAULT_STEPS } from "./faults.ts";
+import { OPERATION_STEPS } from "./operations.ts";
+import type { StepKind } from "./step_kind.ts";
+
+export const STEPS: Record<StepName, StepKind> = { ...FAULT_STEPS, ...OPERATION_STEPS };
+
+export interface Step extends Condition {
+  isRepair: boolean;
+  /** A switchover to the host comes first. Choosing the host by its role would depend on the timing. */
+  hitsLeader: boolean;
+  /** Steps overlap, or last until sessions have expired, or until the leader has removed dead members. */
+  pause: "none" | "short" | "long";
+}
+
+export interface Plan {
+  setup: Setup;
+  steps: Step[];
+}
+
+const PAUSES = ["none", "none", "short", "short", "short", "long"] as const;
+/** By the number of conditions that last. */
+const REPAIR_PERCENT = [0, 30, 60, 85];
+
+export function drawPlan(seed: number, length: number): Plan {
+  const random = randomSource(seed);
+  const setup = drawSetup(random);
+  const situation = { setup, conditions: firstConditions(setup) };
+  const deck: StepName[] = [];
+  const steps = Array.from({ length }, (): Step => {
+    const repairs = possibleRepairs(situation);
+    const wantsRepair = random.below(100) < (REPAIR_PERCENT[situation.conditions.length] ?? 100);
+    const card = wantsRepair && repairs.length > 0 ? undefined : drawCard(deck, situation, random);
+    const { name, host } = card ?? pick(repairs, random);
+    const isRepair = card === undefined;
+    const hitsLeader = !isRepair && STEPS[name].aimsAtLeader === true && random.below(3) > 0;
+    situation.conditions = conditionsAfter(situation, { name, host, isRepair }, STEPS[name]);
+    return { name, host, isRepair, hitsLeader, pause: pick(PAUSES, random) };
+  });
+  return { setup, steps };
+}
+
+export function firstConditions(setup: Setup): Condition[] {
+  return setup.hasEarlierRelease ? [{ name: "downgrade", host: 1 }] : [];
+}
+
+export function possibleRepairs(situation: Situation): Condition[] {
+  return situation.conditions.filter(({ name }) => STEPS[name].canRepair?.(situation) ?? true);
+}
+
+export function describeStep({ name, host, isRepair }: Condition & { isRepair: boolean }): string {
+  return `${isRepair ? "end of " : ""}${name} host${host}`;
+}
+
+function drawSetup(random: RandomSource): Setup {
+  const chance = (percent: number): boolean => random.below(100) < percent;
+  const hasCommand = chance(85);
+  return {
+    masters: chance(35) ? [1, 2] : [1, 2, 3],
+    hasCommand,
+    hasHooks: hasCommand && chance(60),
+    hasFiles: hasCommand && chance(50),
+    hasAddress: !hasCommand || chance(50),
+    hasCheck: !hasCommand || chance(60),
+    hasNotifications: chance(75),
+    hasEarlierRelease: chance(30),
+  };
+}
+
+/** Draws the kinds like cards, so that a short run has many of them. */
+function drawCard(
+  deck: StepName[],
+  situation: Situation,
+  random: RandomSource,
+): Condition | undefined {
+  const hostsFor = (name: StepName): number[] =>
+    [1, 2, 3].filter((host) =>
+      STEPS[name].isPossible(situation, host) &&
+      !situation.conditions.some((other) => other.name === name && other.host === host)
+    );
+  const playable = (): StepName[] => deck.filter((name) => hostsFor(name).length > 0);
+  if (playable().length === 0) {
+    for (const [name, { cards = 1 }] of Object.entries<StepKind>(STEPS)) {
+      deck.push(...Array(cards).fill(name));
+    }
+  }
+  if (playable().length === 0) return undefined;
+  const name = pick(playable(), random);
+  deck.splice(deck.indexOf(name), 1);
+  return { name, host: pick(hostsFor(name), random) };
+}
+
+function pick<T>(choices: readonly T[], random: RandomSource): T {
+  return choices[random.below(choices.length)]!;
+}

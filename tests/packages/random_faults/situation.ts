@@ -1,0 +1,89 @@
+/** What the test has done to the cluster, and what it may therefore expect. */
+
+export interface Setup {
+  /** Without host 3, that host is a witness. */
+  masters: number[];
+  /** Otherwise the program runs on all masters, and only the address moves. */
+  hasCommand: boolean;
+  hasHooks: boolean;
+  hasFiles: boolean;
+  hasAddress: boolean;
+  hasCheck: boolean;
+  hasNotifications: boolean;
+  /** All masters but the first begin with it. */
+  hasEarlierRelease: boolean;
+}
+
+/** Faults after which a host does not count for the quorum. A power failure replaces the others. */
+export const OUTAGES = [
+  "power_off",
+  "cut",
+  "cut_zookeeper",
+  "slow_link",
+  "stall_disk",
+  "stall_binary",
+] as const;
+/** Faults with which a host may be unable to serve. */
+export const HOST_FAULTS = [
+  ...OUTAGES,
+  "unplug_clients",
+  "late_mount",
+  "failing_check",
+  "failing_hook",
+] as const;
+export const FAULTS = [...HOST_FAULTS, "crash", "wipe", "replace", "clone"] as const;
+
+export type FaultName = typeof FAULTS[number] | "receiver_down";
+export type OperationName =
+  | "switchover"
+  | "maintenance"
+  | "edit"
+  | "change"
+  | "deploy"
+  | "program_restart"
+  | "program_stop"
+  | "downgrade";
+export type StepName = FaultName | OperationName;
+
+/** A step whose effect lasts until it is repaired. */
+export interface Condition {
+  name: StepName;
+  host: number;
+}
+
+export interface Situation {
+  setup: Setup;
+  conditions: Condition[];
+}
+
+/** Whether one of these conditions holds, on the host or anywhere. */
+export function has({ conditions }: Situation, names: readonly StepName[], host?: number): boolean {
+  return conditions.some((each) => names.includes(each.name) && each.host === (host ?? each.host));
+}
+
+export function hostsUp(situation: Situation): number[] {
+  return [1, 2, 3].filter((host) => !has(situation, OUTAGES, host));
+}
+
+export function hasQuorum(situation: Situation): boolean {
+  return hostsUp(situation).length >= 2;
+}
+
+export function isMasterUp(situation: Situation, host: number): boolean {
+  return situation.setup.masters.includes(host) && !has(situation, OUTAGES, host);
+}
+
+export function canServe(situation: Situation): boolean {
+  return hasQuorum(situation) &&
+    situation.setup.masters.some((host) => !has(situation, [...HOST_FAULTS, "maintenance"], host));
+}
+
+export function conditionsAfter(
+  { conditions }: Situation,
+  { name, host, isRepair }: Condition & { isRepair: boolean },
+  kind: { ends?: readonly StepName[]; repair?: unknown },
+): Condition[] {
+  const ended = isRepair ? [name] : kind.ends ?? [];
+  const left = conditions.filter((each) => each.host !== host || !ended.includes(each.name));
+  return isRepair || kind.repair === undefined ? left : [...left, { name, host }];
+}
