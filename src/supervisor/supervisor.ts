@@ -260,7 +260,7 @@ const SHORT_LEASES = 2;
  * happens to a new leader until its lease is renewed. Also returns when the deadline has passed; rejects with
  * the signal's reason.
  */
-async function untilLongEnough(
+export async function untilLongEnough(
   context: RunContext,
   options: { graceMs: number; now: () => number; signal: AbortSignal },
 ): Promise<void> {

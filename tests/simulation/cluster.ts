@@ -1,7 +1,6 @@
 import { connect, OPEN_ACL, type ZooKeeper } from "zookeeper";
 import { abandonAfter } from "../../src/base/async/abortable.ts";
 import { resetRecord } from "../../src/election/failsafe/record.ts";
-import { UNFIT } from "../../src/election/latch_order.ts";
 import { electionLayout } from "../../src/election/layout.ts";
 import type { LeaseTerms } from "../../src/election/lease.ts";
 import {
@@ -12,13 +11,16 @@ import {
 } from "../../src/election/maintenance_change.ts";
 import { pauseFailovers, resumeFailovers } from "../../src/election/pause_failovers.ts";
 import { prepareSwitchover, switchOver } from "../../src/election/switchover/switch_over.ts";
+import type { VirtualIp } from "../../src/net/virtual_ip.ts";
 import { MemoryStorage } from "../support/memory_storage.ts";
+import { IPS } from "./addresses.ts";
 import { Ensemble, SERVERS } from "./ensemble.ts";
 import { Host } from "./host.ts";
 import { Master, NAMESPACE } from "./master.ts";
 import { PeerNetwork } from "./peer_network.ts";
 import { SavedFiles } from "./saved_files.ts";
 import { ProgramOperator } from "./stopped_program.ts";
+import { makeDeterministic } from "./storage.ts";
 import { Actor, Network, type World } from "./world.ts";
 
 export interface Settings extends LeaseTerms {
@@ -27,8 +29,16 @@ export interface Settings extends LeaseTerms {
   masterCount: number;
   priorities?: Readonly<Record<string, number>>;
   failbackDelayMs?: number;
+  coolDownMs?: number;
   hasFiles?: boolean;
   hasHostCheck?: boolean;
+  /** Whether a leader must be able to read the storage. */
+  requiresState?: boolean;
+  addressCount?: number;
+  /** Whether the command exits unless its host has the first address when it has loaded. */
+  bindsAddress?: boolean;
+  /** The time from the start of the command until it answers. */
+  loadMs?: number;
 }
 
 export const HOSTS: readonly string[] = ["a", "b", "c", "d", "e", "f"];
@@ -41,6 +51,7 @@ export class Cluster {
   readonly network: Network;
   readonly ensemble: Ensemble;
   readonly files: SavedFiles | undefined;
+  readonly ips: readonly VirtualIp[];
   readonly storage = new MemoryStorage();
   readonly peers: PeerNetwork = new PeerNetwork(this);
   readonly program: ProgramOperator = new ProgramOperator(this);
@@ -76,6 +87,8 @@ export class Cluster {
     this.configured = HOSTS.slice(0, settings.masterCount);
     this.network = new Network(world);
     this.ensemble = new Ensemble(this.network, settings.tickTimeMs);
+    this.ips = IPS.slice(0, settings.addressCount ?? 0);
+    makeDeterministic(world);
     this.files = settings.hasFiles ? new SavedFiles(this) : undefined;
   }
 
@@ -93,8 +106,8 @@ export class Cluster {
     return this.processes.find(({ isLeading }) => isLeading);
   }
 
-  rankOf(name: string): number {
-    return this.world.now < (this.unfitUntil[name] ?? 0) ? UNFIT : this.priorities[name] ?? 0;
+  isUnfit(name: string): boolean {
+    return this.world.now < (this.unfitUntil[name] ?? 0);
   }
 
   /** Starts the master of the youngest host with this name, unless it runs. */
@@ -116,7 +129,8 @@ export class Cluster {
   /** A host with an empty disk, or a clone. It gets the address even if another host still uses it. */
   addHost(name: string, { cloneOf }: { cloneOf?: Host } = {}): Host {
     const isUsed = this.masters.has(name) || this.nodes.includes(name);
-    const host = new Host(isUsed ? `${name}'${++this.#hostCount}` : name, name, cloneOf);
+    const node = isUsed ? `${name}'${++this.#hostCount}` : name;
+    const host = new Host(node, name, { world: this.world, cloneOf });
     this.hosts.unshift(host);
     return host;
   }
@@ -168,6 +182,13 @@ export class Cluster {
       this.network.cut(name, other, ms);
       this.network.cut(other, name, ms);
     }
+  }
+
+  /** Delays the replies of ZooKeeper to a host by a share of the session timeout. */
+  slowDown(node: string, { ms = Infinity, share = this.world.between(0.05, 0.4) } = {}): void {
+    const delayMs = share * this.settings.sessionTimeoutMs;
+    if (ms > 0) this.world.actor.log(`replies to ${node} take ${Math.round(delayMs)} ms`);
+    for (const server of SERVERS) this.network.slowDown(server, node, { ms, delayMs });
   }
 
   /**
@@ -349,7 +370,8 @@ export class Cluster {
     const check = await prepareSwitchover(zk, { layout, to, signal });
     if (check.kind !== "plan") return check.kind;
     await onPlan?.();
-    const options = this.#options(signal);
+    const { sessionTimeoutMs, loadMs = 0 } = this.settings;
+    const options = { ...this.#options(signal), timeoutMs: sessionTimeoutMs + loadMs };
     const failureTimeouts = { handoverMs: options.timeoutMs, leaderMs: options.timeoutMs };
     return (await switchOver(zk, check.plan, { ...options, isForced, failureTimeouts })).kind;
   }

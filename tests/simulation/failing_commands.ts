@@ -2,13 +2,15 @@
 import type { Fault } from "./bad_days.ts";
 import type { Cluster } from "./cluster.ts";
 import { failChecksEverywhere } from "./host_checks.ts";
+import { DAMPING_MS, expectBestService, failAtRandom, repairAll } from "./lasting_faults.ts";
 import type { Master } from "./master.ts";
 import { expectLeader, expectRecovery, RECOVERY_LIMIT } from "./recovery.ts";
-import { type Defect, RESTART } from "./restarts.ts";
+import { type Defect, DEFECTS, RESTART } from "./restarts.ts";
 
 /** The attempts of one master before it gives up, and its longest restart delay. */
 const TURN_MS = 4000 + RESTART.maxDelayMs;
 const OBSERVED_DELAYS = 4;
+const MAX_ROUNDS = 8;
 
 export const FAILING_COMMANDS: Readonly<Record<string, Fault>> = {
   "the command fails on HOST": (_, victim, ms) => breakCommand(victim, { ms }),
@@ -19,26 +21,20 @@ export const FAILING_COMMANDS: Readonly<Record<string, Fault>> = {
 /** Older versions sit out their cool-downs, so their commands do not fail here. */
 export function breakCommand(
   { host, cluster: { world }, isOld, actor, restarts }: Master,
-  { ms = Infinity, kind = world.pick(["crashes", "cannot-start"] as const) }: {
+  { ms = Infinity, kind = world.pick(DEFECTS) }: {
     ms?: number;
     kind?: Defect["kind"];
   } = {},
 ): void {
   if (isOld) return;
   host.defect = { kind, until: world.now + ms };
-  actor.after(0, () => restarts.crash());
+  actor.after(0, () => restarts.applyDefect());
 }
 
 /** Defects that last are tried without other faults, so that it is known who should lead. */
 export async function tryLastingDefects(cluster: Cluster): Promise<void> {
   const { world, processes, settings: { sessionTimeoutMs } } = cluster;
-  // As doctor advises. Otherwise most faults would meet a cluster without standbys.
-  for (const master of processes) {
-    if (!master.restarts.isCoolingDown || master.actor.isDead) continue;
-    master.kill();
-    cluster.boot(master.host);
-  }
-  if (!world.chance(0.2) || processes.some(({ isOld }) => isOld)) return;
+  if (!world.chance(0.5) || processes.some(({ isOld }) => isOld)) return;
   await world.run(sessionTimeoutMs);
   await expectRecovery(cluster);
   const [leader, ...standbys] = (await cluster.readQueue() ?? []).map((name) =>
@@ -49,7 +45,7 @@ export async function tryLastingDefects(cluster: Cluster): Promise<void> {
   if (leader === undefined || leader !== cluster.leader || new Set(names).size < names.length) {
     return;
   }
-  const defect = world.pick([
+  const defect = world.chance(0.8) ? failAtRandom : world.pick([
     failEverywhere,
     failExceptOnOne,
     failWithUnfitStandbys,
@@ -58,28 +54,31 @@ export async function tryLastingDefects(cluster: Cluster): Promise<void> {
   ]);
   world.actor.log(`fault for good: ${defect.name}`);
   await defect(cluster, [leader, ...standbys.filter((one) => one !== undefined)]);
-  for (const host of cluster.hosts) {
-    host.defect = host.checkFailure = undefined;
-    delete cluster.unfitUntil[host.name];
-  }
+  repairAll(cluster);
   await expectRecovery(cluster);
 }
 
-/** The command must stay on one host, with the longest restart delay. Then that host ends. */
+/** Moves must become rare, and the command must be restarted with the longest delay. Then its host ends. */
 export async function failEverywhere(cluster: Cluster, queue: readonly Master[]): Promise<void> {
   const { world, processes } = cluster;
-  for (const master of processes) breakCommand(master);
-  await world.run(turnsMs(cluster, queue));
-  const before = processes.map(({ restarts }) => restarts.attempts);
-  await world.run(OBSERVED_DELAYS * RESTART.maxDelayMs);
-  const attempts = processes.map(({ restarts }, index) => restarts.attempts - before[index]!);
-  const trying = processes.filter((_, index) => attempts[index]! > 0);
-  if (trying.length > 1) throw new Error("the failing command moves between hosts");
-  const count = Math.max(...attempts);
+  for (const master of processes) {
+    breakCommand(master, { kind: world.pick(["crashes", "cannot-start"]) });
+  }
+  let last: Master | undefined;
+  let count = 0;
+  for (let round = 0; last === undefined; round++) {
+    if (round > MAX_ROUNDS) throw new Error("moves do not become rare");
+    const elected = processes.find(({ role, actor }) => role.term && !actor.isDead);
+    const ended = elected?.role.term?.ended;
+    await expectBestService(cluster, queue, TURN_MS);
+    const before = elected?.restarts.attempts ?? 0;
+    await world.run(OBSERVED_DELAYS * RESTART.maxDelayMs);
+    if (ended?.aborted === false) [last, count] = [elected, elected!.restarts.attempts - before];
+  }
   if (Math.abs(count - OBSERVED_DELAYS) > 1) {
     throw new Error(`the restart delays are ignored: ${count} attempts`);
   }
-  trying[0]![world.pick(["kill", "powerOff", "stop"] as const)]();
+  last[world.pick(["kill", "powerOff", "stop"] as const)]();
   await world.run(RESTART.initialDelayMs);
 }
 
@@ -94,7 +93,7 @@ export async function failExceptOnOne(cluster: Cluster, queue: readonly Master[]
   }
   await world.run(turnsMs(cluster, queue));
   delete unfitUntil[healthy.name];
-  if (!await world.run(turnsMs(cluster, queue), () => healthy.isLeading)) {
+  if (!await world.run(DAMPING_MS + turnsMs(cluster, queue), () => healthy.isLeading)) {
     throw new Error(`no working leader, although ${healthy.name} could run the command`);
   }
 }
@@ -111,7 +110,7 @@ export async function failWithUnfitStandbys(
   }
   await world.run(TURN_MS);
   breakCommand(leader!, { ms: TURN_MS });
-  await world.run(TURN_MS);
+  await expectBestService(cluster, [leader!], TURN_MS);
   await expectLeader(cluster);
 }
 
@@ -123,7 +122,7 @@ export async function failDuringPause(
   cluster.pause();
   await cluster.world.run(cluster.settings.sessionTimeoutMs);
   breakCommand(leader!, { ms: TURN_MS });
-  await cluster.world.run(TURN_MS);
+  await expectBestService(cluster, [leader!], TURN_MS);
   await expectLeader(cluster);
 }
 

@@ -10,15 +10,15 @@ import { expectLeader } from "./recovery.ts";
 import { LONG_MS, scenario } from "./scenario.ts";
 
 scenario("the last master ends its cool-down", async (cluster, world, { a, b }) => {
-  breakCommand(a, { ms: LONG_MS });
+  breakCommand(a, { ms: LONG_MS, kind: "crashes" });
   await world.run(LONG_MS);
   assert.ok(b.isLeading);
   b.powerOff();
   await expectLeader(cluster);
-}, { masterCount: 2 });
+}, { masterCount: 2, coolDownMs: 900_000 });
 
 scenario(
-  "a command that fails everywhere stays on one host",
+  "a command that fails everywhere moves rarely, and keeps its restart delays",
   (cluster, _, { a, b, c }) => failEverywhere(cluster, [a, b, c]),
 );
 
@@ -41,7 +41,7 @@ scenario(
   "a leader keeps restarting its command in failsafe mode",
   async (cluster, world, { a }) => {
     cluster.ensemble.actor.freeze(3 * LONG_MS);
-    breakCommand(a, { ms: LONG_MS / 2 });
+    breakCommand(a, { ms: LONG_MS / 2, kind: "crashes" });
     await world.run(2 * LONG_MS);
     assert.ok(a.isLeading);
   },

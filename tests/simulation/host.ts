@@ -1,20 +1,29 @@
 import type { MemberMemory, MemberStore } from "../../src/election/failsafe/member_store.ts";
+import { Kernel } from "./addresses.ts";
 import type { Master } from "./master.ts";
 import type { Defect } from "./restarts.ts";
-import type { Actor } from "./world.ts";
+import type { StorageOutage } from "./storage.ts";
+import type { Actor, World } from "./world.ts";
 
 /** A machine with its disk. */
 export class Host {
   readonly id: string;
+  readonly kernel: Kernel;
   /** Its latest process. */
   master: Master | undefined;
   defect: Defect | undefined;
-  checkFailure: { until: number; hangs: boolean } | undefined;
+  checkFailure: { until: number; hangs: boolean; isUnderLoad: boolean } | undefined;
+  storageOutage: StorageOutage | undefined;
   isDiskFull = false;
   #memory: MemberMemory = {};
 
   /** `node` is its place in the network, and `name` the address of its master. */
-  constructor(readonly node: string, public name: string, cloneOf?: Host) {
+  constructor(
+    readonly node: string,
+    public name: string,
+    { world, cloneOf }: { world: World; cloneOf?: Host },
+  ) {
+    this.kernel = new Kernel(world);
     this.id = cloneOf?.id ?? crypto.randomUUID();
   }
 

@@ -4,6 +4,7 @@ import type { Logger } from "../../src/base/log/logger.ts";
 import { HostCheck, RECOVERY_MS } from "../../src/supervisor/health/host_check.ts";
 import type { Fault } from "./bad_days.ts";
 import type { Cluster } from "./cluster.ts";
+import { DAMPING_MS } from "./lasting_faults.ts";
 import type { Master } from "./master.ts";
 import { RECOVERY_LIMIT } from "./recovery.ts";
 
@@ -19,15 +20,17 @@ export const FAILING_CHECKS: Readonly<Record<string, Fault>> = {
   "the host check fails on HOST": (_, victim, ms) => breakCheck(victim, { ms }),
   "the host check fails on all hosts": ({ processes }, _, ms) =>
     processes.forEach((master) => breakCheck(master, { ms })),
+  "the host check fails under load": ({ processes }, _, ms) =>
+    processes.forEach((master) => breakCheck(master, { ms, isUnderLoad: true })),
 };
 
 /** The real host check, with a model of what it tests. */
-export function openHostCheck({ cluster, host }: Master, logger: Logger): HostCheck {
+export function openHostCheck({ cluster, host, restarts }: Master, logger: Logger): HostCheck {
   return new HostCheck({
     settings: () => CHECK,
     async probe(_, { timeoutMs, signal }) {
-      const { until = 0, hangs } = host.checkFailure ?? {};
-      if (cluster.world.now >= until) return;
+      const { until = 0, hangs, isUnderLoad } = host.checkFailure ?? {};
+      if (cluster.world.now >= until || isUnderLoad && !restarts.isAnswering) return;
       if (hangs) await delay(timeoutMs, { signal });
       throw new Error("The gateway is dead");
     },
@@ -37,9 +40,9 @@ export function openHostCheck({ cluster, host }: Master, logger: Logger): HostCh
 
 export function breakCheck(
   { host, cluster: { world } }: Master,
-  { ms = Infinity, hangs = world.chance(0.3) }: { ms?: number; hangs?: boolean } = {},
+  { ms = Infinity, hangs = world.chance(0.3), isUnderLoad = false } = {},
 ): void {
-  host.checkFailure = { until: world.now + ms, hangs };
+  host.checkFailure = { until: world.now + ms, hangs, isUnderLoad };
 }
 
 /** After the faults, all masters must get their ranks back. */
@@ -68,7 +71,7 @@ export async function failChecksEverywhere(
   if (cluster.files) return;
   const repaired = world.pick(queue);
   repaired.host.checkFailure = undefined;
-  if (!await world.run(settlingMs, () => repaired.isLeading)) {
+  if (!await world.run(DAMPING_MS + settlingMs, () => repaired.isLeading)) {
     throw new Error(`the leader fails its host check, although ${repaired.name} passes`);
   }
 }

@@ -61,9 +61,9 @@ scenario(
     breakCheck(b, OUTAGE);
     await world.run(DETECTION_MS);
     assert.deepEqual(await cluster.readQueue(), ["a", "c", "b"]);
-    breakCheck(a);
+    breakCheck(a, { hangs: false });
     assert.ok(await world.run(DETECTION_MS, () => c.isLeading));
-    breakCheck(c);
+    breakCheck(c, { hangs: false });
     assert.ok(await world.run(DETECTION_MS, () => b.isLeading));
     assert.equal(b.check!.status.value?.kind, "recovering");
   },
@@ -100,7 +100,7 @@ scenario(
 scenario("a failing standby replaces a leader whose command fails", async (_, world, { a, b }) => {
   breakCheck(b);
   await world.run(DETECTION_MS);
-  breakCommand(a);
+  breakCommand(a, { kind: "crashes" });
   assert.ok(await world.run(LONG_MS, () => b.isLeading));
 }, PAIR);
 

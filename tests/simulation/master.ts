@@ -1,19 +1,20 @@
 import { Buffer } from "node:buffer";
-import { OPEN_ACL } from "zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import type { Configuration } from "../../src/config/configuration.ts";
+import { longestStopGrace } from "../../src/diagnosis/preflight/lease_check.ts";
 import { FailsafeMember } from "../../src/election/failsafe/member.ts";
-import { electionLayout } from "../../src/election/layout.ts";
-import type { Leadership, LeadershipEnd } from "../../src/election/leadership.ts";
+import type { Leadership } from "../../src/election/leadership.ts";
 import type { HighAvailabilityServices } from "../../src/coordination/services.ts";
 import { openZooKeeperServices } from "../../src/coordination/zookeeper.ts";
 import { createLogger, type Logger } from "../../src/base/log/logger.ts";
-import { rankWith } from "../../src/election/queue_place.ts";
-import { Evacuation } from "../../src/election/switchover/evacuation.ts";
-import { Failback } from "../../src/election/move_record.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
 import { followProgram } from "../../src/master/program/service.ts";
+import type { ProgramFollower } from "../../src/election/program/follower.ts";
+import type { AutomaticMoves } from "../../src/master/automatic_moves.ts";
+import type { Standing } from "../../src/master/standing.ts";
+import type { StateService } from "../../src/master/state/state_service.ts";
+import type { VirtualIps } from "../../src/supervisor/virtual_ip/virtual_ips.ts";
 import { MasterRole } from "../../src/master/role.ts";
 import {
   changesAt,
@@ -24,12 +25,15 @@ import {
 import type { HostCheck } from "../../src/supervisor/health/host_check.ts";
 import { isStateError } from "../../src/state/errors.ts";
 import { StateStore } from "../../src/state/state_store.ts";
+import { IPS, openVirtualIps } from "./addresses.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
+import { openFitness, reviewAfterFailures } from "./fitness.ts";
 import type { Host } from "./host.ts";
 import { openHostCheck } from "./host_checks.ts";
 import { Restarts } from "./restarts.ts";
 import { openFollower } from "./stopped_program.ts";
+import { openStateService } from "./storage.ts";
 import { Actor, type Clock } from "./world.ts";
 import { LatestValue } from "../../src/base/async/latest_value.ts";
 
@@ -79,10 +83,14 @@ export class Master {
   /** The latest ones. */
   leadership: Leadership | undefined;
   command: Command | undefined;
-  failback: Failback | undefined;
+  state: StateService | undefined;
+  virtualIps: VirtualIps | undefined;
+  program: ProgramFollower | undefined;
   check: HostCheck | undefined;
+  readonly standing: Standing;
+  readonly moves: AutomaticMoves;
   readonly restarts: Restarts;
-  readonly #role = new MasterRole(() => {});
+  readonly role = new MasterRole(() => {});
   readonly #stopping = new AbortController();
   readonly #logger: Logger;
   readonly #masterCount = new LatestValue(0);
@@ -102,11 +110,25 @@ export class Master {
     const write = (line: string) => this.actor.log(line.slice(line.indexOf(" - ") + 3, -1));
     this.#logger = createLogger(name, { write });
     this.restarts = new Restarts(this, this.#logger);
+    ({ standing: this.standing, moves: this.moves } = openFitness(this, this.#logger));
     this.actor.after(0, () => this.#run().catch((error) => this.#failed(error)));
   }
 
   get isLeading(): boolean {
-    return this.command?.state.kind === "running" && this.#role.state.kind === "leading";
+    return this.command?.state.kind === "running" && this.isPublished;
+  }
+
+  get isPublished(): boolean {
+    return this.role.phase.kind === "leading";
+  }
+
+  get isCoolingDown(): boolean {
+    return this.standing.defects.some(({ reason }) => reason.startsWith("it gave up"));
+  }
+
+  get stopGraceMs(): number {
+    const { settings } = this.cluster;
+    return Math.min(settings.sessionTimeoutMs / 4, longestStopGrace(settings));
   }
 
   /** Whether this address was in its conf/masters all the time. */
@@ -128,6 +150,7 @@ export class Master {
   }
 
   powerOff(): void {
+    if (!this.actor.isDead) this.host.kernel.remove(IPS);
     this.isPoweredOff = true;
     this.actor.isDead = true;
     this.command?.handle({ kind: "daemon-gone" });
@@ -148,37 +171,45 @@ export class Master {
     const { signal } = this.#stopping;
     this.actor.log(`started as ${this.name}${this.isOld ? ", with an older version" : ""}`);
     const services = this.services = this.#openServices();
-    if (!this.isOld && this.cluster.settings.failbackDelayMs) {
-      this.failback = this.#openFailback();
-      this.failback.run(signal).catch((error) => signal.aborted || this.#failed(error));
-    }
-    if (!this.isOld && this.cluster.settings.hasHostCheck) {
-      this.check = openHostCheck(this, this.#logger);
-      for (const service of [this.check, this.#openEvacuation(this.check)]) {
-        service.run(signal).catch((error) => signal.aborted || this.#failed(error));
-      }
-    }
-    const state = this.cluster.files?.open(this, this.#logger);
-    const program = this.isOld ? undefined : openFollower(this, this.#logger);
-    if (program) {
-      followProgram(program, { source: services.zookeeper!, logger: this.#logger }, signal)
-        .catch((error) => this.#failed(error));
-    }
+    const { cluster, standing, moves, isOld } = this;
+    const logger = this.#logger;
+    const check = this.check = !isOld && cluster.settings.hasHostCheck
+      ? openHostCheck(this, logger)
+      : undefined;
+    const state = this.state = this.#openState();
+    const virtualIps = this.virtualIps = openVirtualIps(this, logger);
+    const program = this.program = isOld ? undefined : openFollower(this, logger);
+    const running = [
+      check?.run(signal),
+      moves.run(signal),
+      check && reviewAfterFailures(check, moves, signal),
+      // The check of files starts real processes.
+      cluster.files ? undefined : state?.watch(signal),
+      virtualIps?.watch(signal),
+      program && followProgram(program, { source: services.zookeeper!, logger }, signal),
+    ];
+    for (const part of running) part?.catch((error) => signal.aborted || this.#failed(error));
     await takePartInElections({
       services,
       program,
       state,
+      virtualIps,
+      standing,
+      moves,
       address: { host: this.name, webuiPort: PORT, rpcPort: 1 },
-      role: this.#role,
+      role: this.role,
       observer: { elected: () => this.cluster.elected(this) },
       workers: { open() {}, close() {} },
       command: {
         standBy: () => new AsyncDisposableStack(),
         untilClean: () => Promise.resolve(),
         prepare() {},
-        endCoolDown: () => this.restarts.isCoolingDown = false,
         start: (leadership, options) =>
-          this.restarts.start(options, (signal) => this.#startCommand(leadership, signal)),
+          this.restarts.start(
+            leadership,
+            options,
+            (signal) => this.#startCommand(leadership, signal),
+          ),
       },
       logger: this.#logger,
     }, signal).catch((error) => error === signal.reason || this.#failed(error));
@@ -187,35 +218,10 @@ export class Master {
     this.actor.isDead = true;
   }
 
-  #openFailback(): Failback {
-    const { cluster, name } = this;
-    const delayMs = cluster.settings.failbackDelayMs;
-    return new Failback({
-      layout: electionLayout(NAMESPACE),
-      acl: OPEN_ACL,
-      participant: `${name}:${PORT}`,
-      leadership: () =>
-        this.#role.state.kind === "leading" ? this.#role.state.leadership : undefined,
-      settings: () => ({ priority: cluster.priorities[name] ?? 0, delayMs }),
-      switchOver: (to, options) => cluster.failBack(this, to, options),
-      logger: this.#logger,
-    });
-  }
-
-  #openEvacuation(check: HostCheck): Evacuation {
-    return new Evacuation({
-      layout: electionLayout(NAMESPACE),
-      leadership: () => this.#role.state.kind === "leading" ? this.leadership : undefined,
-      check,
-      isCommandDown: () => this.command?.state.kind !== "running",
-      switchOver: (to, options) => this.cluster.switchOverFrom(this, to, options),
-      logger: this.#logger,
-    });
-  }
-
-  #rank(): number {
-    const rank = this.cluster.rankOf(this.name);
-    return Math.min(rank, rankWith(rank, this.check?.status.value));
+  #openState(): StateService | undefined {
+    const { files, settings: { requiresState } } = this.cluster;
+    if (files) return files.open(this, this.#logger);
+    return requiresState ? openStateService(this, { required: ["jobs"] }, this.#logger) : undefined;
   }
 
   #openServices(): HighAvailabilityServices {
@@ -248,16 +254,15 @@ export class Master {
       controlsProgram: !this.isOld,
       openSocket: ensemble.socketsFor(this.actor),
       onSession: ({ id }) => this.#sessionId = id,
-      eligibility: this.isOld ? undefined : { rank: () => this.#rank(), onMaintenance() {} },
+      eligibility: this.isOld ? undefined : this.standing,
       master: member && { member, masterCount: this.#masterCount },
     });
   }
 
   #startCommand(leadership: Leadership, signal: AbortSignal): StartedCommand {
-    const { actor, cluster } = this;
-    const stopGraceMs = cluster.settings.sessionTimeoutMs / 4;
-    const { promise: end, resolve } = Promise.withResolvers<LeadershipEnd>();
-    const onEnd = () => actor.after(1, () => resolve({ kind: "ended" }));
+    const { actor, cluster, stopGraceMs } = this;
+    const { promise: end, resolve } = Promise.withResolvers<Awaited<StartedCommand["end"]>>();
+    const onEnd = () => actor.after(1, () => resolve({}));
     const guard = new Actor(cluster.world, actor.name, actor.clock);
     const command = this.command = new Command(guard, leadership.epoch, onEnd);
     const renew = () => command.handle({ kind: "deadline", deadline: leadership.deadline() });

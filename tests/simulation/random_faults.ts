@@ -1,4 +1,5 @@
-import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/move_record.ts";
+import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/who_leads.ts";
+import { IPS, LINK_FAULTS } from "./addresses.ts";
 import { Cluster, HOSTS, type Settings } from "./cluster.ts";
 import { BAD_DAYS, type Fault, restarting } from "./bad_days.ts";
 import { SERVERS } from "./ensemble.ts";
@@ -7,6 +8,7 @@ import { FAILING_COMMANDS, tryLastingDefects } from "./failing_commands.ts";
 import { expectPassingChecks, FAILING_CHECKS } from "./host_checks.ts";
 import { expectRecovery, RECOVERY_LIMIT, tidyUp } from "./recovery.ts";
 import { PROGRAM_FAULTS } from "./stopped_program.ts";
+import { STORAGE_FAULTS } from "./storage.ts";
 import { World } from "./world.ts";
 
 const TIMINGS = [[1500, 125], [2000, 200], [3300, 250], [4000, 250], [4000, 2000], [10_000, 2000], [
@@ -78,6 +80,16 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   ...FAILING_COMMANDS,
   ...PROGRAM_FAULTS,
   ...FAILING_CHECKS,
+  ...LINK_FAULTS,
+  ...STORAGE_FAULTS,
+  "the link from ZooKeeper to HOST is slow": (cluster, { host }, ms) =>
+    cluster.slowDown(host.node, { ms }),
+  "the leader is killed, and a network fails during the takeover": async (cluster, victim, ms) => {
+    const { world, hosts, settings: { loadMs = 0 } } = cluster;
+    restarting("kill")(cluster, cluster.leader ?? victim, ms);
+    await world.run(world.between(0, loadMs + 100));
+    for (const { kernel } of hosts) kernel.cutLink(IPS[0], ms);
+  },
   "HOST is killed": restarting("kill"),
   "HOST loses power": restarting("powerOff"),
   "HOST is stopped": restarting("stop"),
@@ -117,6 +129,7 @@ export interface Run {
 export async function simulate(seed: number): Promise<Run> {
   using world = new World(seed);
   const [sessionTimeoutMs, tickTimeMs] = world.pick(TIMINGS);
+  const addressCount = world.pick([0, 1, 2, 2]);
   const settings: Settings = {
     sessionTimeoutMs,
     tickTimeMs,
@@ -126,6 +139,10 @@ export async function simulate(seed: number): Promise<Run> {
     priorities: Object.fromEntries(HOSTS.map((host) => [host, world.pick(PRIORITIES)])),
     failbackDelayMs: world.pick([undefined, 1000, 2 * sessionTimeoutMs]),
     hasHostCheck: seed % 3 !== 0,
+    requiresState: world.chance(0.4),
+    addressCount,
+    bindsAddress: addressCount > 0 && world.chance(0.5),
+    loadMs: world.pick([0, 0, 1000, 12_000]),
     // They are slow.
     hasFiles: seed % 8 === 0,
   };
@@ -189,7 +206,9 @@ async function expectOrder(cluster: Cluster): Promise<void> {
   if (processes.some(({ isOld }) => isOld)) return;
   for (let attempt = 0; attempt < RECOVERY_LIMIT; attempt++) {
     const standbys = (await cluster.readQueue())?.slice(1);
-    const ranks = standbys?.map((name) => cluster.rankOf(name));
+    const ranks = standbys?.map((name) =>
+      cluster.masters.get(name)?.isCoolingDown ? -1 : cluster.priorities[name] ?? 0
+    );
     if (ranks?.every((rank, index) => rank >= (ranks[index + 1] ?? rank))) return;
     await world.run(sessionTimeoutMs);
   }

@@ -2,6 +2,7 @@
 import { parseObject } from "../../src/base/json_document.ts";
 import { decodeRecord } from "../../src/election/failsafe/record.ts";
 import { decodeMaintenance, findMaintenance } from "../../src/election/maintenance.ts";
+import { servedShare } from "./clients.ts";
 import { type Cluster, layout } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { type Master, PORT } from "./master.ts";
@@ -15,6 +16,11 @@ const MAX_OPERATOR_STEPS = 8;
 
 /** Why no master may lead; each has a remedy in the manual. */
 type Obstacle = "no master" | "maintenance" | "pause" | "former leader" | "newer files";
+
+/** The time in which all clients must be served after the last fault. A start that is under way may still fail. */
+export function recoveryMs({ settings: { sessionTimeoutMs, loadMs = 0 } }: Cluster): number {
+  return RECOVERY_LIMIT * sessionTimeoutMs + MAX_BACKOFF_MS + 2 * loadMs;
+}
 
 /** A leader must appear and write the state, among the masters that still run, unless that is not allowed. */
 export async function expectRecovery(cluster: Cluster): Promise<void> {
@@ -38,11 +44,11 @@ export async function expectRecovery(cluster: Cluster): Promise<void> {
 
 /** Returns an obstacle if the end of a fault has only now led to one. */
 export async function expectLeader(cluster: Cluster): Promise<Obstacle | undefined> {
-  const { world, counter, settings: { sessionTimeoutMs } } = cluster;
-  const limitMs = RECOVERY_LIMIT * sessionTimeoutMs + MAX_BACKOFF_MS;
-  if (await world.run(limitMs, () => cluster.counter > counter && cluster.leader !== undefined)) {
-    return undefined;
-  }
+  const { world, counter } = cluster;
+  const limitMs = recoveryMs(cluster);
+  const works = () =>
+    cluster.counter > counter && cluster.leader !== undefined && servedShare(cluster) === 1;
+  if (await world.run(limitMs, works)) return undefined;
   const obstacle = findObstacle(cluster);
   if (obstacle === undefined) throw new Error(`no working leader after ${limitMs} ms`);
   return obstacle;

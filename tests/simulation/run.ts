@@ -42,15 +42,15 @@ async function search(from: number, hours: number): Promise<boolean> {
       console.log(`${violation}; replay it with: tools/faults.sh simulation --seed ${seed}`);
       return false;
     }
-    const count = (text: string) => trace.filter((line) => line.includes(text)).length;
+    const count = (text: string | RegExp) => trace.filter((line) => line.match(text)).length;
     totals.seeds++;
     totals.hours += run.simulatedMs / HOUR_MS;
     totals.faults += count("fault for");
     totals.leaders += run.commandCount;
     totals.failsafePeriods += count("failsafe mode is active");
     totals.rejoins += count("again in failsafe mode");
-    totals.failbacks += count("failing back");
-    totals.evacuations += count("because the host check fails");
+    totals.failbacks += count(/switching over.*cause=failback/);
+    totals.evacuations += count(/switching over.*cause=(?!failback)/);
     totals.maintenances += count(": entered");
     totals.attestations += count("attested that");
     totals.evictions += count("evicted a leader");

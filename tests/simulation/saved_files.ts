@@ -1,31 +1,21 @@
 /** The real state service of each master with a file in a temporary directory, and the checks of what may be lost. */
-import { createHash } from "node:crypto";
 import type { Logger } from "../../src/base/log/logger.ts";
 import { isHeld } from "../../src/election/leadership.ts";
 import { decodeMaintenance, findMaintenance } from "../../src/election/maintenance.ts";
 import { ifExists } from "../../src/os/files.ts";
 import { Disks } from "../../src/state/files/disk.ts";
-import {
-  DiskProgram,
-  type DiskReply,
-  type DiskRequest,
-} from "../../src/state/files/disk_program.ts";
 import { LocalPath } from "../../src/state/files/local_path.ts";
 import { UNSAVED_MESSAGES } from "../../src/state/files/unsaved_messages.ts";
 import { stateLayout } from "../../src/state/layout.ts";
-import { LeadershipToken } from "../../src/master/state/leadership_token.ts";
-import { HOUSEKEEPING_TIMES } from "../../src/state/service/housekeeping.ts";
-import {
-  type FencedLeadership,
-  type OpenedState,
+import type {
+  FencedLeadership,
+  OpenedState,
   StateService,
 } from "../../src/master/state/state_service.ts";
-import { MemoryStorage } from "../support/memory_storage.ts";
-import { testConfiguration } from "../support/examples/configuration.ts";
 import { type Cluster, layout } from "./cluster.ts";
 import type { Host } from "./host.ts";
 import { type Master, NAMESPACE } from "./master.ts";
-import type { World } from "./world.ts";
+import { openStateService } from "./storage.ts";
 
 /** One leadership whose files were restored. Its command appends numbered jobs to a file. */
 interface Term {
@@ -41,8 +31,6 @@ interface Term {
   /** What its master has logged about the last save. */
   outcome?: "saved" | "marked" | "exposed";
 }
-
-const NEVER_MS = 1e9;
 
 export class SavedFiles {
   /** Until when the saves of each host fail. */
@@ -62,7 +50,6 @@ export class SavedFiles {
     this.#cluster = cluster;
     cluster.world.defer(() => Deno.removeSync(this.#root, { recursive: true }));
     cluster.world.replace(Deno, "hostname", () => this.#hostname);
-    makeDeterministic(cluster.world);
   }
 
   /** The master for whose newer files the others wait with good reason. */
@@ -102,23 +89,24 @@ export class SavedFiles {
   }
 
   /** The state of one process. Dispose of it when that process stops in an orderly way. */
-  open(master: Master, processLogger: Logger): Pick<StateService, "open"> & AsyncDisposable {
+  open(master: Master, processLogger: Logger): StateService {
     let term: Term | undefined;
     const logger = observed(processLogger, (outcome) => term && (term.outcome = outcome));
     const service = this.#openService(master, logger);
-    return {
-      open: (leadership) => {
+    const [open, close] = [service.open.bind(service), service[Symbol.asyncDispose].bind(service)];
+    return Object.assign(service, {
+      open: (leadership: FencedLeadership) => {
         this.#elections++;
-        return this.#lead(service.open(leadership), leadership, {
+        return this.#lead(open(leadership), leadership, {
           master,
           begin: () => term = this.#begin(master, logger),
         });
       },
       [Symbol.asyncDispose]: async () => {
-        await service[Symbol.asyncDispose]();
+        await close();
         if (term !== undefined && term === this.#latest) term.stoppedAt ??= this.#elections;
       },
-    };
+    });
   }
 
   #lead(
@@ -130,6 +118,7 @@ export class SavedFiles {
     let term: Term | undefined;
     let timer: ReturnType<typeof setInterval> | undefined;
     return {
+      ...state,
       recover: async (options) => {
         const recovery = await state.recover(options);
         if (recovery.kind !== "recovered" || !isHeld(leadership)) return recovery;
@@ -194,33 +183,12 @@ export class SavedFiles {
     return { name: "jobs", path: `${this.#root}/${node}.jobs`, backupDir: `${this.#root}/${node}` };
   }
 
-  #openService({ name, host }: Master, logger: Logger): StateService {
-    const { world, storage: { blobs }, settings: { sessionTimeoutMs } } = this.#cluster;
-    const { path, backupDir } = this.#pathOn(host);
+  #openService(master: Master, logger: Logger): StateService {
+    const { sessionTimeoutMs } = this.#cluster.settings;
+    const { path, backupDir } = this.#pathOn(master.host);
     const files = { paths: new Map([["jobs", path]]), intervalMs: sessionTimeoutMs / 2, backupDir };
-    const configuration = testConfiguration({ state: { files, history: 1 } });
-    const storage = new MemoryStorage({ blobs });
-    const write = storage.write.bind(storage);
-    storage.write = (blob, ...rest) => {
-      if (world.now < (this.failsUntil.get(host) ?? 0)) {
-        storage.faults.push({ act: "write", kind: "unavailable" });
-      }
-      return write(blob, ...rest);
-    };
-    this.#hostname = name;
-    return new StateService({
-      configuration: {
-        ...configuration,
-        zookeeper: { ...configuration.zookeeper, namespace: NAMESPACE },
-      },
-      storage,
-      zookeeper: { connected: () => Promise.reject(new Error("Standbys do not read the state")) },
-      tokenPath: `${backupDir}.token`,
-      hostId: host.id,
-      leader: () => undefined,
-      times: { ...HOUSEKEEPING_TIMES, startAfterMs: NEVER_MS, examineEveryMs: NEVER_MS },
-      logger,
-    });
+    this.#hostname = master.name;
+    return openStateService(master, { files, history: 1 }, logger);
   }
 }
 
@@ -237,29 +205,4 @@ function observed(logger: Logger, onOutcome: (outcome: Term["outcome"]) => void)
     logger[level](message, { error: fields?.error });
   };
   return { ...logger, info: observing("info"), warn: observing("warn"), error: observing("error") };
-}
-
-class SameThreadWorker {
-  onmessage: ((event: { data: DiskReply }) => void) | undefined;
-
-  postMessage(request: DiskRequest): void {
-    this.onmessage!({ data: new DiskProgram().answer(request) });
-  }
-
-  terminate(): void {}
-}
-
-/** Virtual time does not wait for other threads, and the date is a part of each save. */
-function makeDeterministic(world: World): void {
-  const { toISOString } = Date.prototype;
-  world.replace(Date.prototype, "toISOString", () => toISOString.call(new Date(world.now)));
-  world.replace(globalThis, "Worker", SameThreadWorker);
-  world.replace(LeadershipToken.prototype, "write", () => Promise.resolve());
-  world.replace(Deno, "remove", (path: string) => Promise.try(Deno.removeSync, path));
-  world.replace(
-    crypto.subtle,
-    "digest",
-    (_: string, bytes: Uint8Array) =>
-      Promise.resolve(Uint8Array.from(createHash("sha256").update(bytes).digest()).buffer),
-  );
 }

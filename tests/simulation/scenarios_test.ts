@@ -2,12 +2,8 @@ import assert from "node:assert/strict";
 import { OPEN_ACL } from "zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import { REMOVAL_DELAY_MS } from "../../src/election/failsafe/record_keeper.ts";
-import {
-  holdFailback,
-  MAX_FAILBACKS,
-  PROBATION_MS,
-  resetFailback,
-} from "../../src/election/move_record.ts";
+import { forgetMoves, holdFailback } from "../../src/election/move_record.ts";
+import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/who_leads.ts";
 import { shortOrFull } from "../support/full_run.ts";
 import { type Cluster, HOSTS, layout } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
@@ -220,14 +216,14 @@ scenario("failback does not disturb failsafe mode", async (cluster, world, { a, 
 }, FAILING_BACK);
 
 scenario("failback gives up on a master that fails whenever it leads", async (cluster, world) => {
-  while (await world.run(70_000, () => cluster.leader?.name === "c")) {
+  while (await world.run(100_000, () => cluster.leader?.name === "c")) {
     assert.ok(cluster.failbacks.length <= MAX_FAILBACKS, "leadership flaps");
     cluster.leader!.kill();
     cluster.start("c");
   }
   assert.equal(cluster.failbacks.length, MAX_FAILBACKS);
-  assert.deepEqual(cluster.leader!.failback!.status, { to: "c:8081", inMs: null });
-  cluster.operate("reset", (zk, signal) => resetFailback(zk, { layout, signal }).then(String));
+  assert.deepEqual(cluster.leader!.moves.status.failback, { to: "c:8081", inMs: null });
+  cluster.operate("reset", (zk, signal) => forgetMoves(zk, { layout, signal }).then(String));
   assert.ok(await world.run(SESSION_MS, () => cluster.leader?.name === "c"));
 }, { ...FAILING_BACK, failbackDelayMs: 1000 });
 

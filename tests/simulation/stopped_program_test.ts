@@ -3,7 +3,6 @@ import { SERVERS } from "./ensemble.ts";
 import { breakCommand } from "./failing_commands.ts";
 import { expectLeader } from "./recovery.ts";
 import { LONG_MS, scenario, SESSION_MS } from "./scenario.ts";
-import { simulate } from "./random_faults.ts";
 
 scenario("a stopped program stays so after a power failure", async (cluster, world) => {
   cluster.program.request("stop");
@@ -55,15 +54,32 @@ scenario("restarts do not count as failures", async (cluster, world, { a }) => {
 });
 
 scenario("a start ends a cool-down", async (cluster, world, { a }) => {
-  breakCommand(a, { ms: LONG_MS });
+  breakCommand(a, { ms: LONG_MS, kind: "crashes" });
   await world.run(LONG_MS);
-  assert.ok(a.restarts.isCoolingDown);
+  assert.ok(a.isCoolingDown);
   cluster.program.request("start");
   await world.run(SESSION_MS);
-  assert.ok(!a.restarts.isCoolingDown);
+  assert.ok(!a.isCoolingDown);
 });
 
-// In this seed, the leader returns and empties the failsafe record after the operator has listed the masters.
-Deno.test("a stop is not confirmed while a leader that has left failsafe mode stops its program", async () => {
-  assert.equal((await simulate(200269)).violation, undefined);
-});
+scenario(
+  "a stop waits for a leader that returns and turns failsafe mode off",
+  async (cluster, world, { a }) => {
+    const { sessionTimeoutMs } = cluster.settings;
+    // The return must fall between two requests of the operator.
+    cluster.slowDown("operator", { share: 0.06 });
+    for (let returnMs = 0; returnMs < sessionTimeoutMs; returnMs += 400) {
+      cluster.separate("a", SERVERS, 2 * sessionTimeoutMs + returnMs);
+      cluster.configured = ["a", "b"];
+      a.reload();
+      await world.run(2 * sessionTimeoutMs);
+      cluster.program.request("stop");
+      await world.run(2 * sessionTimeoutMs);
+      cluster.configured = ["a"];
+      a.reload();
+      await cluster.program.endStop();
+      assert.ok(a.isLeading);
+    }
+  },
+  { sessionTimeoutMs: 10_000, tickTimeMs: 2000, masterCount: 1 },
+);

@@ -113,33 +113,54 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "a renamed host leads",
   },
   "a cool-down never ends early": {
-    file: "../master/leader_lifecycle.ts",
-    replace: ["retryMs !== undefined &&", "false &&"],
+    file: "../master/standing.ts",
+    replace: ["usesModule ? coolDownMs : barredMs", "coolDownMs"],
     scenario: "the last master ends its cool-down",
   },
-  "a cool-down ends although another master leads": {
-    file: "../master/leader_lifecycle.ts",
-    replace: ["=== false", "!== undefined"],
-    scenario: "stays on one host",
-  },
-  "a leader gives up although no other master can lead": {
-    file: "../supervisor/restart_loop.ts",
-    replace: ["canAnotherLead === undefined", "true"],
-    scenario: "stays on one host",
-  },
-  "an unfit standby can lead": {
-    file: "other_candidates.ts",
-    replace: ["rankOf(name) !== UNFIT", "true"],
+  "a leader gives up for a standby that is no better": {
+    file: "who_leads.ts",
+    replace: ["one.rank > rank", "one.rank >= rank"],
     scenario: "does not give up for unfit standbys",
   },
   "a standby can lead during a pause": {
-    file: "other_candidates.ts",
-    replace: ["pause === undefined", "true"],
+    file: "who_leads.ts",
+    replace: ["(cluster.isPaused)", "(false)"],
     scenario: "restarting its command during a pause",
+  },
+  "a lost address is not retried": {
+    file: "../supervisor/virtual_ip/virtual_ips.ts",
+    replace: [
+      "this.#report(holding);",
+      "this.#report(holding); if (holding.tolerated < 0) return;",
+    ],
+    scenario: "an address returns",
+  },
+  "moves are not damped": {
+    file: "who_leads.ts",
+    replace: ["isDamped ?", "false ?"],
+    scenario: "the host check fails under load",
+  },
+  "a leader holds all addresses or none": {
+    file: "../supervisor/virtual_ip/virtual_ips.ts",
+    replace: [".set(places.filter(", ".set(places.some(placeProblem) ? [] : places.filter("],
+    scenario: "one network is served",
+  },
+  "a candidate waits for its lease without a limit": {
+    file: "campaign.ts",
+    replace: ["late.abort(", "void ("],
+    scenario: "a standby with a slow link",
+  },
+  "the only master repeats its takeover": {
+    file: "who_leads.ts",
+    replace: [
+      'if (cluster === "hidden")',
+      "if (cluster.standbys?.length === 0 && /not ready/.test(defect?.reason))",
+    ],
+    scenario: "the only master stays published",
   },
   "a standby changes its rank only under a published leader": {
     file: "queue_place.ts",
-    replace: ["(leader || hasNewRank)", "leader"],
+    replace: ["(request?.ephemeralOwner)", "(request?.ephemeralOwner || !leader)"],
     scenario: "a standby that becomes fit",
   },
   "any master may lead during a pause": {
@@ -153,14 +174,14 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "has not seen its maintenance",
   },
   "failbacks are not counted": {
-    file: "move_record.ts",
-    replace: ["[...attempts, to]", "attempts"],
+    file: "who_leads.ts",
+    replace: ["[...attempts, move.to]", "attempts"],
     scenario: "fails whenever it leads",
   },
 };
 
 export const VIOLATION =
-  /(two commands are active|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|files are lost|no working leader|moves between hosts|restart delays are ignored|An invariant is violated).*/;
+  /(two commands are active|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|files are lost|no working leader|clients are not served|moves do not become rare|a leader is unpublished|two hosts have an address|restart delays are ignored|An invariant is violated).*/;
 
 /** Runs Deno in this directory with an import map that replaces one module; returns its output. */
 export async function runWeakened(

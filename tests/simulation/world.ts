@@ -170,8 +170,17 @@ export class World implements Disposable {
 /** The links between hosts, each in one direction. */
 export class Network {
   readonly #cutUntil = new Map<string, number>();
+  readonly #delays = new Map<string, { until: number; delayMs: number }>();
 
   constructor(readonly world: World) {}
+
+  slowDown(from: string, to: string, { ms, delayMs }: { ms: number; delayMs: number }): void {
+    this.#delays.set(`${from}>${to}`, { until: this.world.now + ms, delayMs });
+  }
+
+  delayMs(from: string, to: string): number {
+    return this.#delayOf(`${from}>${to}`);
+  }
 
   cut(from: string, to: string, ms: number): void {
     this.#cutUntil.set(`${from}>${to}`, Math.max(this.opensAt(from, to), this.world.now + ms));
@@ -198,11 +207,18 @@ export class Network {
   /** One direction of a TCP connection: it keeps the order, and delivers late what a partition has held up. */
   stream(from: string, to: string, receiver: Actor): (deliver: () => void) => void {
     const underWay: (() => void)[] = [];
+    const link = `${from}>${to}`;
     let lastAt = 0;
     return (deliver) => {
-      lastAt = Math.max(lastAt, this.opensAt(from, to) + this.world.between(0.1, 3));
+      const sentAt = Math.max(this.world.now, this.#cutUntil.get(link) ?? 0);
+      lastAt = Math.max(lastAt, sentAt + this.#delayOf(link) + this.world.between(0.1, 3));
       underWay.push(deliver);
       receiver.at(lastAt, () => underWay.shift()!());
     };
+  }
+
+  #delayOf(link: string): number {
+    const slow = this.#delays.get(link);
+    return slow && this.world.now < slow.until ? slow.delayMs : 0;
   }
 }

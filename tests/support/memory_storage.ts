@@ -26,7 +26,7 @@ export class MemoryStorage implements Storage {
   /** Each fault affects only the first matching operation. */
   readonly faults: StorageFault[] = [];
   /** Called before each operation takes effect, and again before it returns. */
-  turn: () => Promise<void> = () => Promise.resolve();
+  turn: (signal: AbortSignal) => Promise<void> = () => Promise.resolve();
 
   constructor(options: { url?: string; blobs?: Map<string, Uint8Array> } = {}) {
     this.url = options.url ?? "memory:///state";
@@ -37,7 +37,7 @@ export class MemoryStorage implements Storage {
     const fault = await this.#begin("write", name, signal);
     if (fault !== undefined && !fault.hasEffect) throw failure(fault);
     const bytes = await collect(content, signal);
-    await this.turn();
+    await this.turn(signal);
     signal.throwIfAborted();
     if (this.blobs.has(name)) throw new StorageError("exists", `${name} exists`);
     this.blobs.set(name, bytes);
@@ -52,7 +52,7 @@ export class MemoryStorage implements Storage {
     for (let at = 0; at < end; at += PIECE_BYTES) {
       signal.throwIfAborted();
       yield bytes.slice(at, Math.min(at + PIECE_BYTES, end));
-      await this.turn();
+      await this.turn(signal);
     }
     if (fault !== undefined) throw failure(fault);
   }
@@ -102,7 +102,7 @@ export class MemoryStorage implements Storage {
     name: string,
     signal: AbortSignal,
   ): Promise<StorageFault | undefined> {
-    await this.turn();
+    await this.turn(signal);
     signal.throwIfAborted();
     const fault = this.takeFault(act, name);
     if (fault?.kind === "hang") {
@@ -114,7 +114,7 @@ export class MemoryStorage implements Storage {
 
   async #end(fault: StorageFault | undefined, signal: AbortSignal): Promise<void> {
     if (fault !== undefined) throw failure(fault);
-    await abortable(this.turn(), signal);
+    await abortable(this.turn(signal), signal);
   }
 }
 

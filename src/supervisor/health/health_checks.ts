@@ -20,6 +20,7 @@ export interface HealthOptions {
   failures: number;
   /** The result of `findForeignListeners` for the current process. */
   foreignListeners?: () => readonly Listener[];
+  probe?: typeof probe;
 }
 
 export interface ProbeContext {
@@ -132,5 +133,6 @@ function causeOf({ cause }: Error): string {
 
 function check({ health, environment }: ProbeContext, signal: AbortSignal): Promise<void> {
   const { target, timeoutMs, foreignListeners } = health;
-  return probe(target, { environment, timeoutMs, foreignListeners: foreignListeners?.(), signal });
+  const options = { environment, timeoutMs, foreignListeners: foreignListeners?.(), signal };
+  return (health.probe ?? probe)(target, options);
 }

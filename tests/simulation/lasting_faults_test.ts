@@ -1,0 +1,66 @@
+import { IPS } from "./addresses.ts";
+import { breakCommand } from "./failing_commands.ts";
+import { breakCheck } from "./host_checks.ts";
+import { DAMPING_MS, expectBestService } from "./lasting_faults.ts";
+import { expectLeader } from "./recovery.ts";
+import { LONG_MS, scenario } from "./scenario.ts";
+import { breakStorage } from "./storage.ts";
+
+/** With few heartbeats, an hour passes quickly. */
+const PAIR = { sessionTimeoutMs: 10_000, tickTimeMs: 2000, masterCount: 2 };
+
+scenario(
+  "an address returns after its link was down during the start",
+  async (cluster, world, { a }) => {
+    a.host.kernel.cutLink(IPS[0], 8000);
+    await world.run(8000);
+    await expectLeader(cluster);
+  },
+  { masterCount: 1, addressCount: 1, bindsAddress: true, loadMs: 12_000 },
+);
+
+scenario("moves become rare if the host check fails under load", async (cluster, _, { a, b }) => {
+  for (const master of [a, b]) breakCheck(master, { isUnderLoad: true });
+  await expectBestService(cluster, [a, b], 2 * DAMPING_MS);
+}, { ...PAIR, hasHostCheck: true });
+
+scenario("moves become rare if the command fails under load", async (cluster, _, { a, b }) => {
+  for (const master of [a, b]) breakCommand(master, { kind: "overloaded" });
+  await expectBestService(cluster, [a, b], 2 * DAMPING_MS);
+}, PAIR);
+
+scenario("one network is served while the other is dead", async (cluster, _, { a, b }) => {
+  for (const { host } of [a, b]) host.kernel.cutLink(IPS[1], Infinity);
+  await expectBestService(cluster, [a, b], 3 * LONG_MS);
+  a.powerOff();
+  await expectBestService(cluster, [b], LONG_MS);
+}, { ...PAIR, addressCount: 2 });
+
+scenario("a standby with a slow link lets the others pass", async (cluster, world, { a }) => {
+  cluster.slowDown("b", { share: 0.28 });
+  await world.run(LONG_MS);
+  a.stop();
+  await world.run(LONG_MS);
+  await expectLeader(cluster);
+}, { ...PAIR, masterCount: 3, isFailsafe: false });
+
+scenario(
+  "the only master stays published if a restart does not get ready",
+  async (cluster, _, { a }) => {
+    breakCommand(a, { kind: "hangs" });
+    cluster.program.request("restart");
+    await expectBestService(cluster, [a], 2 * LONG_MS);
+  },
+  { masterCount: 1 },
+);
+
+scenario(
+  "the service returns with the storage, however long that was away",
+  async (cluster, world, { a, b }) => {
+    breakStorage(b, { ms: DAMPING_MS, isAway: true });
+    a.kill();
+    await world.run(DAMPING_MS);
+    await expectLeader(cluster);
+  },
+  { ...PAIR, requiresState: true },
+);
