@@ -4,6 +4,8 @@ import { runTogether } from "../base/async/run_together.ts";
 import { followLeader } from "../coordination/leader_follower.ts";
 import { announce } from "../os/lifetime.ts";
 import { reportToServiceManager } from "../os/systemd/service_manager.ts";
+import { hidesProcesses } from "../os/processes.ts";
+import { ServiceWitness } from "./service_witness.ts";
 import { Standing } from "./standing.ts";
 import { statusLine } from "./status_line.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
@@ -54,6 +56,10 @@ export class BoundMaster {
   readonly standing: Standing;
   /** The leader that is published in ZooKeeper. */
   readonly leader = new LatestValue<LeaderInformation | undefined>(undefined);
+  readonly witness: ServiceWitness = new ServiceWitness(() =>
+    this.#components?.virtualIps?.allMissingSince
+  );
+  readonly #hidesProcesses = hidesProcesses();
   readonly #options: MasterParts;
   readonly #host: HostWatch;
   readonly #check: HostCheck;
@@ -125,6 +131,8 @@ export class BoundMaster {
       virtualIpProblem: this.#components?.virtualIps?.problem,
       virtualIpConflicts: this.#components?.virtualIps?.conflicts,
       missingVirtualIps: this.#components?.virtualIps?.missing,
+      lastService: this.witness.lastService,
+      hidesProcesses: this.#hidesProcesses,
       cannotLead: obstacle?.reason,
       cannotLeadAdvice: obstacle?.advice,
       hostProblems: this.#host.problems,

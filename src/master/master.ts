@@ -106,7 +106,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     snapshot: watch.snapshot,
     logger: logger.named("notify"),
   });
-  observers.push(metrics, watch.observer, notifications);
+  observers.push(master.witness, metrics, watch.observer, notifications);
   const state = () => master.components?.state;
   const access = new AccessControl({
     tokenFile,

@@ -39,6 +39,8 @@ export interface NodeFacts extends LeaderAddress {
   virtualIpProblem?: string;
   missingVirtualIps?: readonly string[];
   virtualIpConflicts?: NodeStatus["virtualIpConflicts"];
+  lastService?: NodeStatus["lastService"];
+  hidesProcesses?: boolean;
   cannotLead?: string;
   cannotLeadAdvice?: string;
   hostProblems?: NodeStatus["hostProblems"];
@@ -84,6 +86,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(virtualIpProblem ? { virtualIpProblem } : {}),
     ...(facts.missingVirtualIps?.length ? { missingVirtualIps: facts.missingVirtualIps } : {}),
     ...(facts.virtualIpConflicts?.length ? { virtualIpConflicts: facts.virtualIpConflicts } : {}),
+    ...(facts.lastService && { lastService: facts.lastService }),
+    ...(facts.hidesProcesses && { hidesProcesses: true }),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
     ...(facts.cannotLeadAdvice && { cannotLeadAdvice: facts.cannotLeadAdvice }),
     ...(facts.hostProblems?.length ? { hostProblems: facts.hostProblems } : {}),

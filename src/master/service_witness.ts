@@ -8,13 +8,18 @@ import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "./master
 
 /** Remembers when the current outage began. The history has that only after its end, and needs ZooKeeper. */
 export class ServiceWitness implements MasterObserver {
+  readonly #withoutAddressSince: () => Date | undefined;
   /** The newest leadership that this master knows of. */
   #newest: { epoch: bigint; own: boolean; until?: Date } | undefined;
 
+  constructor(withoutAddressSince: () => Date | undefined) {
+    this.#withoutAddressSince = withoutAddressSince;
+  }
+
   get lastService(): LastService | undefined {
-    if (this.#newest?.until === undefined) return undefined;
-    const { epoch, own, until } = this.#newest;
-    return { epoch: String(epoch), until: until.toISOString(), own };
+    if (this.#newest === undefined) return undefined;
+    const { epoch, own, until = this.#withoutAddressSince() } = this.#newest;
+    return until && { epoch: String(epoch), until: until.toISOString(), own };
   }
 
   published({ epoch }: Pick<Leadership, "epoch">): void {

@@ -31,6 +31,12 @@ export function listProcesses(): number[] {
   return listKernelDirectory("/proc").map(Number).filter(Number.isInteger);
 }
 
+/** Whether /proc hides the processes of other users, as with systemd's `ProtectProc=`. */
+export function hidesProcesses(): boolean {
+  const mounts = (readKernelFile("/proc/self/mounts") ?? "").split("\n");
+  return mounts.findLast((line) => line.includes(" /proc proc "))?.includes("hidepid=") ?? false;
+}
+
 /** The children of this process, even those that `hidepid` hides. */
 export function listChildren(): number[] {
   const lists = listKernelDirectory("/proc/self/task")

@@ -35,6 +35,7 @@ interface Holding {
   isRecorded: boolean;
   /** Why the last renewal has failed. */
   error?: Error;
+  allMissingSince?: Date;
   /** How many more renewals may miss an address before that counts. */
   tolerated: number;
   /** The most addresses that were reachable at once. A network that was dead all along is no outage of this leader. */
@@ -85,6 +86,11 @@ export class VirtualIps implements AsyncDisposable {
   get missing(): string[] {
     const problems = this.#holding ? this.#problems : [];
     return this.#options.ips.filter((_, index) => problems[index]).map(({ address }) => address);
+  }
+
+  /** Since when clients reach this leader at none of the addresses; for display only. */
+  get allMissingSince(): Date | undefined {
+    return this.#holding?.allMissingSince;
   }
 
   /** Other machines that answer for the addresses while this host holds them. */
@@ -227,6 +233,8 @@ export class VirtualIps implements AsyncDisposable {
     });
     holding.tolerated = problem === undefined ? MAX_FAILURES : holding.tolerated - 1;
     if (holding.tolerated === 0) logger.error("cannot hold a virtual IP address", { problem });
+    if (reachable.length > 0) holding.allMissingSince = undefined;
+    else holding.allMissingSince ??= new Date();
     if (isDeepStrictEqual(reachable, holding.reachable.value)) return;
     if (reachable.length > holding.reachable.value.length) {
       logger.info("virtual IP address added", {

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { runStatus, workerCluster } from "../../support/daemons/status.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 Deno.test("a leader survives a hang-up, names its program, and the history includes its slow stop", async () => {
   const script = "trap 'sleep 1; exit' TERM; while :; do sleep 0.1; done # secret";
@@ -33,4 +34,31 @@ Deno.test("a leader survives a hang-up, names its program, and the history inclu
   );
   const gapMs = history[0]!.gapMs!;
   assert.ok(gapMs >= 1000 && gapMs < performance.now() - startedAt, `${gapMs} ms`);
+});
+
+const HIDE_PROCESSES = [
+  "--mount",
+  "sh",
+  "-c",
+  'mount -t proc -o hidepid=invisible proc /proc && exec "$@"',
+  "sh",
+];
+
+Deno.test("doctor names the sandbox of a failing check, and says since when the service is down", {
+  ignore: !new Deno.Command("unshare", { args: [...HIDE_PROCESSES, "true"] }).outputSync().success,
+}, async () => {
+  await using cluster = await twoMasters();
+  const [a] = cluster.masters;
+  await Deno.writeTextFile(`${a.home.homeDir}/conf/masters`, `localhost:${a.port}\n`);
+  await a.configure(
+    'masterd.jobmanager.command: sleep 999\nmasterd.jobmanager.check: "exec: false"',
+  );
+  a.start(["unshare", ...HIDE_PROCESSES]);
+  const says = (pattern: RegExp) =>
+    until(() => a.home.run("doctor"), ({ text }) => pattern.test(text));
+  await a.becomes("leader");
+  await says(/^The service is degraded on .*fails its host check.*ProtectProc/s);
+  await a.link.setMode("drop");
+  await until(() => a.status(), ({ lastService }) => lastService !== undefined);
+  await says(/^The service has been down since \S+: .* given up leadership/);
 });

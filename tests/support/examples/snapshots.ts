@@ -38,6 +38,7 @@ export interface Reported {
   hasOutdatedUnit?: boolean;
   notifyProblem?: string;
   failback?: MasterStatus["failback"];
+  moves?: MasterStatus["moves"];
   hostCheck?: MasterStatus["hostCheck"];
   rejectedWorkers?: number;
   version?: string;
@@ -92,6 +93,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.hostProblems && { hostProblems: more.hostProblems }),
     ...(more.virtualIpConflicts && { virtualIpConflicts: more.virtualIpConflicts }),
     ...(more.failback && { failback: more.failback }),
+    ...(more.moves && { moves: more.moves }),
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
     ...(more.hasOutdatedUnit && { hasOutdatedUnit: true }),

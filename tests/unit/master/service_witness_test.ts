@@ -10,7 +10,7 @@ import { until } from "../../support/until.ts";
 const HOUR_MS = 3_600_000;
 
 Deno.test("ServiceWitness dates an outage from the last heartbeat or passed check, and forgets it at its end", async () => {
-  const witness = new ServiceWitness();
+  const witness = new ServiceWitness(() => undefined);
   const leader = new LatestValue<LeaderInformation | undefined>(published("a:8081"));
   const command = new LatestValue<CommandState>({ kind: "idle" });
   const heartbeat = { silentSince: monotonicNow() - HOUR_MS };
