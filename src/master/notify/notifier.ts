@@ -224,12 +224,16 @@ export class Notifier {
     const { token, announced, since = 0 } = alarm ?? {};
     if (!announced?.isLeaderless || token === leaderlessToken || isLeaderless || !leader) return;
     const leadership = { kind: "other", leader } as const;
-    const service = serviceOf(this.#options.status(), this.#options.snapshot());
+    const status = this.#options.status();
+    const isCurrent = status.leader?.leaderSessionId === leader.sessionId;
+    const service = serviceOf(status, this.#options.snapshot());
     // The leader has not been asked again yet, and no later event would correct this one.
-    if (service.state === "unknown" && monotonicNow() - since < SETTLE_MS) {
+    if ((!isCurrent || service.state === "unknown") && monotonicNow() - since < SETTLE_MS) {
       this.#ownAlarm = alarm;
       return;
     }
+    // The alarm was right, and the next leader will be announced.
+    if (!isCurrent) return;
     const observation = {
       leadership,
       service,
