@@ -138,7 +138,7 @@ paths:
                 }
                 force: {
                   type: boolean,
-                  description: "Accepts the loss of unsaved files, like `masterd switchover --force`",
+                  description: "Accepts the loss of unsaved files and a failed after-stop hook, like `masterd switchover --force`",
                 }
       responses:
         "200": { $ref: "#/components/responses/Switchover" }

@@ -25,7 +25,10 @@ export interface SessionSource {
   connected(signal: AbortSignal): Promise<ZooKeeper>;
 }
 
-export type Candidacy = Pick<CampaignOptions, "participant" | "onQueued" | "onTurn" | "signal">;
+export type Candidacy = Pick<
+  CampaignOptions,
+  "participant" | "onQueued" | "onTurn" | "onPlannedMove" | "signal"
+>;
 
 /** Elects and finds the leader, with ZooKeeper, without high availability, or with a module. */
 export interface HighAvailabilityServices extends AsyncDisposable {

@@ -108,6 +108,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       participant: options.participant,
       onQueued: options.onQueued,
       onTurn: options.onTurn,
+      onPlannedMove: options.onPlannedMove,
       member: this.#member,
       memberId: this.#member?.memberId,
       eligibility: this.#options.eligibility,

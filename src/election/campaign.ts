@@ -20,12 +20,16 @@ import type { Leadership } from "./leadership.ts";
 import { MaintenanceError, waitForEndOfMaintenance } from "./maintenance.ts";
 import type { Eligibility } from "./queue_place.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
-import { SwitchoverCandidate, waitForSwitchover } from "./switchover/candidate.ts";
+import {
+  SwitchoverCandidate,
+  type SwitchoverCandidateOptions,
+  waitForSwitchover,
+} from "./switchover/candidate.ts";
 import { SwitchoverReader } from "./switchover/state_reader.ts";
 import { waitForTakeover, YieldError } from "./takeover.ts";
 import { RANKS } from "./fitness.ts";
 
-export interface CampaignOptions {
+export interface CampaignOptions extends Pick<SwitchoverCandidateOptions, "onPlannedMove"> {
   layout: ElectionLayout;
   /** The name of this candidate, which is stored in its latch node. */
   participant: string;

@@ -25,6 +25,8 @@ import type { AccessSettings } from "../zookeeper/access/settings.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
 import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
 import type { CommandReport } from "./defects.ts";
+import type { PlannedMove } from "../election/switchover/planned_move.ts";
+import { PlannedStop } from "./planned_stop.ts";
 
 export interface LeaderCommandOptions {
   command: JobmanagerCommand;
@@ -39,7 +41,7 @@ export interface LeaderCommandOptions {
   logKept: number;
   logger: Logger;
   /** Called before the command may run, and when it is gone; throws if it must not run. */
-  onWorkload?: (workload: Workload | undefined) => void | Promise<void>;
+  onWorkload?: (workload: Workload | undefined, kept?: Workload) => void | Promise<void>;
   /** Called with the ZooKeeper sessions that the command has open; must not throw. */
   onSessions?: (sessions: readonly SessionCredentials[]) => void;
   /** Called when the command exited by itself and will be restarted; must not throw. */
@@ -89,6 +91,7 @@ export class LeaderCommand implements AsyncDisposable {
   /** Shown instead of the state of a hot standby. */
   #coolDown: CommandState | undefined;
   #hotStandby: HotStandby | undefined;
+  #plannedStop: PlannedStop | undefined;
   #sessions: readonly SessionCredentials[] = [];
   #foreignListeners: readonly Listener[] = [];
   #closing: Promise<void> = Promise.resolve();
@@ -127,11 +130,11 @@ export class LeaderCommand implements AsyncDisposable {
       logKept,
       logger,
       system,
-      onWorkload: (workload) => {
+      onWorkload: (workload, kept) => {
         if (workload === undefined && quorum !== undefined) {
           this.#closing = this.#closeSessions(quorum);
         }
-        return onWorkload?.(workload);
+        return onWorkload?.(workload, kept);
       },
       onSessions: (sessions) => this.#sessionsChanged(sessions),
       beforeStart: (signal) => this.#beforeStart(signal),
@@ -237,6 +240,13 @@ export class LeaderCommand implements AsyncDisposable {
     return this.#hotStandby.keepRunning();
   }
 
+  /** Takes charge of the move if an after-stop hook could prevent it. */
+  stopForMove(move: PlannedMove): boolean {
+    if (!this.#isLeading || this.settings.afterStop === undefined) return false;
+    this.#plannedStop!.request(move);
+    return true;
+  }
+
   /** Call this when a start is imminent, to make it faster. */
   prepare(): void {
     this.#supervisor.prepare();
@@ -254,15 +264,18 @@ export class LeaderCommand implements AsyncDisposable {
     const ready = Promise.withResolvers<boolean>();
     const onReady = () => ready.resolve(true);
     this.#isLeading = true;
-    const end = this.switch.follow({
-      run: (signal) => this.#run(context, { ...options, onReady, signal }),
-      rest: async (signal) => {
-        await this.#hotStandby?.untilStopped(signal);
-        this.state.set({ kind: "idle" });
-        onReady();
-        await this.untilClean(signal);
-      },
-    }, ended.signal).then((end) => end ?? {})
+    this.#plannedStop = new PlannedStop(this.#supervisor, this.#options.logger);
+    const run = (signal: AbortSignal) =>
+      this.switch.follow({
+        run: (signal) => this.#run(context, { ...options, onReady, signal }),
+        rest: async (signal) => {
+          await this.#hotStandby?.untilStopped(signal);
+          this.state.set({ kind: "idle" });
+          onReady();
+          await this.untilClean(signal);
+        },
+      }, signal);
+    const end = this.#plannedStop.follow(run, ended.signal).then((end) => end ?? {})
       .finally(() => this.#isLeading = false);
     end.then(() => ready.resolve(false), ready.reject);
     // A caller that fails before it waits for `ready` reports its own error.

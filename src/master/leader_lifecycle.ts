@@ -30,7 +30,9 @@ export interface Candidate {
   /** Absent where no state is kept. */
   state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare">>;
   /** Absent where no command is configured. */
-  command?: Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start">;
+  command?:
+    & Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start">
+    & Partial<Pick<LeaderCommand, "stopForMove">>;
   /** Absent without ZooKeeper. */
   program?: Pick<ProgramFollower, "untilCurrent">;
   /** Absent where none are configured. */
@@ -158,7 +160,13 @@ async function standBy(
     command?.prepare();
     state?.prepare?.();
   };
-  return await services.campaign({ participant, onQueued, onTurn, signal });
+  return await services.campaign({
+    participant,
+    onQueued,
+    onTurn,
+    onPlannedMove: (move) => command?.stopForMove?.(move) ?? false,
+    signal,
+  });
 }
 
 /**

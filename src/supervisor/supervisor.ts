@@ -11,7 +11,7 @@ import { GuardPool, type ReadyGuard } from "./guard/guard_pool.ts";
 import { type GuardSystem, HOST, killWithLimit } from "./guard/guard_system.ts";
 import { cleanUpWorkload } from "./workload/hooks.ts";
 import { type RunningCommand, SupervisedCommand } from "./running_command.ts";
-import type { Workload } from "./workload/workload.ts";
+import type { Remains, Workload } from "./workload/workload.ts";
 
 export interface SupervisorOptions {
   /** The program and arguments that start a guard process. */
@@ -23,9 +23,9 @@ export interface SupervisorOptions {
   /**
    * Called with the workload before a command can run, and with undefined when its processes are dead, so that
    * another process can kill it if both the daemon and the guard die. The command starts only after the first call
-   * has succeeded; later calls must not fail.
+   * has succeeded; later calls must not fail. For `kept`, see `keepResources()`.
    */
-  onWorkload?: (workload: Workload | undefined) => void | Promise<void>;
+  onWorkload?: (workload: Workload | undefined, kept?: Workload) => void | Promise<void>;
   /** A command is not started until this resolves. It is called when all processes of the previous one are dead. */
   beforeStart?: (signal: AbortSignal) => Promise<void>;
   /** Called with all sessions that the command has open through its relay; must not throw. */
@@ -58,7 +58,9 @@ export class Supervisor implements AsyncDisposable {
   readonly #guards: GuardPool;
   readonly #cwd = Deno.cwd();
   #running: { command: SupervisedCommand; finished: Promise<void> } | undefined;
-  #unfinished: Unfinished | undefined;
+  #unfinished: Unfinished & { isDead?: boolean } | undefined;
+  #kept: Unfinished | undefined;
+  #recorded: Workload | undefined;
 
   constructor(options: SupervisorOptions) {
     const { guard, logger, system = HOST } = options;
@@ -74,7 +76,7 @@ export class Supervisor implements AsyncDisposable {
     return hasCgroup === undefined ? undefined : {
       protection: hasCgroup ? "cgroup" : "subreaper",
       untracked: this.#running?.command.workload.untracked,
-      unfinished: this.#unfinished?.reason,
+      unfinished: (this.#unfinished ?? this.#kept)?.reason,
     };
   }
 
@@ -88,15 +90,55 @@ export class Supervisor implements AsyncDisposable {
       !needsProof || !this.#running?.command.isActive,
       "leadership is released only after its command was stopped",
     );
+    return await this.#cleanUpLast({ needsProof }) ?? await this.#cleanUpKept();
+  }
+
+  /**
+   * Lets the next command start with what the after-stop hook could not release, if `cleanUp()` has found no other
+   * problem. That hook stays due until a command is active, whose own hook replaces it.
+   */
+  keepResources(): void {
+    if (!this.#unfinished?.isDead) return;
+    this.#kept = this.#unfinished;
+    this.#unfinished = undefined;
+    void this.#onWorkload(undefined);
+  }
+
+  async #cleanUpKept(): Promise<string | undefined> {
+    if (this.#kept === undefined) return undefined;
+    const { workload } = this.#kept;
+    const remains = await this.#remainsOf(workload);
+    if (remains === undefined) this.#forgetKept();
+    else this.#kept = { workload, reason: remains.reason };
+    return remains?.reason;
+  }
+
+  #forgetKept(): void {
+    if (this.#kept === undefined) return;
+    this.#kept = undefined;
+    void this.#onWorkload(this.#recorded);
+  }
+
+  readonly #onWorkload = (workload: Workload | undefined): void | Promise<void> => {
+    this.#recorded = workload;
+    return this.#options.onWorkload?.(workload, this.#kept?.workload);
+  };
+
+  async #remainsOf(workload: Workload): Promise<Remains | undefined> {
+    const kill = () => killWithLimit(workload, this.#system);
+    return (await cleanUpWorkload(workload, { kill, logger: this.#options.logger })).remains;
+  }
+
+  async #cleanUpLast({ needsProof = false } = {}): Promise<string | undefined> {
     await this.untilSettled();
     if (this.#unfinished === undefined) return undefined;
     const { workload } = this.#unfinished;
-    const { logger, onWorkload } = this.#options;
-    const kill = () => killWithLimit(workload, this.#system);
-    const { remains } = await cleanUpWorkload(workload, { kill, logger });
+    const remains = await this.#remainsOf(workload);
     const isDone = remains === undefined || remains.kind === "untracked" && !needsProof;
-    this.#unfinished = isDone ? undefined : { workload, reason: remains.reason };
-    if (isDone) onWorkload?.(undefined);
+    this.#unfinished = isDone
+      ? undefined
+      : { workload, reason: remains.reason, isDead: remains.kind === "hook-failed" };
+    if (isDone) void this.#onWorkload(undefined);
     return this.#unfinished?.reason;
   }
 
@@ -129,6 +171,7 @@ export class Supervisor implements AsyncDisposable {
     invariant(this.#running === undefined, "a daemon runs one command at a time");
     this.#running = { command, finished: this.#oversee(command, guard.link) };
     await command.started(signal);
+    if (!context.isStandby) this.#forgetKept();
     return command;
   }
 
@@ -152,6 +195,7 @@ export class Supervisor implements AsyncDisposable {
       throw error;
     }
     await abortable(command.activate(context, terms), signal);
+    this.#forgetKept();
   }
 
   /** Sends a signal, such as "SIGHUP", to the command's own process, if one runs. */
@@ -171,7 +215,7 @@ export class Supervisor implements AsyncDisposable {
     context: RunContext,
     signal: AbortSignal,
   ): Promise<SupervisedCommand> {
-    const { onWorkload = () => {}, onSessions, logger, logFile, logKept } = this.#options;
+    const { onSessions, logger, logFile, logKept } = this.#options;
     const { argv, stopTimeoutMs: _, ...settings } = this.#options.command;
     const order = { command: argv, ...settings, logFile, logKept, ...this.#terms(context) };
     const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
@@ -189,7 +233,7 @@ export class Supervisor implements AsyncDisposable {
     return new SupervisedCommand({
       link: guard.link,
       workload,
-      onWorkload,
+      onWorkload: this.#onWorkload,
       stopTimeoutMs: () => this.#options.command.stopTimeoutMs,
       system: this.#system,
       context,
@@ -201,12 +245,11 @@ export class Supervisor implements AsyncDisposable {
 
   /** A command may start only when a release would find it. The disk can take longer than the leadership lasts. */
   async #record(workload: Workload, context: RunContext, signal: AbortSignal): Promise<void> {
-    const { onWorkload } = this.#options;
     try {
-      await abortable(Promise.resolve(onWorkload?.(workload)), signal);
+      await abortable(Promise.resolve(this.#onWorkload(workload)), signal);
       this.#requireTime(context);
     } catch (error) {
-      void onWorkload?.(undefined);
+      void this.#onWorkload(undefined);
       throw error;
     }
   }
@@ -225,7 +268,7 @@ export class Supervisor implements AsyncDisposable {
 
   /** Two commands must never run at the same time, even if the first one survives SIGKILL. */
   async #requireNothingLeft(): Promise<void> {
-    const reason = await this.cleanUp();
+    const reason = await this.#cleanUpLast();
     if (reason === undefined) return;
     throw new CommandStartError(
       `Cannot start the command: the previous one may be alive: ${reason}`,
@@ -243,7 +286,7 @@ export class Supervisor implements AsyncDisposable {
   async #oversee(command: SupervisedCommand, link: GuardLink): Promise<void> {
     await command.run();
     const { isGone } = await command.ended;
-    if (isGone) this.#options.onWorkload?.(undefined);
+    if (isGone) void this.#onWorkload(undefined);
     else this.#unfinished = { workload: command.workload, reason: command.remains };
     this.#running = undefined;
     this.#guards.release(link, { isDone: isGone });

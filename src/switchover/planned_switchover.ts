@@ -25,13 +25,13 @@ export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | 
   /** The new leader, `host:port`; the first standby by default. */
   to: string | undefined;
   timeoutMs: number;
-  /** Accepts the loss of files that are not saved, and a target that seems unable to lead. */
+  /** Accepts the loss of files that are not saved, a failed after-stop hook, and a target that seems unable to lead. */
   isForced?: boolean;
   /** Absent if an operator asks only for the switchover. */
   cause?: SwitchoverCause;
   /** Called before anything is changed. */
   onPlan: (plan: SwitchoverPlan) => void | Promise<void>;
-  /** Called once if the target is not ready yet. */
+  /** Called once if the target is not ready yet, and whenever the leader reports why it does not hand over. */
   onWait?: (message: string) => void;
   signal: AbortSignal;
 }
@@ -76,7 +76,13 @@ export async function planAndSwitchOver(
   const failureTimeouts = failureTimeoutsOf(configuration);
   try {
     const acl = nodeAcl(zookeeper);
-    const request = { layout, acl, timeoutMs, isForced, cause, failureTimeouts, signal };
+    const onHold = (problem: string) =>
+      options.onWait?.(
+        `the command is stopped, but ${plan.from.participant} keeps leadership and repeats its cleanup ` +
+          `until the timeout of ${timeoutMs / 1000} s ` +
+          `(Ctrl-C restarts the command there): ${problem}`,
+      );
+    const request = { layout, acl, timeoutMs, isForced, cause, failureTimeouts, onHold, signal };
     let outcome = await switchOver(zk, plan, request);
     // Standbys change their places soon after their start. A leader repeats its own requests.
     if (outcome.kind === "refused" && outcome.refusal.kind === "changing" && !isAutomatic) {

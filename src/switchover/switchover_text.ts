@@ -23,8 +23,14 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
         `gap ${gap}, total ${milliseconds(totalMs)}${killWarning(result)}`;
     }
     case "failed": {
+      if (result.hold?.isCancelled) {
+        return `${result.plan.from.participant} has cancelled the switchover and restarts its command: ` +
+          `${result.hold.problem}; ${consequence(result)}. ` +
+          "Fix this first, or hand over anyway with `masterd switchover --force`";
+      }
       const what = failure(result.why, result.plan.target.participant, timeoutMs);
-      return [what, consequence(result), result.filesProblem].filter(Boolean).join("; ") +
+      return [what, result.hold?.problem, consequence(result), result.filesProblem].filter(Boolean)
+        .join("; ") +
         killWarning(result);
     }
   }

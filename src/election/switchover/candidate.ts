@@ -6,7 +6,14 @@ import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { MaintenanceError } from "../maintenance.ts";
 import { type Eligibility, type LeaveReason, watchPlace } from "../queue_place.ts";
-import { decideAction, mustStepAside, type SwitchoverState } from "./protocol.ts";
+import { PlannedMove } from "./planned_move.ts";
+import {
+  decideAction,
+  isPending,
+  isPlanned,
+  mustStepAside,
+  type SwitchoverState,
+} from "./protocol.ts";
 import { encodeReady, type SwitchoverRequest, SwitchoverRequestedError } from "./documents.ts";
 import type { SwitchoverReader } from "./state_reader.ts";
 import { keepWatching, type Round, warnOnce, watchUntil } from "../watch_loop.ts";
@@ -22,6 +29,8 @@ export interface SwitchoverCandidateOptions {
   eligibility?: Eligibility;
   /** Whether it still leads in failsafe mode, although it has a new latch node. */
   isContinued?: boolean;
+  /** Returns true if the leader lets the move proceed or cancels it later. Otherwise `handover` aborts immediately. */
+  onPlannedMove?: (move: PlannedMove) => boolean;
   logger: Logger;
 }
 
@@ -38,6 +47,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   readonly #following: Promise<unknown>;
   #stage: "waiting" | "leading" | "published" = "waiting";
   #confirmed: { timeoutMs: number; deadline: number } | undefined;
+  #move: PlannedMove | undefined;
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
   #wake = (): void => {};
 
@@ -78,6 +88,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort(new Error("The candidate has left the queue"));
     clearTimeout(this.#lateTimer);
+    this.#move?.expire();
     await this.#following;
   }
 
@@ -93,8 +104,12 @@ export class SwitchoverCandidate implements AsyncDisposable {
   /** Reads the request and acts on it. */
   async #update({ watch, wakeAt, signal }: Round): Promise<void> {
     this.#wake = watch;
-    const { reader, node, participant } = this.#options;
+    const { reader, node, participant, layout, acl } = this.#options;
     const state = await reader.read({ watch, signal });
+    if (this.#move !== undefined) {
+      if (!isPending(this.#move.id, state)) this.#move.expire();
+      await this.#move.report(this.#zk, { path: layout.switchover.ready, acl, signal });
+    }
     if (state === undefined) return;
     const isLeading = this.#stage !== "waiting";
     switch (decideAction({ participant, latchName: node.name, isLeading }, state)) {
@@ -105,9 +120,22 @@ export class SwitchoverCandidate implements AsyncDisposable {
         this.#abort(this.#stepAside, state.request, "leaving the queue for a switchover");
         break;
       case "hand-over":
-        this.#abort(this.#handover, state.request, "releasing leadership for a switchover");
+        this.#handOver(state.request);
     }
     wakeAt(reader.deadlineOf(state.request));
+  }
+
+  #handOver(request: SwitchoverRequest): void {
+    const { onPlannedMove, reader } = this.#options;
+    const onRelease = () =>
+      this.#abort(this.#handover, request, "releasing leadership for a switchover");
+    if (onPlannedMove === undefined || !isPlanned(request)) return onRelease();
+    const { id } = request;
+    if (this.#move !== undefined && (this.#move.id === id || !this.#move.isCancelled)) return;
+    this.#stop.signal.throwIfAborted();
+    const deadline = reader.deadlineOf(request);
+    this.#move = new PlannedMove({ id, deadline, onRelease, onChange: () => this.#wake() });
+    if (!onPlannedMove(this.#move)) onRelease();
   }
 
   #abort(controller: AbortController, request: SwitchoverRequest, event: string): void {

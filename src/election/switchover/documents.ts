@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { NonEmpty, orAbsent, tryParse } from "../../base/schema.ts";
+import { shortText } from "../../base/text/printable.ts";
 import { MOVE_CAUSES } from "../fitness.ts";
 
 /** Why a switchover is requested: by the leader itself, or as a step of an operator's command. */
@@ -21,7 +22,7 @@ const SwitchoverRequest = v.object({
    * request.
    */
   timeoutMs: v.pipe(v.number(), v.gtValue(0), v.transform((ms) => Math.min(ms, MAX_SWITCHOVER_MS))),
-  /** The operator accepts the loss of files that are not saved. */
+  /** The operator accepts the loss of files that are not saved, and a failed after-stop hook. */
   isForced: orAbsent<boolean>(v.literal(true)),
   /** Absent if an operator asks only for the switchover. */
   cause: orAbsent(v.picklist(CAUSES)),
@@ -33,6 +34,15 @@ export class SwitchoverRequestedError extends Error {
     super(`A switchover to ${request.target.participant} was requested`);
   }
 }
+
+/** Why the leader does not hand over. It keeps trying until it has cancelled the move. */
+export type Hold = v.InferOutput<typeof Hold>;
+const Hold = v.object({
+  problem: v.pipe(v.string(), v.transform((text) => shortText(text, MAX_PROBLEM))),
+  isCancelled: v.boolean(),
+});
+
+const MAX_PROBLEM = 2000;
 
 /** The version of the format; other versions are ignored. */
 const FORMAT = 1;
@@ -55,12 +65,18 @@ export function decodeRequest(bytes: Uint8Array): SwitchoverRequest | undefined 
 }
 
 /** Encodes the confirmation of the target that it is ready for this switchover. */
-export function encodeReady(id: string): Uint8Array {
-  return encodeJson({ format: FORMAT, id });
+export function encodeReady(id: string, hold?: Hold): Uint8Array {
+  return encodeJson({ format: FORMAT, id, hold });
 }
 
 /** Decodes a confirmation: the id of the switchover; undefined if it is invalid. */
 export function decodeReady(bytes: Uint8Array): string | undefined {
   const { format, id } = parseObject(bytes);
   return format === FORMAT ? tryParse(NonEmpty, id) : undefined;
+}
+
+/** What the leader has added to a confirmation. */
+export function decodeHold(bytes: Uint8Array): Hold | undefined {
+  const { hold } = parseObject(bytes);
+  return hold === undefined ? undefined : tryParse(Hold, hold);
 }

@@ -12,7 +12,7 @@ import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readLeader } from "../leader_retrieval.ts";
 import type { LeaderInformation } from "../leadership.ts";
-import { decodeReady } from "./documents.ts";
+import { decodeHold, decodeReady, type Hold } from "./documents.ts";
 import type { SwitchoverPlan } from "./plan.ts";
 import { watchUntil } from "../watch_loop.ts";
 
@@ -53,20 +53,24 @@ export class SwitchoverObserver implements Disposable {
   readonly #targetPath: string;
   readonly #meter: GapMeter;
   readonly #unsubscribe: () => void;
+  readonly #onHold: ((problem: string) => void) | undefined;
   #wasReady = false;
+  #hold: Hold | undefined;
   #wake = (): void => {};
 
   constructor(
     zk: ZooKeeper,
-    { layout, plan, requestId }: {
+    { layout, plan, requestId, onHold }: {
       layout: ElectionLayout;
       plan: SwitchoverPlan;
       requestId: string;
+      onHold?: (problem: string) => void;
     },
   ) {
     this.#zk = zk;
     this.#layout = layout;
     this.#requestId = requestId;
+    this.#onHold = onHold;
     this.#targetPath = joinPath(layout.latch, plan.target.name);
     this.#meter = new GapMeter(layout.connectionInfo);
     this.#unsubscribe = zk.onStateChange(() => this.#meter.reset());
@@ -80,6 +84,11 @@ export class SwitchoverObserver implements Disposable {
   /** Whether the target has confirmed that it is ready: from then on the leader may hand over. */
   get wasReady(): boolean {
     return this.#wasReady;
+  }
+
+  /** The last report of a leader that could not hand over. */
+  get hold(): Hold | undefined {
+    return this.#hold;
   }
 
   /**
@@ -117,7 +126,14 @@ export class SwitchoverObserver implements Disposable {
     if (read === undefined || this.#zk.state.kind !== "connected") return undefined;
     const [leader, target, ready] = read;
     if (leader !== undefined) this.#meter.seen();
-    this.#wasReady ||= ready !== undefined && decodeReady(ready.data) === this.#requestId;
+    if (ready !== undefined && decodeReady(ready.data) === this.#requestId) {
+      this.#wasReady = true;
+      const hold = decodeHold(ready.data) ?? this.#hold;
+      if (hold?.isCancelled === false && hold.problem !== this.#hold?.problem) {
+        this.#onHold?.(hold.problem);
+      }
+      this.#hold = hold;
+    }
     return { leader, isTargetPresent: target !== undefined };
   }
 

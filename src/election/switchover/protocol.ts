@@ -1,4 +1,5 @@
 import type { Candidate } from "../candidates.ts";
+import { MOVE_CAUSES } from "../fitness.ts";
 import type { SwitchoverRequest } from "./documents.ts";
 
 /** The state of a requested switchover in ZooKeeper. */
@@ -37,6 +38,17 @@ export function decideAction(own: OwnCandidacy, state: SwitchoverState): Switcho
  */
 export function mustStepAside(participant: string, { request, queue }: SwitchoverState): boolean {
   return participant !== request.from && findTarget({ request, queue }) !== undefined;
+}
+
+/** Whether the leader may still cancel this switchover, because neither a fault nor an operator insists on it. */
+export function isPlanned({ cause, isForced }: SwitchoverRequest): boolean {
+  const isFault = cause !== "failback" && MOVE_CAUSES.some((automatic) => automatic === cause);
+  return !isForced && !isFault;
+}
+
+/** Whether this switchover is still requested, and its target still in the queue. */
+export function isPending(id: string, state: SwitchoverState | undefined): boolean {
+  return state?.request.id === id && findTarget(state) !== undefined;
 }
 
 // The leader hands over when the target has confirmed that it is ready and is next in the queue,

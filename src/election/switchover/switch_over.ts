@@ -15,9 +15,11 @@ import { readPublication } from "../leader_retrieval.ts";
 import { readCandidates } from "../candidates.ts";
 import {
   CONFIRMATION_LIMIT_MS,
+  decodeHold,
   decodeReady,
   decodeRequest,
   encodeRequest,
+  type Hold,
   type SwitchoverRequest,
 } from "./documents.ts";
 import { type SwitchoverEnd, switchoverEnd, SwitchoverObserver } from "./observer.ts";
@@ -36,6 +38,8 @@ export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced" | 
   timeoutMs: number;
   /** How long to wait for a leader if the switchover fails. */
   failureTimeouts: FailureTimeouts;
+  /** Called with each new reason for which the leader does not hand over yet. */
+  onHold?: (problem: string) => void;
   signal: AbortSignal;
 }
 
@@ -58,6 +62,7 @@ export type SwitchoverOutcome =
   | {
     kind: "failed";
     why: FailureReason;
+    hold?: Hold;
     /** The current leader, if there is one. */
     leader: LeaderInformation | undefined;
     totalMs: number;
@@ -129,7 +134,8 @@ export async function switchOver(
     return { kind: "switched", leader, gapMs: observer.gapMs, totalMs };
   }
   const late = observer.wasReady ? "timeout" : "not-ready";
-  return { kind: "failed", why: end?.kind === "failed" ? end.why : late, leader, totalMs };
+  const why = end?.kind === "failed" ? end.why : late;
+  return { kind: "failed", why, leader, totalMs, ...(observer.hold && { hold: observer.hold }) };
 }
 
 /** Creates the request if nothing has changed since the plan; otherwise returns the reason. */
@@ -190,11 +196,12 @@ async function leaderAfterFailure(
 ): Promise<LeaderInformation | undefined> {
   if (observer.wasReady) {
     // The old leader may still be handing over, and remains published until it has.
-    const isNew = (leader?: LeaderInformation) => leader?.leaderSessionId !== old.leaderSessionId;
+    const isSettled = (leader?: LeaderInformation) =>
+      observer.hold?.isCancelled || leader?.leaderSessionId !== old.leaderSessionId;
     const next = await undefinedAfter(
       failureTimeouts.handoverMs,
       signal,
-      (limited) => observer.until(({ leader }) => isNew(leader) ? leader : undefined, limited),
+      (limited) => observer.until(({ leader }) => isSettled(leader) ? leader : undefined, limited),
     );
     if (next !== undefined) return next;
   }
@@ -230,7 +237,9 @@ async function removeRequest(zk: ZooKeeper, layout: ElectionLayout, id: string):
       // ZooKeeper executes them in this order.
       await Promise.all([
         requestNode && decodeRequest(requestNode.data)?.id === id && zk.delete(request, { signal }),
-        readyNode && decodeReady(readyNode.data) === id && zk.delete(ready, { signal }),
+        // A report of the leader may not have been read yet. The next target replaces it.
+        readyNode && decodeReady(readyNode.data) === id && !decodeHold(readyNode.data) &&
+        zk.delete(ready, { version: readyNode.stat.version, signal }),
       ]);
     }, { signal });
   }, { act: "Removing the request", timeoutMs: REMOVAL_LIMIT_MS }).catch(() => {});

@@ -53,6 +53,7 @@ export class SessionRecorder implements AsyncDisposable {
   readonly #logger: Logger;
   #credentials: SessionCredentials | undefined;
   #workload: Workload | undefined;
+  #kept: Workload | undefined;
   #virtualIps: readonly VirtualIp[] = [];
   #watchdog: string | undefined;
   #commandSessions: readonly SessionCredentials[] = [];
@@ -96,15 +97,17 @@ export class SessionRecorder implements AsyncDisposable {
 
   /**
    * A command is about to start, has changed, or has exited. Rejects if a new command cannot be
-   * recorded, because the session must not be released while an unrecorded command runs.
+   * recorded, because the session must not be released while an unrecorded command runs. `kept` is an earlier
+   * one whose after-stop hook is still due.
    */
-  readonly workloadChanged = (workload: Workload | undefined): Promise<void> => {
+  readonly workloadChanged = (workload: Workload | undefined, kept?: Workload): Promise<void> => {
     const before = this.#workload;
     invariant(
       before === undefined || workload === undefined || workload.id === before.id,
       "the session file names a command until it is dead",
     );
     this.#workload = workload;
+    this.#kept = kept;
     const isNew = workload !== undefined &&
       (workload.id !== before?.id || workload.afterStop && workload.afterStop !== before.afterStop);
     return this.#write().catch((error) => {
@@ -146,7 +149,7 @@ export class SessionRecorder implements AsyncDisposable {
       access: this.#access,
       place: this.#place,
       sessions: [this.#credentials, ...this.#commandSessions],
-      workloads: this.#workload ? [this.#workload] : [],
+      workloads: [this.#workload, this.#kept].filter((workload) => workload !== undefined),
       virtualIps: this.#virtualIps,
       watchdog: this.#watchdog,
     });

@@ -64,7 +64,7 @@ Deno.test("a failed after-stop hook prevents an early release, and is critical u
   b.start();
   await bothQueued();
   await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-  await a.home.run("switchover");
+  await a.home.run("switchover", "--force");
   await expect("before1 run1");
   await a.says("keeping leadership because the command may be alive");
   assert.ok(b.timeOf("leadership acquired") - a.timeOf("command ended") > 4000);
@@ -81,6 +81,67 @@ Deno.test("a failed after-stop hook prevents an early release, and is critical u
   await until(() => a.home.run("doctor"), ({ text }) => critical.test(text));
 });
 
+const HOT = {
+  settings: "masterd.jobmanager.standby: hot",
+  wait: 'while read -r line && [ -n "$line" ]; do export "$line"; done; ',
+};
+
+for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
+  Deno.test(`a planned move to a ${kind} standby waits for after-stop, or restarts the command`, async () => {
+    await using cluster = await clusterWithHooks({ ...options, sessionTimeout: "60 s" });
+    const { masters: [a, b], expect, bothQueued, zk } = cluster;
+    a.start();
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    const { leader } = await a.becomes("leader");
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    const held = async (...words: string[]) => {
+      const operator = a.home.startBy([], ...words);
+      await operator.waitForLine(/keeps leadership.*after-stop hook failed/);
+      return operator;
+    };
+
+    (await held("maintenance", "on", `localhost:${a.port}`)).signal("SIGINT");
+    await expect("before0 run0");
+
+    await until(() => zk.exists("/flink/test/masterd/switchover/request"), (node) => !node);
+    const withoutTarget = await held("switchover");
+    await b.process.stop();
+    await withoutTarget.waitForLine(/has cancelled the switchover.*is still the leader/);
+    await expect("before0 run0");
+    assert.equal((await a.status()).leader!.epoch, leader!.epoch);
+
+    b.start();
+    await bothQueued();
+    const repaired = await held("switchover");
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+    await expect("after0 before1 run1");
+    await repaired.waitForLine("switched over");
+  });
+}
+
+Deno.test("a planned move fails at its timeout, and a restart that fails leads to a failover", async () => {
+  await using cluster = await clusterWithHooks({
+    settings: "masterd.jobmanager.restart-attempts: 1",
+  });
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  await bothQueued();
+  for (const hook of ["before", "after"]) {
+    await Deno.writeTextFile(`${a.home.homeDir}/${hook}-fails`, "");
+  }
+  // On a slow machine, the time can be over before the leader has seen the request.
+  const { code } = await until(
+    () => a.home.run("switchover", "--timeout", "5"),
+    ({ text }) => /has cancelled the switchover.*after-stop hook failed/.test(text),
+  );
+  assert.equal(code, 75);
+  await expect("before1 run1");
+});
+
 Deno.test("a command does not start if before-start fails, which after-stop undoes", async () => {
   await using cluster = await clusterWithHooks({
     settings: "masterd.jobmanager.restart-attempts: 1",
@@ -94,10 +155,7 @@ Deno.test("a command does not start if before-start fails, which after-stop undo
 });
 
 Deno.test("a hot standby gets its hooks with its activation", async () => {
-  await using cluster = await clusterWithHooks({
-    settings: "masterd.jobmanager.standby: hot",
-    wait: 'while read -r line && [ -n "$line" ]; do export "$line"; done; ',
-  });
+  await using cluster = await clusterWithHooks(HOT);
   const { masters: [a, b], expect } = cluster;
   a.start();
   await expect("before0 run0");

@@ -75,6 +75,10 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     }),
     '{"participant":"a:8081","version":"0.1.0","pid":7,"startedAt":"now","bootId":"1a"}',
   ],
+  "confirmation with a report of the leader": [
+    encodeReady("i", { problem: "p", isCancelled: true }),
+    '{"format":1,"id":"i","hold":{"problem":"p","isCancelled":true}}',
+  ],
   "request for the program": [
     encodeRecord({ action: "reload", sessions: ["17"], isForced: false }),
     '{"format":1,"action":"reload","sessions":["17"],"isForced":false}',

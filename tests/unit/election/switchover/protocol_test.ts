@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import {
   decideAction,
+  isPlanned,
   mustStepAside,
   type SwitchoverAction,
   type SwitchoverState,
@@ -86,4 +87,19 @@ Deno.test("mustStepAside() is true for new candidates and a rejoined target, not
   assert.equal(mustStepAside("C", state(["A", "C"])), true);
   assert.equal(mustStepAside("A", state(["C"])), false);
   assert.equal(mustStepAside("D", state(["A"])), false);
+});
+
+Deno.test("only an operator's unforced switchover and a failback are planned", () => {
+  const request = {
+    id: "i",
+    from: "a",
+    target: { participant: "b", latchName: "n" },
+    timeoutMs: 1,
+  };
+  assert.ok(isPlanned(request));
+  for (const cause of ["failback", "maintenance", "rolling-restart", "drill"] as const) {
+    assert.ok(isPlanned({ ...request, cause }));
+  }
+  assert.ok(!isPlanned({ ...request, cause: "host-check" }));
+  assert.ok(!isPlanned({ ...request, isForced: true }));
 });

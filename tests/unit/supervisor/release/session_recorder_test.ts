@@ -74,3 +74,10 @@ Deno.test("SessionRecorder does not stop a running command if a later write fail
   assert.equal(log.lines.filter((line) => /cannot write the session file/.test(line)).length, 2);
   await assert.rejects(recorder.workloadChanged({ id: "two" }));
 });
+
+Deno.test("SessionRecorder names a hook that is still due beside the next command", async () => {
+  await using opened = await openRecorder();
+  await opened.recorder.sessionOpened(CREDENTIALS);
+  await opened.recorder.workloadChanged({ id: "next" }, { id: "kept" });
+  assert.deepEqual(opened.record()?.workloads.map(({ id }) => id), ["next", "kept"]);
+});

@@ -1,0 +1,76 @@
+import { type Acl, orGone, type ZooKeeper } from "zookeeper";
+import { monotonicNow } from "../../base/clock.ts";
+import { decodeReady, encodeReady, type Hold } from "./documents.ts";
+
+export interface PlannedMoveOptions {
+  /** Of the switchover. */
+  id: string;
+  /** On the clock of monotonicNow(). */
+  deadline: number;
+  onRelease: () => void;
+  /** There is something to report. */
+  onChange: () => void;
+}
+
+/**
+ * A switchover that no fault requires, as the leader sees it. The leader first releases its resources, and keeps
+ * its leadership if that fails.
+ */
+export class PlannedMove {
+  readonly id: string;
+  readonly #options: PlannedMoveOptions;
+  readonly #expired = new AbortController();
+  readonly #timer: ReturnType<typeof setTimeout>;
+  #hold: Hold | undefined;
+  #reported: Hold | undefined;
+
+  constructor(options: PlannedMoveOptions) {
+    this.id = options.id;
+    this.#options = options;
+    // The service is down meanwhile, so this must not depend on ZooKeeper.
+    this.#timer = setTimeout(() => this.expire(), Math.max(0, options.deadline - monotonicNow()));
+  }
+
+  /** Aborts when the timeout has passed, or the request or its target is gone. */
+  get expired(): AbortSignal {
+    return this.#expired.signal;
+  }
+
+  get isCancelled(): boolean {
+    return this.#hold?.isCancelled ?? false;
+  }
+
+  expire(): void {
+    clearTimeout(this.#timer);
+    this.#expired.abort();
+  }
+
+  /** Nothing is left on this host: the `handover` of the leadership aborts. */
+  proceed(): void {
+    this.#options.onRelease();
+  }
+
+  /** Tells the requester why the leader does not hand over yet, or not at all. */
+  hold(hold: Hold): void {
+    if (hold.problem === this.#hold?.problem && !hold.isCancelled) return;
+    this.#hold = hold;
+    this.#options.onChange();
+  }
+
+  /** Adds the latest hold to the target's confirmation, which the requester watches anyway. Can be repeated. */
+  async report(
+    zk: ZooKeeper,
+    { path, acl, signal }: { path: string; acl: readonly Acl[]; signal: AbortSignal },
+  ): Promise<void> {
+    const hold = this.#hold;
+    if (hold === this.#reported) return;
+    const data = encodeReady(this.id, hold);
+    const node = await orGone(zk.getData(path, { signal }));
+    // A node of the leader's session confirms nothing, and the next target replaces it.
+    if (node === undefined) await zk.create(path, data, { mode: "ephemeral", acl, signal });
+    else if (decodeReady(node.data) === this.id) {
+      await zk.setData(path, data, { version: node.stat.version, signal });
+    }
+    this.#reported = hold;
+  }
+}
