@@ -10,7 +10,6 @@ import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
 const LAYOUT = electionLayout("/cluster");
 const LATCH_PATH = `${LAYOUT.latch}/own`;
 const SESSION_TIMEOUT_MS = 600;
-const signal = testTimeout();
 
 function start(
   { tickTimeMs = 100, observer }: { tickTimeMs?: number; observer?: HeartbeatObserver } = {},
@@ -33,7 +32,7 @@ function start(
 async function confirmed() {
   const started = start();
   started.fake.connect(SESSION_TIMEOUT_MS);
-  await started.heartbeat.confirm(signal);
+  await started.heartbeat.confirm(testTimeout());
   return started;
 }
 
@@ -74,7 +73,7 @@ Deno.test("Heartbeat starts the lease at the connect request once its first writ
   const attachSentAt = performance.now();
   fake.connect(SESSION_TIMEOUT_MS, attachSentAt);
   assert.equal(heartbeat.deadline(), -Infinity);
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.equal(heartbeat.deadline(), attachSentAt + SESSION_TIMEOUT_MS - 100);
 });
 
@@ -82,7 +81,7 @@ Deno.test("Heartbeat.confirm() waits for further writes until there is a valid l
   await using started = start();
   const { fake, heartbeat } = started;
   fake.connect(SESSION_TIMEOUT_MS, performance.now() - 10 * SESSION_TIMEOUT_MS);
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.ok(heartbeat.deadline() > performance.now());
   assert.ok(fake.transactions.length >= 4, "an anchor, a relay and a last write");
 });
@@ -93,13 +92,13 @@ Deno.test("Heartbeat.confirm() does not accept a lease that ends before the next
   // After the margin of 100 ms, 50 ms are left; the next heartbeat follows after 70 ms.
   const attachSentAt = performance.now() - SESSION_TIMEOUT_MS + 150;
   fake.connect(SESSION_TIMEOUT_MS, attachSentAt);
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.ok(heartbeat.deadline() > attachSentAt + SESSION_TIMEOUT_MS);
 });
 
 /** Whether confirm() resolved with the first of the two writes of a heartbeat. */
 async function isProvenByFirstWrite({ fake, heartbeat }: ReturnType<typeof start>) {
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   const second = fake.transactions.length + 2;
   const [sent, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   fake.beforeTransaction = (count) => {
@@ -108,7 +107,7 @@ async function isProvenByFirstWrite({ fake, heartbeat }: ReturnType<typeof start
     return answer.promise;
   };
   let isProven = false;
-  const proof = heartbeat.confirm(signal).then(() => isProven = true);
+  const proof = heartbeat.confirm(testTimeout()).then(() => isProven = true);
   await sent.promise;
   await new Promise((resolve) => setTimeout(resolve, 0));
   const isEarly = isProven;
@@ -137,12 +136,12 @@ Deno.test("Heartbeat checks the leader's latch node, and writes only its own nod
   const own = `setData ${fake.requestsOf("create")[0]!.path}`;
   let count = fake.transactions.length;
   const releaseLatch = heartbeat.holdLatch({ latchPath: LATCH_PATH, onGone: () => {} });
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.deepEqual(writes(fake).slice(0, count).at(-1), [own]);
   assert.deepEqual(writes(fake).at(-1), [`check ${LATCH_PATH}`, own]);
   releaseLatch();
   count = fake.transactions.length;
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.deepEqual(writes(fake).at(-1), [own]);
 });
 
@@ -152,9 +151,9 @@ Deno.test("Heartbeat reports a missing latch node immediately, and continues wit
   fake.ensemble.remove(LATCH_PATH);
   let gone = 0;
   heartbeat.holdLatch({ latchPath: LATCH_PATH, onGone: () => gone++ });
-  await assert.rejects(heartbeat.confirm(signal), { code: "NoNode" });
+  await assert.rejects(heartbeat.confirm(testTimeout()), { code: "NoNode" });
   assert.equal(gone, 1);
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.equal(gone, 1);
 });
 
@@ -162,7 +161,7 @@ Deno.test("Heartbeat restores its registration if it was deleted", async () => {
   await using started = await confirmed();
   const { fake, heartbeat } = started;
   fake.ensemble.remove(fake.requestsOf("create")[0]!.path);
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   const created = fake.requestsOf("create");
   assert.equal(created.length, 2);
   assert.equal(created[0]!.path, created[1]!.path);
@@ -176,7 +175,7 @@ Deno.test("Heartbeat does not extend the lease after a write with unknown outcom
     fake.changeState({ kind: "suspended", sessionId: 1n, negotiatedTimeoutMs: SESSION_TIMEOUT_MS });
     lost();
   };
-  const proof = heartbeat.confirm(signal);
+  const proof = heartbeat.confirm(testTimeout());
   await new Promise((resolve) => setTimeout(resolve, 0));
   assert.equal(heartbeat.deadline(), before);
   fake.beforeTransaction = () => {};
@@ -195,7 +194,7 @@ Deno.test("Heartbeat ignores an answer received after its connection was replace
     fake.beforeTransaction = () => void (afterFirst = heartbeat.deadline());
     fake.connect(SESSION_TIMEOUT_MS, attachSentAt);
   };
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.equal(afterFirst, before);
 });
 
@@ -211,7 +210,7 @@ Deno.test("Heartbeat reconnects to another server if a write is not acknowledged
   fake.connect(SESSION_TIMEOUT_MS);
   await left.promise;
   fake.beforeTransaction = () => {};
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
 });
 
 Deno.test("Heartbeat.confirm() rejects with the error of the write, which is logged once", async () => {
@@ -219,10 +218,10 @@ Deno.test("Heartbeat.confirm() rejects with the error of the write, which is log
   const { fake, heartbeat, log } = started;
   fake.beforeTransaction = () => lost("NoAuth");
   fake.connect(SESSION_TIMEOUT_MS);
-  await assert.rejects(heartbeat.confirm(signal), { code: "NoAuth" });
-  await assert.rejects(heartbeat.confirm(signal), { code: "NoAuth" });
+  await assert.rejects(heartbeat.confirm(testTimeout()), { code: "NoAuth" });
+  await assert.rejects(heartbeat.confirm(testTimeout()), { code: "NoAuth" });
   fake.beforeTransaction = () => {};
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
   assert.equal(log.length, 1);
   assert.match(log[0]!, /WARN .*heartbeat failed path=\/cluster\/masterd\/masters\//);
 });
@@ -230,16 +229,16 @@ Deno.test("Heartbeat.confirm() rejects with the error of the write, which is log
 Deno.test("Heartbeat.confirm() rejects when the session ends, and afterwards", async () => {
   await using started = start();
   const { fake, heartbeat } = started;
-  const proof = heartbeat.confirm(signal);
+  const proof = heartbeat.confirm(testTimeout());
   fake.changeState({ kind: "expired", sessionId: 1n });
   await assert.rejects(proof, { code: "SessionExpired" });
-  await assert.rejects(heartbeat.confirm(signal), { code: "SessionExpired" });
+  await assert.rejects(heartbeat.confirm(testTimeout()), { code: "SessionExpired" });
 });
 
 Deno.test("Heartbeat stops when it is disposed, whatever it waits for", async () => {
   const waiting = start();
   await waiting[Symbol.asyncDispose]();
-  await assert.rejects(waiting.heartbeat.confirm(signal), /The heartbeat was ended/);
+  await assert.rejects(waiting.heartbeat.confirm(testTimeout()), /The heartbeat was ended/);
 
   const pausing = start();
   pausing.fake.connect(SESSION_TIMEOUT_MS);
@@ -275,8 +274,8 @@ Deno.test("Heartbeat reports the latency of each acknowledged write, and each fa
     if (count === 3) lost();
   };
   fake.connect(SESSION_TIMEOUT_MS);
-  await heartbeat.confirm(signal);
-  await heartbeat.confirm(signal);
+  await heartbeat.confirm(testTimeout());
+  await heartbeat.confirm(testTimeout());
   // The first write fails because the registration does not exist yet, which still counts as a
   // response.
   assert.deepEqual(received.slice(0, 3), ["answered", "failed", "answered"]);
