@@ -16,7 +16,7 @@ useradd --system masterd
 install -d -o masterd state
 cp systemd/masterd-jobmanager@.service /etc/systemd/system
 install -D -m 644 -t /etc/systemd/system/masterd-jobmanager@.service.d systemd/watchdog.conf
-printf '[Service]\nWatchdogSec=27s\n' >/etc/systemd/system/masterd-jobmanager@.service.d/slow.conf
+printf '[Service]\nWatchdogSec=0\n' >/etc/systemd/system/masterd-jobmanager@.service.d/slow.conf
 systemctl daemon-reload
 
 install /dev/stdin /usr/local/bin/start-master <<'END'

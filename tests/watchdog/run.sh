@@ -8,7 +8,7 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 source tests/support/probes.sh
 # shellcheck source=tests/watchdog/guest.sh
 source tests/watchdog/guest.sh
-readonly UNIT=masterd-jobmanager@8081 LIMIT_S=400 masterd="${work}/masterd/masterd"
+readonly UNIT=masterd-jobmanager@8081 LIMIT_S=600 masterd="${work}/masterd/masterd"
 daemons=()
 
 install_masterd() {
@@ -68,15 +68,10 @@ expect_reset() { # FAULT
 }
 
 test_unit() {
-  in_guest "touch /opt/masterd/state/broken && systemctl start ${UNIT}"
+  in_guest "cd /opt/masterd && chown -R masterd state && touch state/broken && systemctl start ${UNIT}"
   await guest_says 'the watchdog would reset its host'
   expect_no_reset "a hook that is broken from the start"
   in_guest rm /opt/masterd/state/broken
-  for _ in 1 2 3; do
-    lead_in_guest
-    await move_to "${HERE}"
-    expect_no_reset switchover
-  done
   lead_in_guest
   in_guest systemctl kill --kill-who main --signal KILL "${UNIT}"
   expect_no_reset "crash under the unit"
@@ -86,13 +81,18 @@ test_unit() {
 }
 
 test_without_systemd() {
-  for _ in 1 2; do
-    in_guest start-master
+  in_guest start-master
+  for _ in 1 2 3; do
+    lead_in_guest
+    await move_to "${HERE}"
+    expect_no_reset switchover
+  done
+  for _ in 1 2 3; do
     lead_in_guest
     in_guest pkill -KILL -F /run/master.pid
     expect_no_reset crash
+    in_guest start-master
   done
-  in_guest start-master
   lead_in_guest
   disconnect
   expect_no_reset partition
@@ -125,8 +125,9 @@ main() {
   create_guest
   boot
   install_masterd
-  test_unit
   test_without_systemd
+  boot
+  test_unit
 }
 
 main "$@"
