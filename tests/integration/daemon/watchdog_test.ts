@@ -63,7 +63,7 @@ async function startMaster(home: TestDirectory, port: number) {
 Deno.test({
   name:
     "a master with a watchdog leads, and lets another lead, only after after-stop has succeeded",
-  // A daemon keeps libc and its threads until it exits.
+  // A daemon leaves background work to the exit of its process.
   sanitizeOps: false,
   sanitizeResources: false,
 }, async () => {
