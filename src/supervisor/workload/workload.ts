@@ -76,8 +76,8 @@ export function isMark(limit: number): boolean {
   return limit >= FIRST_MARK && Number.isSafeInteger(limit);
 }
 
-/** Heartbeats and deadlines get their turn after this many processes. */
-const SEARCH_BATCH = 500;
+/** Heartbeats and deadlines get their turn after this time of searching. */
+const SEARCH_SLICE_MS = 50;
 
 interface Found {
   alive: ProcessStatus[];
@@ -120,11 +120,14 @@ export class ProcessSearch {
     const members = new Map<number, ProcessStatus>();
     const others: ProcessStatus[] = [];
     let isComplete = true;
-    let examined = 0;
+    let yieldAt = monotonicNow() + SEARCH_SLICE_MS;
     // The newest first, to catch processes that fork and exit repeatedly.
     for (const pid of pids.toReversed()) {
       if (pid === Deno.pid || strangers.has(pid) && !children.has(pid)) continue;
-      if (++examined % SEARCH_BATCH === 0) await new Promise((resolve) => setTimeout(resolve));
+      if (monotonicNow() >= yieldAt) {
+        await new Promise((resolve) => setTimeout(resolve));
+        yieldAt = monotonicNow() + SEARCH_SLICE_MS;
+      }
       const found = readProcess(pid);
       const isMember = found && (children.has(pid) || this.#isMember(found));
       if (found === undefined || isMember === undefined) isComplete = false;
