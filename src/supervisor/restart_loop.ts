@@ -97,9 +97,7 @@ async function runOnce(
     const { verdict: { reason, checkError }, end } = await runUntilEnd(running, context, options);
     if (reason === "not-ready") return { end, outcome: { kind: reason }, checkError };
     const ranMs = monotonicNow() - startedAt;
-    const isLate = reason === "ended" && end.cause === "deadline";
-    const outcome: RunOutcome = isLate ? { kind: "out-of-time" } : { kind: reason, ranMs };
-    return { end, outcome, checkError };
+    return { end, outcome: { kind: reason, ranMs }, checkError };
   } catch (error) {
     if (error instanceof CommandStartError) return notStarted(error, logger);
     if (signal.aborted && error === signal.reason) return undefined;
@@ -193,12 +191,10 @@ async function unhealthyOrAborted(
 }
 
 function notStarted(error: CommandStartError, logger: Logger): Run {
-  const { problem, isPermanent, isGone } = error;
+  const { isPermanent, isGone } = error;
   logger.error("could not start the command", { error });
   return {
     end: { cause: "not-started", error: describeError(error), isGone },
-    outcome: problem === "deadline"
-      ? { kind: "out-of-time" }
-      : { kind: "not-started", isPermanent },
+    outcome: { kind: "not-started", isPermanent },
   };
 }

@@ -17,9 +17,7 @@ export type RunOutcome =
   | { kind: "ended" | "unhealthy"; ranMs: number }
   /** It was never stable, however long it ran. */
   | { kind: "not-ready" }
-  | { kind: "not-started"; isPermanent: boolean }
-  /** Its deadline passed, which is not a failure of the command. */
-  | { kind: "out-of-time" };
+  | { kind: "not-started"; isPermanent: boolean };
 
 export interface RestartDecision {
   pauseMs: number;
@@ -30,7 +28,8 @@ export interface RestartDecision {
 
 /**
  * Decides when to restart the command after a run, with `quickEnds` consecutive quick exits before it. The
- * exit code does not matter, because a command is expected to keep running.
+ * exit code does not matter, because a command is expected to keep running. A stop at the deadline counts, too: on a
+ * slow link to ZooKeeper, a leader can keep its lease and still have to stop its command every few seconds.
  */
 export function nextRestart(
   quickEnds: number,
@@ -38,7 +37,6 @@ export function nextRestart(
   options: RestartOptions,
 ): RestartDecision {
   const { initialDelayMs, maxDelayMs, stableAfterMs } = options;
-  if (outcome.kind === "out-of-time") return { pauseMs: initialDelayMs, quickEnds };
   const count = "ranMs" in outcome && outcome.ranMs >= stableAfterMs ? 0 : quickEnds + 1;
   const pauseMs = Math.min(initialDelayMs * 2 ** Math.max(count - 1, 0), maxDelayMs);
   const reason = reasonToGiveUp(count, outcome, options);
@@ -47,7 +45,7 @@ export function nextRestart(
 
 function reasonToGiveUp(
   quickEnds: number,
-  outcome: Exclude<RunOutcome, { kind: "out-of-time" }>,
+  outcome: RunOutcome,
   { attempts }: RestartOptions,
 ): GiveUpReason | undefined {
   if (attempts === Infinity) return undefined;

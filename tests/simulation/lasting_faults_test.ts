@@ -1,8 +1,9 @@
+import assert from "node:assert/strict";
 import { IPS } from "./addresses.ts";
 import { breakCommand } from "./failing_commands.ts";
 import { breakCheck } from "./host_checks.ts";
 import { DAMPING_MS, expectBestService } from "./lasting_faults.ts";
-import { expectLeader } from "./recovery.ts";
+import { expectLeader, recoveryMs } from "./recovery.ts";
 import { LONG_MS, scenario } from "./scenario.ts";
 import { breakStorage } from "./storage.ts";
 
@@ -63,4 +64,13 @@ scenario(
     await expectLeader(cluster);
   },
   { ...PAIR, requiresState: true },
+);
+
+scenario(
+  "a leader whose slow link keeps stopping its command is replaced",
+  async (cluster, world, { b }) => {
+    cluster.slowDown("a", { share: 0.12 });
+    assert.ok(await world.run(recoveryMs(cluster), () => b.isLeading));
+  },
+  { ...PAIR, isFailsafe: false },
 );

@@ -169,14 +169,13 @@ Deno.test("runWithRestarts() immediately reports a program that does not exist",
   await own.log.line(/could not start the command.*Cannot run serve: none/);
 });
 
-Deno.test("runWithRestarts() does not count an exit at the deadline as a failure", async () => {
+Deno.test("runWithRestarts() counts a stop at the deadline as a failure", async () => {
   await using own = kept({ restart: { ...RESTART, attempts: 1 } });
   own.on((state) => {
     if (state.kind !== "running" || !state.isReady) return;
-    if (state.restarts < 3) endCommand(own.system.guards.at(-1)!, { cause: "deadline" });
-    else own.stop.abort();
+    endCommand(own.system.guards.at(-1)!, { cause: "deadline" });
   });
-  assert.equal((await own.start()).kind, "stopped");
+  assert.equal((await own.start()).kind, "failing");
 });
 
 Deno.test("runWithRestarts() reports a command as ready only when its probe succeeds", async () => {

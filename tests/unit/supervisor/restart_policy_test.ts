@@ -8,7 +8,6 @@ const crash: RunOutcome = { kind: "ended", ranMs: 999 };
 const stable: RunOutcome = { kind: "ended", ranMs: 1000 };
 const failure: RunOutcome = { kind: "not-started", isPermanent: false };
 const hopeless: RunOutcome = { kind: "not-started", isPermanent: true };
-const late: RunOutcome = { kind: "out-of-time" };
 
 /** Returns the pause after each outcome, or the reason for giving up. */
 function decide(outcomes: readonly RunOutcome[], options = OPTIONS): (number | string)[] {
@@ -45,13 +44,6 @@ const TABLE: [string, readonly RunOutcome[], (number | string)[]][] = [
     "cannot-start",
   ]],
   ["gives up immediately on a permanent error", [hopeless], ["cannot-start"]],
-  ["does not count an exit at the deadline as a failure", [late, crash, late, late, crash], [
-    100,
-    100,
-    100,
-    100,
-    200,
-  ]],
 ];
 
 for (const [name, outcomes, expected] of TABLE) {
