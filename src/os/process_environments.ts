@@ -3,7 +3,6 @@
  * so the read can block forever, and runs on other threads.
  * @module
  */
-import { abandonAfter, isTimeoutError } from "../base/async/abortable.ts";
 import { cString, libc } from "./libc.ts";
 
 const [R_OK, O_CLOEXEC] = [4, 0o2000000];
@@ -32,17 +31,22 @@ export async function withVariable(pids: readonly number[], entry: string): Prom
   return found;
 }
 
-async function unlessBlocked(pid: number, reading: Promise<string>): Promise<string | undefined> {
-  // Twice, because after a stall of this process, the timeout is noticed before the result.
-  for (let attempt = 0; attempt < 2; attempt++) {
-    try {
-      return await abandonAfter(() => reading, { act: "The read", timeoutMs: READ_LIMIT_MS });
-    } catch (error) {
-      if (!isTimeoutError(error)) throw error;
-    }
-  }
-  blocked.add(pid);
-  void reading.then(() => blocked.delete(pid));
+/** With plain timers, because a signal for each process would cost more than the read. */
+function unlessBlocked(pid: number, reading: Promise<string>): Promise<string | undefined> {
+  return new Promise((resolve, reject) => {
+    const giveUp = (): void => {
+      blocked.add(pid);
+      resolve(undefined);
+    };
+    // Twice, because after a stall of this process, the timeout is noticed before the result.
+    let timer = setTimeout(() => {
+      timer = setTimeout(giveUp, READ_LIMIT_MS);
+    }, READ_LIMIT_MS);
+    reading.finally(() => {
+      clearTimeout(timer);
+      blocked.delete(pid);
+    }).then(resolve, reject);
+  });
 }
 
 async function read(path: Uint8Array<ArrayBuffer>): Promise<string> {

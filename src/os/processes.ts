@@ -79,6 +79,11 @@ export function readStartTime(pid: number): number | undefined {
   return stat ? Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[19]) : undefined;
 }
 
+/** Whether a process may have started after a recent one. PIDs grow until they wrap around. */
+export function mayBeNewer(pid: number, recent: number): boolean {
+  return pid > recent || Number(readKernelFile("/proc/sys/kernel/ns_last_pid") ?? 0) < recent;
+}
+
 /** The same text for processes that see the same addresses, processes and cgroups. */
 export function ownNamespaces(): string {
   return ["net", "pid", "cgroup"].map((kind) => readKernelLink(`/proc/self/ns/${kind}`)).join(" ")

@@ -6,6 +6,8 @@ import {
   killWorkload,
   processesLeft,
   type Remains,
+  type Suspicion,
+  suspicionOf,
   type Workload,
 } from "./workload.ts";
 
@@ -38,15 +40,17 @@ export async function runHook(
 
 /** Runs the hook of a workload whose processes were killed, if it has one. */
 export async function runAfterStop(
-  { id, afterStop }: Workload,
+  { id, cgroup, afterStop }: Workload,
   { logger, onSpawn, isGuard }: CleanUpOptions,
 ): Promise<Remains | undefined> {
   if (afterStop === undefined) return undefined;
   const attempts = afterStopOf({ id });
   // An attempt that continues could later undo the work of the next before-start hook.
-  const killAttempts = (options: { skipsEnvironments?: boolean } = {}) =>
-    killWorkload(attempts, options).catch((error) => logger.warn("cannot kill a hook", { error }));
-  await killAttempts({ skipsEnvironments: isGuard });
+  const killAttempts = (isSuspect?: Suspicion) =>
+    killWorkload(attempts, { isSuspect }).catch((error) =>
+      logger.warn("cannot kill a hook", { error })
+    );
+  await killAttempts(isGuard ? () => false : suspicionOf({ id, cgroup }));
   const reason = await runHook("after-stop", afterStop, { ...attempts, logger, onSpawn });
   if (reason === undefined) return undefined;
   await killAttempts();

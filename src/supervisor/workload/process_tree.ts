@@ -52,7 +52,7 @@ export class ProcessTree implements AsyncDisposable {
     this.#outsiders = new Set(listChildren());
     this.#search = new ProcessSearch(this.workload, {
       children: this.#children,
-      skipsEnvironments: true,
+      isSuspect: () => false,
     });
     Deno.addSignalListener("SIGCHLD", this.#onChildExit);
   }

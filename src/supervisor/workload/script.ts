@@ -4,7 +4,7 @@
  */
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
-import { setLockLimit, trySignal } from "../../os/processes.ts";
+import { mayBeNewer, setLockLimit, trySignal } from "../../os/processes.ts";
 import type { Argv } from "../command_options.ts";
 import { killAtExit } from "./script_killer.ts";
 import { ScriptOutput } from "./script_output.ts";
@@ -111,7 +111,11 @@ async function kill(
   if (isPartOfCommand) return trySignal(-child.pid, "SIGKILL");
   const { signal } = new AbortController();
   // The group is killed even if the search fails.
-  await killProcesses({ id }, { group: child.pid, signal }).catch(() => {});
+  await killProcesses({ id }, {
+    group: child.pid,
+    isSuspect: ({ pid }) => mayBeNewer(pid, child.pid),
+    signal,
+  }).catch(() => {});
   await abandonAfter(() => child.status, { act: "Its exit", timeoutMs: EXIT_LIMIT_MS })
     .catch(() => onSurvivor?.(child.status));
 }

@@ -85,14 +85,26 @@ interface Found {
   isComplete: boolean;
 }
 
+export type Suspicion = (process: ProcessStatus) => boolean;
+
+/** Only PAM both moves a process out of its cgroup and resets its limits. */
+function usesPam({ name }: ProcessStatus): boolean {
+  return /^(su|sudo|doas|runuser)$/.test(name);
+}
+
+/** The processes that may have escaped the other marks of this workload. */
+export function suspicionOf({ cgroup }: Workload): Suspicion {
+  return cgroup === undefined ? () => true : usesPam;
+}
+
 /** What a caller knows of a workload, besides its marks. */
 interface Known {
   /** The children of its subreaper. All other processes descend from them. */
   children?: () => readonly number[];
   /** A process group that belongs to it. */
   group?: number;
-  /** No process has only the mark in the environment. */
-  skipsEnvironments?: boolean;
+  /** Whether to read the environment of a process without other marks, which is slow. */
+  isSuspect?: Suspicion;
 }
 
 /** Searches repeatedly for the processes of a workload. Each other process of the host is examined only once. */
@@ -141,8 +153,9 @@ export class ProcessSearch {
       if (!isAlive && this.#members.get(pid)?.isAlive !== false) isComplete = false;
     }
     this.#members = members;
-    for (const other of this.#known.skipsEnvironments ? [] : others) {
-      if (other.hasMemory && !members.has(other.pid)) this.#unread.push(other);
+    const { isSuspect = suspicionOf(this.#workload) } = this.#known;
+    for (const other of others) {
+      if (other.hasMemory && !members.has(other.pid) && isSuspect(other)) this.#unread.push(other);
     }
     this.#strangers = new Set(pids.filter((pid) => !members.has(pid)));
     return {
