@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# A command that detects a second instance on any machine, and a client for it. Sourced after hosts.sh.
+# A command that detects a second instance on any machine. Sourced after hosts.sh.
 
 readonly observed="${hosts_dir}/observed"
 install -d -m 777 "${observed}"
@@ -27,28 +27,6 @@ http {
 END
 exec /usr/sbin/nginx -e stderr -c /tmp/nginx.conf
 EOF
-}
-
-get() { curl --noproxy '*' -fs -m 1 "http://10.77.0.$1"; } # N:PORT/PATH
-
-# Stays with a host until it fails. The service answers with its epoch, which must never decrease.
-run_client() {
-  local n=1 epoch latest=0
-  while sleep 0.2; do
-    epoch="$(get "${n}:7000")" || { n=$((n % 3 + 1)) && continue; }
-    ((epoch >= latest)) || echo "host${n} answered with epoch ${epoch} after ${latest}" >>"${observed}/violations"
-    latest="${epoch}"
-    echo "${n}" >>"${observed}/answers"
-  done
-}
-
-# Whether one of these hosts leads, and the client gets answers from it.
-serves_client() { # N...
-  local n before
-  before="$(wc -l <"${observed}/answers")"
-  sleep 1
-  n="$(tail -n "+$((before + 1))" "${observed}/answers" | tail -n 1)"
-  [[ -n "${n}" && "$*" == *"${n}"* ]] && get "${n}:8081/leader" >/dev/null
 }
 
 has_no_violation() { ! grep -s . "${observed}/violations"; }

@@ -41,8 +41,9 @@ export async function tryPromise(cluster: Cluster, changedAt: number): Promise<v
   if (!await cluster.run("./masterd status --json")) return;
   if (/"severity": ?"(warning|critical)"/.test(record.last("operation")!.output)) return;
   const suspect = standbys.find((host) => cluster.conditions.some((each) => each.host === host));
-  // Nothing shows that a hook will fail, or how a congested link will behave.
-  const isPromised = !has(cluster, ["failing_hook", "slow_link"]);
+  // Nothing shows how a congested link will behave, that a hook will fail, or that it will not mount a missing volume.
+  const isPromised = !has(cluster, ["failing_hook", "slow_link"]) &&
+    !(setup.hasHooks && has(cluster, ["late_mount"]));
   await switchOver(cluster, suspect ?? standbys.find((host) => host > leader) ?? standbys[0]!, {
     isPromised,
   });
