@@ -47,6 +47,7 @@ export class FailoverTimer {
   #leaderSeenAt = -Infinity;
   #gone: Disappearance | undefined;
   #connectedSince = -Infinity;
+  #sawSilence = false;
   #leaderChange: LeaderChange | undefined;
 
   constructor(
@@ -60,6 +61,11 @@ export class FailoverTimer {
   /** How the current leader followed its predecessor; undefined while there is no leader. */
   get leaderChange(): LeaderChange | undefined {
     return this.#leaderChange;
+  }
+
+  /** Whether the last gap began with missing heartbeats, rather than with the end of a publication. */
+  get sawSilence(): boolean {
+    return this.#sawSilence;
   }
 
   /** Without a connection, changes of the leader are observed too late to measure them. */
@@ -81,6 +87,7 @@ export class FailoverTimer {
 
   #disappeared(leader: LeaderInformation, at: number, silentSince: SilentSince): void {
     const isSilent = typeof silentSince === "number";
+    this.#sawSilence = isSilent;
     const since = isSilent ? silentSince : at;
     const isExact = isSilent || this.#leaderSeenAt > this.#connectedSince ||
       at - this.#connectedSince >= RECONNECT_MS;

@@ -201,8 +201,11 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       const { predecessor, followsOutage } = leaderChange;
       cause ??= causeOf({ newest, predecessor, followsOutage }, { ask: this.#options.ask, signal });
       const isNewest = String(predecessor?.details?.epoch) === newest?.epoch;
-      const endedAt = isNewest ? leaderChange.endedAt : null;
-      const gapMs = gapAfter(newest, leaderChange);
+      // A leader that has lost its lease, but not its session, stops serving long before it can withdraw.
+      const isEndUnknown = isNewest && !this.#failoverTimer.sawSilence &&
+        ["unknown", "zookeeper unavailable"].includes(await cause);
+      const endedAt = isNewest && !isEndUnknown ? leaderChange.endedAt : null;
+      const gapMs = isEndUnknown ? null : gapAfter(newest, leaderChange);
       return withBegun(leaderships, this.#begun(published, gapMs, await cause), { endedAt });
     };
     const written = await changeHistory(this.#keeper(fence), add, signal);

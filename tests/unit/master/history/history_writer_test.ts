@@ -16,6 +16,7 @@ import {
   encodeHistory,
   type PastLeadership,
 } from "../../../../src/election/history.ts";
+import type { MasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
@@ -266,4 +267,20 @@ Deno.test("HistoryWriter counts a failing check from the publication at most, an
   const { ending, stopMs } = historyOf(zk)[0]!;
   assert.equal(ending, "stopped");
   assert.ok(stopMs! <= Math.ceil(performance.now() - before));
+});
+
+Deno.test("HistoryWriter gives no length to an outage that began with an unobserved end of the lease", async () => {
+  const { sessionId, ...node } = led("7").process!;
+  const status = { node, connection: { kind: "connected", sessionId } } as MasterStatus;
+  await using started = await start({ ask: () => Promise.resolve({ status }) });
+  const { recorder, zk, leader, leadership } = started;
+  const former = { leaderSessionId: "7", address: "http://a:8081", details: { epoch: 7n } };
+  for (const seen of [undefined, former as LeaderInformation, undefined]) {
+    leader.set(seen);
+    await new Promise((resolve) => setTimeout(resolve, 2));
+  }
+  recorder.published(leadership);
+  started.see();
+  const [newest, before] = await begun(zk);
+  assert.deepEqual([newest!.gapMs, before!.endedAt], [null, null]);
 });
