@@ -23,6 +23,8 @@ import { type Answer, rpcAnswer, webAnswer } from "./routes.ts";
 import { openSwitchoverService } from "../switchover/switchover_service.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 import type { MasterOptions } from "./options.ts";
+import { type OwnAddressOptions, verifyOwnAddress } from "./own_address.ts";
+import { requestStatus } from "../diagnosis/collect/master_status.ts";
 import { BoundMaster } from "./bound_master.ts";
 import { openComponents } from "./components.ts";
 
@@ -154,12 +156,19 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     command?.reconfigure(commandOf(configuration));
     switchovers?.reconfigure(configuration);
   };
+  const ownAddress: OwnAddressOptions = {
+    own: { ...address, startedAt: master.startedAt.toISOString() },
+    ask: async (signal) =>
+      (await requestStatus({ host, port: web.port }, { web: webClient, signal })).status?.node,
+  };
   await runTogether([
     (signal) => applied.follow(reconfigure, signal),
     (signal) =>
       master.serve(components, { commandMemory: metrics.commandMemory, notifications }, signal),
     (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
     (signal) => watch.audit.run(signal),
+    (signal) =>
+      components.services.zookeeper ? verifyOwnAddress(ownAddress, signal) : aborted(signal),
     (signal) => command && drift ? drift.follow(command.state, signal) : aborted(signal),
   ], signal);
 }

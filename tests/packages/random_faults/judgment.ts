@@ -25,6 +25,7 @@ const RULES: Record<string, (record: RunRecord, timeline: Timeline) => Breaches>
   "no findings": brokenPromises,
   "true status": falseStatuses,
   "true notification": falseNotifications,
+  "no false alarm": falseAlarms,
   "true history": shortenedOutages,
 };
 
@@ -176,6 +177,18 @@ function* falseNotifications(record: RunRecord, timeline: Timeline): Breaches {
           server === "none" ? "no host" : `host${server}`
         } serves, but the last one is: ${last.message}`,
       ];
+    }
+  }
+}
+
+/** An event may be delivered late, but the service must have been down before. */
+function* falseAlarms(record: RunRecord, timeline: Timeline): Breaches {
+  for (const { at, host, service, message } of record.all("notification")) {
+    const span = [at - NOTIFY_INTERVAL_MS, at + timeline.limits.effectMs] as const;
+    if (service !== "down" || timeline.had(OUTAGES, span, host)) continue;
+    const server = timeline.steadyServer(span);
+    if (typeof server === "number") {
+      yield [at, `host${server} serves, but host${host} reports: ${message}`];
     }
   }
 }

@@ -145,3 +145,14 @@ Deno.test("judge() lets history shorten an outage by at most one check interval"
   assertBreaks(listed(null));
   assertBreaks(listed(6700), "true history");
 });
+
+Deno.test("judge() accepts the report of an outage only if there was one", () => {
+  const alarmed = (at: number): RunRecord => {
+    const record = move();
+    const event = { host: 2, event: "verdict", severity: "warning", message: "", isAccepted: true };
+    record.add("notification", { ...event, service: "down" }, at);
+    return record;
+  };
+  assertBreaks(alarmed(110_000));
+  assertBreaks(alarmed(200_000), "no false alarm");
+});

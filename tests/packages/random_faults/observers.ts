@@ -121,7 +121,7 @@ async function readStatus({ record }: Cluster, host: number): Promise<void> {
 }
 
 async function receive(cluster: Cluster, request: Request): Promise<Response> {
-  const { reportedBy, event, leader, severity, message } = await request.json();
+  const { reportedBy, event, leader, severity, message, service } = await request.json();
   const isAccepted = !has(cluster, ["receiver_down"]);
   cluster.record.add("notification", {
     host: hostOf(reportedBy)!,
@@ -129,6 +129,7 @@ async function receive(cluster: Cluster, request: Request): Promise<Response> {
     leader: hostOf(leader),
     severity,
     message,
+    service: service?.state,
     isAccepted,
   });
   return new Response(null, { status: isAccepted ? 204 : 503 });

@@ -94,6 +94,7 @@ export interface Facts {
     leader?: number;
     severity: string;
     message: string;
+    service?: string;
     isAccepted: boolean;
   };
 }
