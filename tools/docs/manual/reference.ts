@@ -65,6 +65,7 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   NOTIFY_SOCKET: SYSTEMD,
   WATCHDOG_USEC: SYSTEMD,
   WATCHDOG_PID: SYSTEMD,
+  MANAGERPID: SYSTEMD,
   SERVICE_RESULT:
     "Set by systemd for ExecStopPost=. After a crash, masterd release waits only briefly.",
   CREDENTIALS_DIRECTORY:

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { watchdogReachOf } from "../../../../src/os/systemd/watchdog_settings.ts";
+import { ENVIRONMENT_VARIABLES } from "../../../../src/config/environment.ts";
+import {
+  readWatchdogReach,
+  watchdogReachOf,
+} from "../../../../src/os/systemd/watchdog_settings.ts";
 
 Deno.test("watchdogReachOf() tells whether the watchdog kills the command", () => {
   const cases = [
@@ -12,4 +16,12 @@ Deno.test("watchdogReachOf() tells whether the watchdog kills the command", () =
     ["", undefined],
   ] as const;
   for (const [properties, reach] of cases) assert.equal(watchdogReachOf(properties), reach);
+});
+
+Deno.test("readWatchdogReach() finds its service manager by variables that a daemon gets", async () => {
+  const read = new Set<string | symbol>();
+  const environment = new Proxy({}, { get: (_, name) => void read.add(name) });
+  await readWatchdogReach(environment, new AbortController().signal);
+  assert.ok(read.has("MANAGERPID"));
+  assert.deepEqual([...read.difference(new Set(ENVIRONMENT_VARIABLES))], []);
 });
