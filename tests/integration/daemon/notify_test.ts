@@ -5,6 +5,8 @@ import { until } from "../../support/until.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 const RECORD = "/flink/test/masterd/notify";
+/** A slow start causes other events first, which must not hold up that of the leader. */
+const ONLY_LEADER = "[ $MASTERD_EVENT = leader ] || exit 0";
 
 /** Two masters whose notify command records each event, and then runs the file `after`. */
 async function start() {
@@ -69,7 +71,7 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   await using cluster = await start();
   const { masters: [a, b], sees, events, hasVerdict } = cluster;
   for (const master of [a, b]) await master.configure(cluster.notify);
-  await cluster.setAfter("echo $$ >hanging; exec sleep 999");
+  await cluster.setAfter(`${ONLY_LEADER}; echo $$ >hanging; exec sleep 999`);
   a.start();
   const [unfinished] = await sees("leader", 1);
   assert.equal(unfinished!.service?.state, "up");
@@ -112,7 +114,7 @@ Deno.test("neither a slow run nor a retry of a former leader arrives after the e
   const { masters: [a, b], shared, sees, events } = cluster;
   for (const master of [a, b]) await master.configure(cluster.notify);
   await cluster.setAfter(
-    `[ $MASTERD_REPORTED_BY = localhost:${a.port} ] || exit 0; ` +
+    `${ONLY_LEADER}; [ $MASTERD_REPORTED_BY = localhost:${a.port} ] || exit 0; ` +
       "while [ -e after ] && [ ! -e fail ]; do sleep 0.1; done; exit 1",
   );
   a.start();
