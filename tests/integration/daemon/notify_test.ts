@@ -98,8 +98,12 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   );
 
   await cluster.setAfter("echo no route; exit 7");
-  Deno.kill((await b.status()).command!.pid as number, "SIGKILL");
-  await hasVerdict(({ finding }) => finding === "command-failing");
+  // A master that waits for a slow write can miss a single restart.
+  await until(async () => {
+    if ((await events("verdict")).some(({ finding }) => finding === "command-failing")) return true;
+    const { command } = await b.status();
+    if (command?.isReady) Deno.kill(command.pid as number, "SIGKILL");
+  }, Boolean);
   const { notifyProblem } = await until(() => b.status(), (status) => "notifyProblem" in status);
   assert.equal(notifyProblem, "its exit code is 7; its output: no route");
   Deno.kill(b.process.pid, "SIGHUP");
