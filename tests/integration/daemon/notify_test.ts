@@ -9,8 +9,8 @@ const RECORD = "/flink/test/masterd/notify";
 const ONLY_LEADER = "[ $MASTERD_EVENT = leader ] || exit 0";
 
 /** Two masters whose notify command records each event, and then runs the file `after`. */
-async function start() {
-  const cluster = await twoMasters();
+async function start(sessionTimeout = "60 s") {
+  const cluster = await twoMasters({ sessionTimeout });
   const { shared, masters } = cluster;
   const setAfter = (script: string) => Deno.writeTextFile(`${shared}/after`, script);
   await setAfter("");
@@ -28,7 +28,7 @@ async function start() {
 }
 
 Deno.test("a standby notifies for a leader without the key, and for the lack of one without ZooKeeper", async () => {
-  await using cluster = await start();
+  await using cluster = await start("8 s");
   const { masters: [a, b], sees, events, hasVerdict } = cluster;
   await b.configure(cluster.notify);
   a.start();
