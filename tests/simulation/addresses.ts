@@ -13,7 +13,7 @@ import { placeAddress, type PlacedIp } from "../../src/supervisor/virtual_ip/pla
 import { VirtualIps } from "../../src/supervisor/virtual_ip/virtual_ips.ts";
 import type { Fault } from "./bad_days.ts";
 import type { Master } from "./master.ts";
-import type { World } from "./world.ts";
+import type { Task, World } from "./world.ts";
 
 /** One for each network of clients. Masters and ZooKeeper use another network. */
 export const IPS = [
@@ -99,12 +99,12 @@ class AddressGuard implements AddressGuardHandle {
   readonly #gone = new AbortController();
   readonly gone = this.#gone.signal;
   #held: readonly VirtualIp[] = [];
-  #removal: { act: unknown } | undefined;
+  #removal: Task | undefined;
 
   constructor(readonly master: Master) {}
 
   send(order: AddressOrder): void {
-    if (this.#removal) this.#removal.act = undefined;
+    if (this.#removal) this.master.actor.world.cancel(this.#removal);
     if (order.kind === "forget") return void (this.#held = []);
     const { actor, host: { kernel } } = this.master;
     const leftMs = (order.deadline - RESERVED_MS.guard - actor.now) / actor.clock.rate;

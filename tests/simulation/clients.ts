@@ -13,7 +13,7 @@ export function servedShare({ ips, processes }: Cluster): number {
   return ips.filter((ip) => kernel.has(ip) && kernel.hasLink(ip)).length / ips.length;
 }
 
-/** The share that this master would certainly serve as the leader. Its host check does not matter to clients. */
+/** The share that this master would certainly serve as the leader. */
 export function possibleShare(master: Master): number {
   const { actor, cluster, host, restarts } = master;
   const { ips, settings, world } = cluster;
@@ -23,7 +23,10 @@ export function possibleShare(master: Master): number {
     needsStorage && world.now < (host.storageOutage?.until ?? 0) ||
     settings.bindsAddress && !host.kernel.hasLink(IPS[0]);
   if (isBroken) return 0;
-  return ips.length === 0 ? 1 : ips.filter((ip) => host.kernel.hasLink(ip)).length / ips.length;
+  if (ips.length === 0) return 1;
+  const links = ips.filter((ip) => host.kernel.hasLink(ip)).length;
+  // With a failing check it is impaired, too, and need not be preferred to a master that lacks a link.
+  return Math.min(links, world.now < (host.checkFailure?.until ?? 0) ? 1 : links) / ips.length;
 }
 
 export function hasSlowLink({ cluster: { network }, host }: Master): boolean {

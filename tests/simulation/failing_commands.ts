@@ -33,8 +33,9 @@ export function breakCommand(
 
 /** Defects that last are tried without other faults, so that it is known who should lead. */
 export async function tryLastingDefects(cluster: Cluster): Promise<void> {
-  const { world, processes, settings: { sessionTimeoutMs } } = cluster;
-  if (!world.chance(0.5) || processes.some(({ isOld }) => isOld)) return;
+  const { world, processes, settings: { sessionTimeoutMs, tickTimeMs } } = cluster;
+  // They take many minutes, which are expensive with frequent heartbeats.
+  if (!world.chance(tickTimeMs < 1000 ? 0.1 : 0.7) || processes.some(({ isOld }) => isOld)) return;
   await world.run(sessionTimeoutMs);
   await expectRecovery(cluster);
   const [leader, ...standbys] = (await cluster.readQueue() ?? []).map((name) =>

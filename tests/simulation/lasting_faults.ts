@@ -28,6 +28,7 @@ export async function failAtRandom(cluster: Cluster, queue: readonly Master[]): 
   if (world.chance(0.15)) cluster.pause();
   await world.run(sessionTimeoutMs);
   const isPaused = cluster.ensemble.peek(layout.pause) !== undefined;
+  if (queue.length > 2 && world.chance(0.3)) cluster.slowDown(queue[1]!.host.node);
   for (let count = world.pick([1, 1, 2, 3]); count > 0; count--) {
     const [name, inject] = world.pick(faultsOf(cluster));
     const victims = world.pick([[leader], [queue[1] ?? leader], [world.pick(queue)], queue, queue]);
@@ -43,7 +44,7 @@ export async function failAtRandom(cluster: Cluster, queue: readonly Master[]): 
   else if (event !== "nothing") leader[event]();
   const candidates = ends.some((end) => end === event) ? queue.slice(1) : queue;
   // The cost of simulated time is mostly that of the heartbeats.
-  const ms = world.pick([60_000, 60_000, 1000 * tickTimeMs]);
+  const ms = world.pick([60_000, 60_000, (queue.length > 3 ? 100 : 1000) * tickTimeMs]);
   await expectBestService(cluster, isPaused ? [leader] : candidates, ms);
 }
 
@@ -82,7 +83,7 @@ export async function expectBestService(
   }
 }
 
-/** Each master that serves less may get a turn first. The move away from it may be damped, unless it has no lease. */
+/** Each master that serves less may get a turn first, and the move away from it may be damped. */
 function findTarget(
   cluster: Cluster,
   candidates: readonly Master[],

@@ -271,8 +271,12 @@ export class Master {
     this.leadership = leadership;
     command.handle({ kind: "run", limit: { deadline: leadership.deadline(), stopGraceMs } });
     if (command.isActive) cluster.commandStarted(this, { isRestart });
-    leadership.onRenewal(renew);
+    const unsubscribe = leadership.onRenewal(renew);
     signal.addEventListener("abort", stop);
+    void end.then(() => {
+      unsubscribe();
+      signal.removeEventListener("abort", stop);
+    });
     if (signal.aborted) stop();
     if (!isRestart) this.#useState(leadership).catch((error) => this.#failed(error));
     return {

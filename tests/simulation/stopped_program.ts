@@ -45,6 +45,8 @@ export class ProgramOperator {
         signal,
       });
       this.outcome = outcome;
+      // It resets the count of automatic moves.
+      if (action === "start") cluster.failbacks.length = 0;
       if (action === "stop" && outcome === "done") {
         this.isStopped = true;
         cluster.processes.forEach((master) => this.check(master));

@@ -67,8 +67,8 @@ scenario(
   async (cluster, world, { a }) => {
     const { sessionTimeoutMs } = cluster.settings;
     // The return must fall between two requests of the operator.
-    cluster.slowDown("operator", { share: 0.06 });
-    for (let returnMs = 0; returnMs < sessionTimeoutMs; returnMs += 400) {
+    cluster.slowDown("operator", { share: 0.03 });
+    for (let returnMs = 2000; returnMs < 4000; returnMs += 200) {
       cluster.separate("a", SERVERS, 2 * sessionTimeoutMs + returnMs);
       cluster.configured = ["a", "b"];
       a.reload();

@@ -72,6 +72,11 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["leader === undefined ||", "true ||"],
     scenario: "a stop is not confirmed",
   },
+  "a stop lists the masters only once": {
+    file: "program/control.ts",
+    replace: ["!asked.has(owner)", "false"],
+    scenario: "a stop waits for a leader that returns",
+  },
   "members do not attest": {
     file: "failsafe/attestation.ts",
     replace: ["if (first === undefined) return", "return"],

@@ -2,11 +2,10 @@ import { nextTick } from "node:process";
 import { onViolation } from "../../src/base/invariant.ts";
 import { type RandomSource, randomSource } from "../support/random_source.ts";
 
-interface Task {
+export interface Task {
   at: number;
   actor: Actor;
-  /** Undefined after it was cancelled. */
-  act: (() => void) | undefined;
+  act: () => void;
 }
 
 /** A host's clock, relative to the true time. */
@@ -82,7 +81,7 @@ export class World implements Disposable {
       (act: () => void, ms = 0) =>
         this.#current.after(Math.max(1, ms) / this.#current.clock.rate + this.between(0, 1), act),
     );
-    this.replace(globalThis, "clearTimeout", (task?: Task) => task && (task.act = undefined));
+    this.replace(globalThis, "clearTimeout", (task?: Task) => task && this.cancel(task));
     this.replace(globalThis, "setInterval", (act: () => void, ms: number) => {
       const interval = {
         timer: setTimeout(function repeat() {
@@ -113,8 +112,16 @@ export class World implements Disposable {
 
   schedule(task: Task): Task {
     if (task.at === Infinity) return task;
-    this.#tasks.splice(this.#tasks.findLastIndex(({ at }) => at > task.at) + 1, 0, task);
+    const tasks = this.#tasks;
+    let index = tasks.length;
+    for (; index > 0 && tasks[index - 1]!.at <= task.at; index--) tasks[index] = tasks[index - 1]!;
+    tasks[index] = task;
     return task;
+  }
+
+  cancel(task: Task): void {
+    const index = this.#tasks.indexOf(task);
+    if (index >= 0) this.#tasks.splice(index, 1);
   }
 
   /** Makes `run()` throw. An exception here could be caught by the code under test. */
@@ -144,7 +151,7 @@ export class World implements Disposable {
 
   #step(task: Task): boolean {
     const { at, actor, act } = task;
-    if (act === undefined || actor.isDead) return false;
+    if (actor.isDead) return false;
     this.now = at;
     if (actor.frozenUntil > at) {
       task.at = actor.frozenUntil;
