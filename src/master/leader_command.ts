@@ -1,5 +1,4 @@
 import { isDeepStrictEqual } from "node:util";
-import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
@@ -8,7 +7,6 @@ import { LatestValue } from "../base/async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import { longestStopGrace } from "../diagnosis/preflight/lease_check.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
-import type { Logger } from "../base/log/logger.ts";
 import type { Hook, RunContext } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { type GuardSystem, HOST } from "../supervisor/guard/guard_system.ts";
@@ -21,29 +19,22 @@ import { type RestartLoopOptions, runWithRestarts } from "../supervisor/restart_
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
 import type { Lease } from "../supervisor/virtual_ip/guarded_addresses.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
-import type { AccessSettings } from "../zookeeper/access/settings.ts";
-import { accessOptions } from "../zookeeper/access/options.ts";
 import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
+import { CommandSessions, type CommandSessionsOptions } from "./command_sessions.ts";
 import type { CommandReport } from "./defects.ts";
 import type { PlannedMove } from "../election/switchover/planned_move.ts";
 import { PlannedStop } from "./planned_stop.ts";
 
-export interface LeaderCommandOptions {
+export interface LeaderCommandOptions extends CommandSessionsOptions {
   command: JobmanagerCommand;
-  /** Connect string of the ensemble that the command can use through a relay. */
-  quorum?: string;
-  access?: AccessSettings;
   confDir: string;
   /** tickTime of the servers, which limits the lease. */
   tickTimeMs: number;
   guard: readonly string[];
   logFile: string;
   logKept: number;
-  logger: Logger;
   /** Called before the command may run, and when it is gone; throws if it must not run. */
   onWorkload?: (workload: Workload | undefined, kept?: Workload) => void | Promise<void>;
-  /** Called with the ZooKeeper sessions that the command has open; must not throw. */
-  onSessions?: (sessions: readonly SessionCredentials[]) => void;
   /** Called when the command exited by itself and will be restarted; must not throw. */
   onRestart?: () => void;
   /** What the previous daemon has left. */
@@ -76,7 +67,6 @@ export interface StartOptions extends Pick<RestartLoopOptions, "pause"> {
 
 const KILL_INTERVAL_MS = 1000;
 const CLEANUP_PAUSES = { initialMs: 1000, maxMs: 10_000 };
-const CLOSE_LIMIT_MS = 5000;
 
 /** The command that is active only while this master leads. */
 export class LeaderCommand implements AsyncDisposable {
@@ -87,14 +77,13 @@ export class LeaderCommand implements AsyncDisposable {
   /** The variables of the last leadership. */
   #environment: Readonly<Record<string, string>> = {};
   readonly #supervisor: Supervisor;
+  readonly #sessions: CommandSessions;
   #lastFailure: CommandState & { kind: "waiting" } | undefined;
   /** Shown instead of the state of a hot standby. */
   #coolDown: CommandState | undefined;
   #hotStandby: HotStandby | undefined;
   #plannedStop: PlannedStop | undefined;
-  #sessions: readonly SessionCredentials[] = [];
   #foreignListeners: readonly Listener[] = [];
-  #closing: Promise<void> = Promise.resolve();
   #isLeading = false;
   #wasKilled = false;
   /** The number of reloads in progress. */
@@ -113,6 +102,7 @@ export class LeaderCommand implements AsyncDisposable {
       this.#wasKilled = false;
       this.#hotStandby?.stop();
     };
+    this.#sessions = new CommandSessions(options);
     this.#supervisor = new Supervisor({
       guard,
       command: {
@@ -131,12 +121,10 @@ export class LeaderCommand implements AsyncDisposable {
       logger,
       system,
       onWorkload: (workload, kept) => {
-        if (workload === undefined && quorum !== undefined) {
-          this.#closing = this.#closeSessions(quorum);
-        }
+        if (workload === undefined) this.#sessions.close();
         return onWorkload?.(workload, kept);
       },
-      onSessions: (sessions) => this.#sessionsChanged(sessions),
+      onSessions: (sessions) => this.#sessions.set(sessions),
       beforeStart: (signal) => this.#beforeStart(signal),
     });
     this.reconfigure(options.command);
@@ -314,7 +302,7 @@ export class LeaderCommand implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#supervisor[Symbol.asyncDispose]();
-    await this.#closing;
+    await this.#sessions.closed;
   }
 
   async #run(
@@ -340,7 +328,7 @@ export class LeaderCommand implements AsyncDisposable {
   async #beforeStart(signal: AbortSignal): Promise<void> {
     const { command: { ready, health: { timeoutMs } }, logger } = this.#options;
     // A program that is restarted must not find its own ephemeral nodes.
-    await this.#closing;
+    await this.#sessions.closed;
     if (ready === undefined) return;
     this.#foreignListeners = await findForeignListeners(ready, { timeoutMs, signal });
     signal.throwIfAborted();
@@ -353,38 +341,6 @@ export class LeaderCommand implements AsyncDisposable {
   #show(state: CommandState): void {
     if (state.kind === "waiting") this.#options.onRestart?.();
     this.state.set(state);
-  }
-
-  #sessionsChanged(sessions: readonly SessionCredentials[]): void {
-    this.#sessions = sessions;
-    this.#options.onSessions?.(sessions);
-  }
-
-  /** Closes the sessions that a dead command left open, so that its successor does not wait for them. */
-  async #closeSessions(quorum: string): Promise<void> {
-    const sessions = this.#sessions;
-    if (sessions.length === 0) return;
-    const { logger } = this.#options;
-    const { signal } = new AbortController();
-    const { servers } = parseConnectString(quorum);
-    try {
-      await Promise.all(
-        sessions.map((session) =>
-          closeSession(servers, session, {
-            ...accessOptions(this.#options.access),
-            timeoutMs: CLOSE_LIMIT_MS,
-            signal,
-          })
-        ),
-      );
-      logger.info("closed the ZooKeeper sessions of the command", { sessions: sessions.length });
-    } catch (error) {
-      logger.warn("cannot close a session of the command, it will expire", {
-        error: error as Error,
-      });
-    }
-    // The next command may already have opened others.
-    if (this.#sessions === sessions) this.#sessionsChanged([]);
   }
 
   #contextOf(
