@@ -70,7 +70,7 @@ function consequence({ plan, leader }: PlannedSwitchover & { kind: "failed" }): 
 function refusalMessage(refusal: SwitchoverRefusal): string {
   switch (refusal.kind) {
     case "no-leader":
-      return "No leader is known";
+      return "No leader is known. If the command has failed on all masters, fix it and run `masterd program start`";
     case "changing":
       return "Leadership is changing: check the leader, and try again";
     case "foreign-leader":

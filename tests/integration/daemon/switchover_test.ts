@@ -115,7 +115,9 @@ Deno.test("masterd switchover fails without a leader, without a standby and duri
       out: [],
       errors: [`masterd: ${message}`],
     });
-  await refusal("No leader is known");
+  await refusal(
+    "No leader is known. If the command has failed on all masters, fix it and run `masterd program start`",
+  );
   await join(cluster, zk, cluster.ports[0]);
   await refusal("No other master takes part in the election");
   await join(cluster, zk, cluster.ports[1]);
