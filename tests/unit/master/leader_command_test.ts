@@ -92,20 +92,21 @@ Deno.test("LeaderCommand reports an error that prevents its start", async () => 
 Deno.test("LeaderCommand keeps leadership while its command may be running, but no longer than its lease", async () => {
   await using own = leaderCommand();
   const { system, leadership, stop, log } = own;
-  const deadline = performance.now() + 300;
-  leadership.renew(deadline);
+  const leaseMs = 3_600_000;
+  leadership.renew(system.now() + leaseMs);
   system.onKillWorkload = () => Promise.resolve({ killed: 0, left: 1 });
   system.onOrder = leaveProcess;
   const started = own.start();
   await started.ready;
   stop.abort();
+  assert.deepEqual(await started.end, {});
   const stopping = started[Symbol.asyncDispose]();
   await log.line(/keeping leadership because the command may be alive/);
   // The daemon is running, so that the lease is still extended.
   leadership.renew(Infinity);
+  assert.doesNotMatch(log.lines.join(""), /releasing leadership/);
+  system.skippedMs = leaseMs;
   await stopping;
-  assert.deepEqual(await started.end, {});
-  assert.ok(performance.now() >= deadline);
   await log.line(/releasing leadership although the command may be alive/);
 });
 
