@@ -36,6 +36,8 @@ export interface ClusterDocument {
   servers?: { name: string; state: string; isWitness?: boolean }[];
   service: ServiceStatus;
   verdict: ClusterVerdict;
+  /** A finding with consequences, which the page shows instead of the verdict. */
+  cause?: ClusterVerdict;
   /** Whether the master that answers accepts `POST /api/v1/switchover`. */
   switchover: boolean;
 }

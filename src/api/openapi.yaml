@@ -1003,6 +1003,7 @@ components:
               isWitness: { const: true, description: Its host is in conf/witnesses }
         service: { $ref: "#/components/schemas/Service" }
         verdict: { $ref: "#/components/schemas/Verdict" }
+        cause: { $ref: "#/components/schemas/Verdict" }
         switchover: {
           type: boolean,
           description: Whether this master accepts `POST /api/v1/switchover`,

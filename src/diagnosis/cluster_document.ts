@@ -11,7 +11,7 @@ import type { PastLeadership as RecordedLeadership } from "../election/history.t
 import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../api/status.ts";
 import { findMaintenance } from "../election/maintenance.ts";
-import { diagnose, type Finding } from "./rules/diagnosis.ts";
+import { diagnose, type Finding, ungrouped } from "./rules/diagnosis.ts";
 import { startingMaster } from "./rules/election_rules.ts";
 import { isAway } from "./rules/unreachable_masters.ts";
 import { stateName } from "./ensemble/server_state.ts";
@@ -66,19 +66,26 @@ export function clusterDocument(
     service: own.role === "stopping"
       ? unknownService("this master is stopping")
       : judgeService(snapshot),
-    verdict: verdictOf(snapshot, own),
+    ...verdictOf(snapshot, own),
     switchover: acceptsSwitchovers,
   };
 }
 
 /** A master that stops does not follow the cluster any more, so it cannot know of problems. */
-function verdictOf(snapshot: ClusterSnapshot, { role, node }: MasterStatus): ClusterVerdict {
+function verdictOf(
+  snapshot: ClusterSnapshot,
+  { role, node }: MasterStatus,
+): Pick<ClusterDocument, "verdict" | "cause"> {
   if (role === "stopping") {
     const name = shortText(masterName(node));
     const sentence = `${name} is stopping, and no longer observes the cluster`;
-    return { severity: "warning", sentence, advice: "Open the page of another master" };
+    return {
+      verdict: { severity: "warning", sentence, advice: "Open the page of another master" },
+    };
   }
-  return toVerdict(diagnose(snapshot)[0]!);
+  const findings = diagnose(snapshot);
+  const cause = findings[0]?.consequences && { cause: toVerdict(findings[0]) };
+  return { verdict: toVerdict(ungrouped(findings)[0]!), ...cause };
 }
 
 function toVerdict({ name, severity, sentence, advice, consequences }: Finding): ClusterVerdict {

@@ -208,6 +208,11 @@ export const TAKEN_OVER: ClusterDocument = {
   ],
   verdict: {
     severity: "warning",
+    sentence: "Master db-1.example:8081 does not answer",
+    advice: null,
+  },
+  cause: {
+    severity: "warning",
     sentence: "Host db-1.example is down or cut off",
     advice: "Check the power and the network",
     consequences: [{

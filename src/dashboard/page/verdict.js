@@ -36,7 +36,8 @@ export function renderService({ service }, { nowMs, isDisconnected }) {
  * @param {{nowMs: number, isDisconnected: boolean}} view
  */
 export function renderVerdict(cluster, { nowMs, isDisconnected }) {
-  const { verdict, paused, now } = cluster;
+  const { paused, now } = cluster;
+  const verdict = cluster.cause ?? cluster.verdict;
   const time = isDisconnected ? `At ${clockText(Date.parse(now))}` : "";
   const label = [time, NAMES[verdict.severity] ?? "Unknown"].filter(Boolean).join(": ");
   const banner = element(

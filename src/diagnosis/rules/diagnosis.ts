@@ -4,7 +4,7 @@ import { DRIFT_RULES } from "./drift_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
 import { FAILSAFE_ACTIVE, FAILSAFE_OFF, FAILSAFE_UNCONFIRMED } from "./failsafe_rules.ts";
-import type { Finding, Rule, Severity } from "./finding.ts";
+import { type Finding, type Rule, type Severity, withConsequences } from "./finding.ts";
 import { HOST_CHECK_FAILING } from "./host_check_rules.ts";
 import { HOST_PROBLEM_RULES, NAME_SERVICE, ZOOKEEPER_DISK } from "./host_problem_rules.ts";
 import { HOST_RULES, LAST_RULES } from "./host_rules.ts";
@@ -93,4 +93,14 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
 /** Returns the problems of a cluster, the most severe first; without problems, one `ok` finding. */
 export function diagnose(snapshot: ClusterSnapshot): readonly Finding[] {
   return applyRules(snapshot).findings;
+}
+
+/** For scripts, which look for a name: a consequence has the same place as without its cause, which comes last. */
+export function ungrouped(findings: readonly Finding[]): Finding[] {
+  if (!findings.some(({ consequences }) => consequences)) return [...findings];
+  const place = ({ name, consequences }: Finding) =>
+    consequences ? RULES.length : RULES.findIndex((rule) => rule.name === name);
+  return withConsequences(findings).sort((a, b) =>
+    ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity) || place(a) - place(b)
+  );
 }

@@ -215,7 +215,9 @@ export function describeChange(
     };
   }
   const shown = kind === "verdict" ? findings : findings.filter((one) => one.severity !== "ok");
-  const { name = "no-leader", severity = "critical", advice } = shown[0] ?? {};
+  const { severity = "critical", advice, consequences } = shown[0] ?? {};
+  // Receivers route by the name, so it does not depend on whether the whole host has failed.
+  const name = (consequences ?? shown)[0]?.name ?? "no-leader";
   const sentences = withConsequences(shown).map(({ sentence }) => sentence);
   return {
     subject: kind === "verdict" ? `${severity}-${name}` : kind,

@@ -1,7 +1,7 @@
 import { listed } from "../../../base/text/phrases.ts";
 import { commandOf, stateProblem } from "../../../diagnosis/rules/command.ts";
 import type { Finding, Severity } from "../../../diagnosis/rules/finding.ts";
-import { applyRules } from "../../../diagnosis/rules/diagnosis.ts";
+import { applyRules, ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
 import { protectionLines } from "../../../diagnosis/rules/protection_rules.ts";
 import {
   answering,
@@ -66,7 +66,8 @@ export function findingLines(findings: readonly Finding[], style: Style): string
 }
 
 export function diagnosisJson(diagnosis: DoctorReport): string {
-  const { snapshot, findings, candidate } = diagnosis;
+  const { snapshot, candidate } = diagnosis;
+  const findings = ungrouped(diagnosis.findings);
   return JSON.stringify({
     isWell: isWell(diagnosis),
     clusterId: snapshot.clusterId,

@@ -35,6 +35,7 @@ import { findMaintenance } from "../../../election/maintenance.ts";
 import { judgeService } from "../../../diagnosis/service.ts";
 import type { Finding } from "../../../diagnosis/rules/finding.ts";
 import { isDrift } from "../../../diagnosis/rules/drift_rules.ts";
+import { ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
 
 /** The first line of status and doctor. */
 export function serviceLine(snapshot: ClusterSnapshot, style: Style = PLAIN): string {
@@ -105,7 +106,8 @@ export function formatRoles({ snapshot: { masters } }: ClusterStatus): string {
 }
 
 export function formatJson(status: ClusterStatus): string {
-  const { snapshot, findings } = status;
+  const { snapshot } = status;
+  const findings = ungrouped(status.findings);
   const { clusterId, mode, election: { pause }, masters, workers, failovers } = snapshot;
   return JSON.stringify({
     isWell: isWell(status),

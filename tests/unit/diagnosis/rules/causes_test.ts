@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { PLAIN } from "../../../../src/base/text/style.ts";
-import { findingLines } from "../../../../src/cli/commands/doctor/report.ts";
+import { diagnosisJson, findingLines } from "../../../../src/cli/commands/doctor/report.ts";
 import type { MasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
 import type { ServerState } from "../../../../src/diagnosis/ensemble/server_state.ts";
 import { applyRules, diagnose, type Finding } from "../../../../src/diagnosis/rules/diagnosis.ts";
@@ -16,6 +16,9 @@ import {
   reports,
   UNREACHABLE,
 } from "../../../support/examples/snapshots.ts";
+import { judgeService } from "../../../../src/diagnosis/service.ts";
+import { clusterDocument } from "../../../../src/diagnosis/cluster_document.ts";
+import { describeChange, judge, NOTHING_ANNOUNCED } from "../../../../src/master/notify/changes.ts";
 
 const SERVING = { kind: "serving", mode: "follower" } as const;
 const ALONE = { kind: "not-serving" } as const;
@@ -56,6 +59,35 @@ Deno.test("A dead host is one finding, with its consequences below it", () => {
     findingLines(findings, PLAIN).join("\n"),
     /^warning: Host b is down or cut off\n( {2}- .*\n){3} {2}what to do: Check the power/,
   );
+});
+
+Deno.test("Scripts find the consequences of a dead host under their own names", () => {
+  const snapshot = cluster({
+    masters: [LEADER, gone("b:8081", SILENT)],
+    servers: servers(SERVING, SILENT, SERVING),
+  });
+  const doctor = JSON.parse(
+    diagnosisJson({ snapshot, findings: diagnose(snapshot), candidate: undefined }),
+  );
+  assert.deepEqual(namesOf(doctor.findings), ["servers-missing", "masters-missing", "host-down"]);
+  assert.equal(doctor.verdict.name, "servers-missing");
+
+  const { verdict, cause } = clusterDocument(snapshot, {
+    own: reports({ role: "leader" }).status,
+    now: new Date(),
+    ticks: 0,
+    acceptsSwitchovers: false,
+  });
+  assert.deepEqual([verdict.name, cause?.name], ["servers-missing", "host-down"]);
+
+  const { facts } = describeChange("verdict", {
+    ...judge(snapshot),
+    leadership: { kind: "unknown" },
+    service: judgeService(snapshot),
+    reportsVerdict: true,
+  }, NOTHING_ANNOUNCED);
+  assert.equal("finding" in facts && facts.finding, "servers-missing");
+  assert.match(facts.message, /Host b is down/);
 });
 
 Deno.test("A host is not down if anything replies there, or if nothing replies anywhere", () => {
