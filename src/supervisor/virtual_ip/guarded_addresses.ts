@@ -34,6 +34,8 @@ export class GuardedAddresses implements AsyncDisposable {
   #added: readonly PlacedIp[] = [];
   /** By this time the kernel has removed the addresses by itself. */
   #goneAt = -Infinity;
+  /** What the last successful order has added, and until when the kernel keeps it. */
+  #confirmed: { ips: readonly PlacedIp[]; until: number } | undefined;
   /** The last deadline that the guard was told. */
   #sentDeadline = -Infinity;
   #isClosed = false;
@@ -41,6 +43,12 @@ export class GuardedAddresses implements AsyncDisposable {
   constructor(options: GuardedAddressesOptions, system: AddressSystem) {
     this.#options = options;
     this.#system = system;
+  }
+
+  /** Whether the host still has the address from an earlier renewal. */
+  has({ address }: VirtualIp): boolean {
+    const { ips = [], until = -Infinity } = this.#confirmed ?? {};
+    return monotonicNow() < until && ips.some((ip) => ip.address === address);
   }
 
   /** Starts a guard if there is none, and rejects if it does not work. No address may be held. */
@@ -61,7 +69,10 @@ export class GuardedAddresses implements AsyncDisposable {
     const dropped = this.#added.filter((old) =>
       !ips.some(({ address, link }) => address === old.address && link.index === old.link.index)
     );
-    if (dropped.length > 0) await this.#system.removeAddresses(dropped);
+    if (dropped.length > 0) {
+      this.#confirmed = undefined;
+      await this.#system.removeAddresses(dropped);
+    }
     const isFirst = this.#added.length === 0;
     this.#added = ips;
     if (ips.length === 0) return Infinity;
@@ -84,6 +95,7 @@ export class GuardedAddresses implements AsyncDisposable {
 
   /** Does not rely on the guard, which may be frozen. Returns whether there may have been an address. */
   async remove(): Promise<boolean> {
+    this.#confirmed = undefined;
     const guard = this.#guard;
     // Later, the addresses may belong to another master on this host.
     if (guard === undefined || monotonicNow() >= this.#goneAt) return false;
@@ -140,7 +152,10 @@ export class GuardedAddresses implements AsyncDisposable {
     this.#goneAt = Infinity;
     this.#sentDeadline = lease.deadline();
     try {
-      return 1000 * await this.#order(this.#added, this.#guardDeadline(lease));
+      const [ips, orderedAt] = [this.#added, monotonicNow()];
+      const lifetimeMs = 1000 * await this.#order(ips, this.#guardDeadline(lease));
+      if (lifetimeMs > 0) this.#confirmed = { ips, until: orderedAt + lifetimeMs };
+      return lifetimeMs;
     } finally {
       this.#goneAt = Math.max(goneAt, monotonicNow() + 1000 * lifetimeS + EXPIRY_SLACK_MS);
     }

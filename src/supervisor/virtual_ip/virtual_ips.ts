@@ -82,10 +82,13 @@ export class VirtualIps implements AsyncDisposable {
       (this.#holding ? this.#holding.neighbors.problem : this.#checked.announcerProblem);
   }
 
-  /** The addresses at which clients do not reach this leader. */
+  /** The addresses at which clients do not reach this leader. An address outlasts a failed renewal. */
   get missing(): string[] {
     const problems = this.#holding ? this.#problems : [];
-    return this.#options.ips.filter((_, index) => problems[index]).map(({ address }) => address);
+    return this.#options.ips.filter((ip, index) => {
+      const place = this.#places[index];
+      return problems[index] && (place && placeProblem(place) || !this.#addresses.has(ip));
+    }).map(({ address }) => address);
   }
 
   /** Since when clients reach this leader at none of the addresses; for display only. */
