@@ -4,12 +4,15 @@ import { SCRIPT_PATHS } from "./assets.ts";
 import template from "./page/page.html" with { type: "text" };
 import { formatHostPort } from "../config/values/host_port.ts";
 import { counted } from "../base/text/phrases.ts";
+import type { ServiceStatus } from "../api/cluster_document.ts";
+
+export type PageStatus = NodeStatus & { service?: ServiceStatus };
 
 /**
  * Renders the web page. It contains the status of this master, for browsers without JavaScript;
  * the script replaces it with the whole cluster.
  */
-export function renderPage(status: NodeStatus | undefined): string {
+export function renderPage(status: PageStatus | undefined): string {
   const values: Readonly<Record<string, string>> = {
     ...(status === undefined ? WITHOUT_STATUS : statusValues(status)),
     preloads: SCRIPT_PATHS.map((path) => `<link rel="modulepreload" href="${path}">`).join("\n"),
@@ -22,10 +25,11 @@ const WITHOUT_STATUS = {
   access: "token",
   clusterId: "",
   address: "This page requires a token",
+  service: "",
   rows: "",
 };
 
-function statusValues(status: NodeStatus): typeof WITHOUT_STATUS {
+function statusValues(status: PageStatus): typeof WITHOUT_STATUS {
   const { node, role, clusterId } = status;
   const address = escapeHtml(formatHostPort({ host: node.host, port: node.webuiPort }));
   return {
@@ -33,8 +37,14 @@ function statusValues(status: NodeStatus): typeof WITHOUT_STATUS {
     title: `${address} - ${escapeHtml(role)}`,
     clusterId: escapeHtml(clusterId),
     address,
+    service: status.service ? renderService(status.service) : "",
     rows: renderRows(status),
   };
+}
+
+function renderService({ state, sentence }: ServiceStatus): string {
+  const advice = state === "unknown" ? ". Run <code>masterd status</code>." : "";
+  return `<p><strong>${escapeHtml(sentence)}</strong>${advice}</p>`;
 }
 
 /** How many broken entries the page names. */

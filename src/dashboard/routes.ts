@@ -1,8 +1,7 @@
 import { textResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
-import type { NodeStatus } from "../api/status.ts";
 import { ASSETS } from "./assets.ts";
-import { renderPage } from "./page.ts";
+import { type PageStatus, renderPage } from "./page.ts";
 
 // The page loads only its own files, talks only to its own master, and no text can become a script.
 const POLICY = [
@@ -18,7 +17,7 @@ const POLICY = [
 ].join("; ");
 
 /** The web page at `/`, and the files that it loads. Without `status`, it contains no data and asks for a token. */
-export function dashboardRoutes(status: (() => NodeStatus) | undefined): Route[] {
+export function dashboardRoutes(status: (() => PageStatus) | undefined): Route[] {
   const page: Route = {
     method: "GET",
     path: "/",
@@ -35,7 +34,7 @@ export function dashboardRoutes(status: (() => NodeStatus) | undefined): Route[]
   return [page, ...files];
 }
 
-function pageResponse(status: NodeStatus | undefined): Response {
+function pageResponse(status: PageStatus | undefined): Response {
   const code = status?.role === "stopping" ? 503 : 200;
   const response = textResponse(code, renderPage(status), "text/html; charset=utf-8");
   response.headers.set("content-security-policy", POLICY);

@@ -1,12 +1,15 @@
 import type { ServiceStatus } from "../api/cluster_document.ts";
+import type { NodeStatus } from "../api/status.ts";
 import { listed } from "../base/text/phrases.ts";
 import { shortText } from "../base/text/printable.ts";
+import { ownStatus } from "./collect/master_status.ts";
 import { commandOf } from "./rules/command.ts";
 import {
   answering,
   type AnsweringMaster,
   type ClusterSnapshot,
   isConnected,
+  masterName,
   publishedLeader,
   publishedMaster,
   reportedLeaders,
@@ -27,6 +30,20 @@ export function judgeService(snapshot: ClusterSnapshot): ServiceStatus {
   return doubt === undefined
     ? down(whyNoneServes(snapshot) + released, snapshot)
     : unknownService(doubt + released);
+}
+
+/** What a master can tell without asking the others. */
+export function ownService(status: NodeStatus): ServiceStatus {
+  const { clusterId, node } = status;
+  const answer = { kind: "master", status: ownStatus({ status, workersCount: 0 }) } as const;
+  const own = {
+    name: masterName(node),
+    host: node.host,
+    port: node.webuiPort,
+    isRegistered: true,
+    answer,
+  };
+  return judgeService({ clusterId, mode: "none", election: { kind: "none" }, masters: [own] });
 }
 
 export function unknownService(reason: string): ServiceStatus {

@@ -22,6 +22,7 @@ import { type ProgramCalls, programRoutes } from "./program/routes.ts";
 import type { StateService } from "./state/state_service.ts";
 import type { SwitchoverService } from "../switchover/switchover_service.ts";
 import type { ConfigurationReport } from "../api/configuration_report.ts";
+import { ownService } from "../diagnosis/service.ts";
 
 export type Answer = (request: Request) => Promise<Response>;
 
@@ -51,9 +52,14 @@ export function webAnswer(calls: WebCalls): Answer {
 export function webRoutes(
   { status, configuration, link, cluster, metrics, switchovers, program, member, access }: WebCalls,
 ): Route[] {
+  // Load balancers poll the page, so it asks no other master.
+  const pageStatus = () => {
+    const own = status();
+    return { ...withLeaderLink(own, link), service: ownService(own) };
+  };
   return [
     ...statusRoutes(status, configuration),
-    ...dashboardRoutes(access.isOpen("status") ? () => withLeaderLink(status(), link) : undefined),
+    ...dashboardRoutes(access.isOpen("status") ? pageStatus : undefined),
     ...clusterRoutes(cluster),
     ...metricsRoutes(metrics),
     ...openapiRoutes(),

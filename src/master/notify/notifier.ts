@@ -31,8 +31,7 @@ import {
 } from "./shared_record.ts";
 import { assignEvents, isOutdated } from "./pending_events.ts";
 import type { ServiceStatus } from "../../api/cluster_document.ts";
-import { ownStatus } from "../../diagnosis/collect/master_status.ts";
-import { judgeService } from "../../diagnosis/service.ts";
+import { judgeService, ownService } from "../../diagnosis/service.ts";
 
 export interface NotifierOptions {
   /** As last loaded. */
@@ -313,17 +312,7 @@ function leadershipOf(
 
 /** A new leader reports itself before it has asked the other nodes. */
 function serviceOf(status: NodeStatus, snapshot: ClusterSnapshot | undefined): ServiceStatus {
-  if (snapshot !== undefined) return judgeService(snapshot);
-  const { clusterId, node } = status;
-  const answer = { kind: "master", status: ownStatus({ status, workersCount: 0 }) } as const;
-  const own = {
-    name: masterName(node),
-    host: node.host,
-    port: node.webuiPort,
-    isRegistered: true,
-    answer,
-  };
-  return judgeService({ clusterId, mode: "none", election: { kind: "none" }, masters: [own] });
+  return snapshot === undefined ? ownService(status) : judgeService(snapshot);
 }
 
 function toLeader({ leaderSessionId, address, epoch }: LeaderStatus): Leader {

@@ -2,21 +2,22 @@ import assert from "node:assert/strict";
 import { ASSETS } from "../../../src/dashboard/assets.ts";
 import { dashboardRoutes } from "../../../src/dashboard/routes.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
-import type { NodeStatus } from "../../../src/api/status.ts";
+import type { PageStatus } from "../../../src/dashboard/page.ts";
+import { ownService } from "../../../src/diagnosis/service.ts";
 import { request } from "../../support/http/requests.ts";
 import { STATUS as EXAMPLE } from "../../support/examples/node_status.ts";
 
-const STATUS: NodeStatus = {
+const STATUS: PageStatus = {
   ...EXAMPLE,
   role: "standby",
   leader: { ...EXAMPLE.leader!, address: "http://localhost:8082", own: false, leaseLeftMs: null },
 };
 
-async function ask(method: string, path: string, changes: Partial<NodeStatus> = {}) {
+async function ask(method: string, path: string, changes: Partial<PageStatus> = {}) {
   return await answerBy(dashboardRoutes(() => ({ ...STATUS, ...changes })))(request(method, path));
 }
 
-async function pageOf(changes: Partial<NodeStatus>): Promise<string> {
+async function pageOf(changes: Partial<PageStatus>): Promise<string> {
   return await (await ask("GET", "/", changes)).text();
 }
 
@@ -27,6 +28,12 @@ Deno.test("dashboardRoutes() shows role and leader to browsers without JavaScrip
   const html = await response.text();
   assert.match(html, /<td>standby<\/td>/);
   assert.match(html, /<a href="http:\/\/localhost:8082">/);
+});
+
+Deno.test("dashboardRoutes() starts with the service for browsers without JavaScript", async () => {
+  const service = ownService({ ...EXAMPLE, node: { ...EXAMPLE.node, host: "<b>" } });
+  assert.match(await pageOf({ service }), /The service is up on &lt;b&gt;:8081.*\s+<h2/);
+  assert.match(await pageOf({ service: ownService(STATUS) }), /is unknown: .*masterd status/);
 });
 
 Deno.test("dashboardRoutes() answers 503 while the master stops", async () => {
