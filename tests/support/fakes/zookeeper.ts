@@ -263,6 +263,17 @@ export class FakeZooKeeper {
     return this.#call({ operation: "createPath", path, mode, acl }, signal, () => create(path));
   }
 
+  setData(
+    path: string,
+    data: Uint8Array,
+    { version, signal }: Options & { version?: number } = {},
+  ): Promise<Stat> {
+    return this.#call({ operation: "setData", path, data }, signal, () => {
+      this.#commit([{ kind: "setData", path, data, version }]);
+      return this.#read(path).stat;
+    });
+  }
+
   delete(path: string, { signal }: Options = {}): Promise<void> {
     const act = () => this.#commit([{ kind: "delete", path }]);
     return this.#call({ operation: "delete", path }, signal, act);

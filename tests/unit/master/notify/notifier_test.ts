@@ -1,0 +1,56 @@
+import assert from "node:assert/strict";
+import { abortable } from "../../../../src/base/async/abortable.ts";
+import { LatestValue } from "../../../../src/base/async/latest_value.ts";
+import { runTogether } from "../../../../src/base/async/run_together.ts";
+import type { Configuration } from "../../../../src/config/configuration.ts";
+import { electionLayout } from "../../../../src/election/layout.ts";
+import type { FollowedValues } from "../../../../src/master/master_observer.ts";
+import { NOTHING_ANNOUNCED } from "../../../../src/master/notify/changes.ts";
+import { Notifier } from "../../../../src/master/notify/notifier.ts";
+import { encodeRecord, newRecord } from "../../../../src/master/notify/shared_record.ts";
+import { testConfiguration } from "../../../support/examples/configuration.ts";
+import { STATUS } from "../../../support/examples/node_status.ts";
+import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
+import { recordedLog } from "../../../support/recorded_log.ts";
+import { testTimeout } from "../../../support/test_timeout.ts";
+import { until } from "../../../support/until.ts";
+
+const CONFIGURATION: Configuration = {
+  ...testConfiguration(),
+  notify: { argv: ["true"], timeoutMs: 60_000 },
+};
+
+Deno.test("An alarm does not end with a leader that only the record still names", async () => {
+  const zk = new FakeZooKeeper();
+  zk.connect(10_000);
+  const leader = { sessionId: "gone", name: "b:8081", epoch: "7" };
+  const path = electionLayout(CONFIGURATION.zookeeper.namespace).notify;
+  await zk.createPath(path);
+  await zk.setData(
+    path,
+    encodeRecord({ ...newRecord(), announced: { ...NOTHING_ANNOUNCED, leader } }),
+  );
+  const session = Promise.withResolvers();
+  const log = recordedLog();
+  const notifier = new Notifier({
+    configuration: () => CONFIGURATION,
+    status: () => ({ ...STATUS, role: "standby", leader: null }),
+    snapshot: () => undefined,
+    logger: log.logger,
+  }, {
+    leader: new LatestValue(undefined),
+    zookeeper: {
+      connected: (signal: AbortSignal) => abortable(session.promise, signal),
+    },
+  } as unknown as FollowedValues);
+  const sent = () => log.lines.filter((line) => line.includes("notification sent"));
+  await runTogether([(signal) => notifier.run(signal), async (signal) => {
+    await until(sent, ({ length }) => length > 0, { signal });
+    session.resolve(zk.asZooKeeper);
+    await until(sent, ({ length }) => length > 1, { signal });
+  }], testTimeout());
+  assert.deepEqual(sent().map((line) => /\bid=\w+-(\S+)/.exec(line)?.[1]), [
+    "no-leader",
+    "no-leader",
+  ]);
+});
