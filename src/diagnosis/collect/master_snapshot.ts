@@ -133,7 +133,9 @@ function answerOf(
     }
     const isCurrent = leaderAnswer.kind === "master" &&
       leaderAnswer.status.leader?.leaderSessionId === leader?.leaderSessionId;
-    return isCurrent ? leaderAnswer : { kind: "unasked" };
+    if (isCurrent) return leaderAnswer;
+    const isSilent = master.answer.kind === "unreachable" && !master.answer.isHidden;
+    return isSilent ? master.answer : { kind: "unasked" };
   }
   const { answer } = master;
   if (answer.kind !== "unasked" && !(answer.kind === "unreachable" && answer.isHidden)) {

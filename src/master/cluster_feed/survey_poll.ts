@@ -1,8 +1,8 @@
 import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
-import type { Survey } from "../../diagnosis/collect/master_snapshot.ts";
+import { isLeader, type Survey } from "../../diagnosis/collect/master_snapshot.ts";
 import { applyRules } from "../../diagnosis/rules/diagnosis.ts";
-import type { ClusterSnapshot, Election } from "../../diagnosis/snapshot.ts";
+import type { ClusterSnapshot, Election, MasterSnapshot } from "../../diagnosis/snapshot.ts";
 import { monotonicNow } from "../../base/clock.ts";
 
 export type CollectSurvey = (
@@ -29,8 +29,14 @@ export class SurveyPoll {
   validFor(election: Election): Survey | undefined {
     const last = this.last.value;
     if (last === undefined || keyOf(last.election) === keyOf(election)) return last;
+    // A publication outlasts a power failure, so a new connection is no evidence that a silent leader is back.
+    const staysSilent = (master: MasterSnapshot): boolean =>
+      last.election.kind === "unreachable" && master.answer.kind === "unreachable" &&
+      isLeader(master, election);
     return {
-      masters: last.masters.map((master) => ({ ...master, answer: { kind: "unasked" } })),
+      masters: last.masters.map((master) =>
+        staysSilent(master) ? master : { ...master, answer: { kind: "unasked" } }
+      ),
       servers: last.election.kind === election.kind ? last.servers : undefined,
     };
   }

@@ -61,7 +61,7 @@ export class Course {
     });
   }
 
-  /** systemd must restart the standby before its last promise ends. */
+  /** systemd must restart the standby before its last promise ends. A busy machine needs a longer failover time. */
   async crashStandbyDuringOutage(): Promise<void> {
     const cluster = this.#cluster;
     const { record, setup, limits } = cluster;

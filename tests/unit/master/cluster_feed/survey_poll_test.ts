@@ -1,0 +1,20 @@
+import assert from "node:assert/strict";
+import { electionOf, masterSnapshot } from "../../../../src/diagnosis/collect/master_snapshot.ts";
+import { diagnose } from "../../../../src/diagnosis/rules/diagnosis.ts";
+import type { Election } from "../../../../src/diagnosis/snapshot.ts";
+import { SurveyPoll } from "../../../../src/master/cluster_feed/survey_poll.ts";
+import { viewOfStandby } from "../../../support/examples/master_view.ts";
+
+/** The verdict before the leader is asked again, if it did not answer during this earlier election. */
+function verdictAfter(election: Election): string | undefined {
+  const silent = viewOfStandby({ leaderAnswer: { kind: "unreachable", cause: "no answer" } });
+  const poll = new SurveyPoll(() => Promise.reject(new Error("not asked")));
+  poll.last.set({ ...masterSnapshot(silent), election });
+  const view = viewOfStandby({ leaderAnswer: { kind: "unasked" } });
+  return diagnose(masterSnapshot({ ...view, survey: poll.validFor(electionOf(view)) }))[0]?.name;
+}
+
+Deno.test("SurveyPoll forgets the silence of a master when it is elected, not when ZooKeeper returns", () => {
+  assert.equal(verdictAfter({ kind: "seen" }), "well");
+  assert.equal(verdictAfter({ kind: "unreachable", cause: "no quorum" }), "leader-silent");
+});
