@@ -105,12 +105,23 @@ function whyOneMayServe(snapshot: ClusterSnapshot): string | undefined {
       return `there is no answer from the leader, ${published.name}`;
     }
     const former = possibleFailsafeLeader(snapshot, silent);
-    return former && `${former} may still lead in failsafe mode`;
+    if (former) return `${former} may still lead in failsafe mode`;
+    const unasked = unaskedFormerLeader(snapshot);
+    return unasked && `the former leader, ${unasked}, has not been asked yet`;
   }
   if (silent.length === masters.length) return "no master answers";
   if (silent.length > 0) return `there is no answer from ${namesOf(silent)}`;
   const hasSurvey = masters.some(({ isListed }) => isListed !== undefined);
   return hasSurvey ? undefined : "the other masters have not been asked yet";
+}
+
+/** A master drops its survey when the election changes, but an evicted leader may go on in failsafe mode. */
+function unaskedFormerLeader({ election, masters }: ClusterSnapshot): string | undefined {
+  const last = election.history?.[0];
+  if (last?.ending !== null) return undefined;
+  return masters.find(({ host, port, answer }) =>
+    host === last.host && port === last.port && ["unasked", "absent"].includes(answer.kind)
+  )?.name;
 }
 
 /** Such a leader outlasts its publication. The next candidate waits for it, and says so only as text. */

@@ -12,7 +12,7 @@ interface ClusterReply {
   leader: { host: string | null } | null;
   masters: { isSelf: boolean; startedAt: string | null }[];
   verdict: { name?: string; severity: string; sentence: string };
-  service?: { state: string };
+  service?: { state: string; master: string | null };
   history: {
     host: string;
     epoch: string;
@@ -102,7 +102,8 @@ async function readStatus({ record }: Cluster, host: number): Promise<void> {
   const reply = await get<ClusterReply>(`${addressOf(host)}:8081/api/v1/cluster`, 3000);
   if (reply === undefined) return;
   const { name: finding, severity, sentence } = reply.verdict;
-  const leader = hostOf(reply.leader?.host);
+  // Without ZooKeeper, `leader` is only the last known one.
+  const leader = hostOf(reply.service?.master ?? reply.leader?.host);
   const startedAt = Date.parse(reply.masters.find(({ isSelf }) => isSelf)?.startedAt ?? "");
   record.add("status", {
     host,

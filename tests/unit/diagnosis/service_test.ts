@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { MasterStatus } from "../../../src/diagnosis/collect/master_status.ts";
 import { judgeService } from "../../../src/diagnosis/service.ts";
 import type { ClusterSnapshot, MasterSnapshot } from "../../../src/diagnosis/snapshot.ts";
+import { led as pastLeadership } from "../../support/examples/past_leaderships.ts";
 import {
   cluster,
   election,
@@ -33,6 +34,11 @@ function led(more: Partial<MasterStatus> = {}): Facts {
 }
 
 const RESIGNED = saying("a:8081", { ...CUT_OFF, lastService: ENDED });
+
+const EVICTED = {
+  ...vacant(),
+  history: [{ ...pastLeadership("7"), host: "a", port: 8081, ending: null }],
+};
 
 const CASES: readonly [state: string, Facts, RegExp][] = [
   ["up", led(), /^The service is up on a:8081, at 10.0.0.9 and fd00::9$/],
@@ -71,6 +77,9 @@ const CASES: readonly [state: string, Facts, RegExp][] = [
     /not been asked/,
   ],
   ["unknown", { masters: [master("a:8081", silent())] }, /no answer from the leader, a:8081$/],
+  ["unknown", { election: EVICTED, masters: [master("a:8081", { kind: "unasked" })] }, /former/],
+  ["unknown", { election: EVICTED, masters: [master("a:8081", { kind: "absent" })] }, /former/],
+  ["down", { election: EVICTED, masters: [master("a:8081", silent())] }, /no master leads$/],
   ["unknown", { masters: [LEADER, leading("b:8081")] }, /each claim to lead$/],
   ["unknown", led({ command: null, hostCheck: FAILING }), /fails its host check$/],
   ["unknown", {
