@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { VERSION } from "../../src/base/version.ts";
 import { Cluster } from "./cluster.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { writeProgram } from "../support/hosts/installation.ts";
@@ -28,7 +29,7 @@ Deno.test({
     await Deno.mkdir(small.path(cluster.home));
     await small.root("mount", "-t", "tmpfs", "-o", "size=2m,mode=0777", "tmpfs", cluster.home);
     assert.equal((await cluster.run(operator, "bin/deploy-cluster.sh")).code, 0);
-    const old = ["masterd 0.1.0", "host1:8081", "host2:8081", "0"];
+    const old = [`masterd ${VERSION}`, "host1:8081", "host2:8081", "0"];
     assert.deepEqual(await found(cluster, [sound, small]), [old, old]);
 
     await writeProgram(operator, cluster.home, "9.9.9");

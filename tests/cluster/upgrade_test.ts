@@ -3,6 +3,7 @@
  * omits masterd.token-file.
  */
 import assert from "node:assert/strict";
+import { VERSION } from "../../src/base/version.ts";
 import { until } from "../support/until.ts";
 import { Cluster } from "./cluster.ts";
 import type { Host, Outcome } from "../support/hosts/host.ts";
@@ -67,7 +68,7 @@ async function upgrade(cluster: Cluster, change: string): Promise<Outcome> {
     cluster,
     operator,
     `set -e; cd; rm -rf packed; cp -a new packed; cd packed; ${change}
-echo 0.1.0 >VERSION; find masterd bin -type f | xargs sha256sum >SHA256SUMS; tar -cf ../new.tar .`,
+echo ${VERSION} >VERSION; find masterd bin -type f | xargs sha256sum >SHA256SUMS; tar -cf ../new.tar .`,
   );
   return await cluster.run(
     operator,
