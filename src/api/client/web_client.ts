@@ -61,6 +61,11 @@ export class WebClient {
     return ["direct", "hidden"].includes(this.#route(master));
   }
 
+  /** Whether a master is not expected to answer here, so that its silence means nothing. */
+  isHidden(master: HostPort): boolean {
+    return this.#route(master) === "hidden";
+  }
+
   /** Errors of a direct connection are not wrapped, because they tell whether the master runs. */
   async get(
     master: WebPort,

@@ -2,7 +2,7 @@ import type { ResolveHost } from "zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
-import { HiddenMasterError, type WebClient, type WebPort } from "../../api/client/web_client.ts";
+import type { WebClient, WebPort } from "../../api/client/web_client.ts";
 import { TokenError } from "../../api/access/token_header.ts";
 import { type MasterStatus, requestStatus } from "./master_status.ts";
 import type { Clock, MasterAnswer } from "../snapshot.ts";
@@ -37,9 +37,9 @@ export async function askMaster(place: HostPort, options: AskOptions): Promise<M
     if (signal.aborted) throw signal.reason;
     const isUnknownHost = error instanceof UnknownHostError;
     const cause = failureText(error);
-    if (error instanceof HiddenMasterError) return { kind: "unreachable", cause, isHidden: true };
-    if (isSilence(error)) return { kind: "unreachable", cause, isSilent: true };
     if (error instanceof TokenError) return { kind: "unreachable", cause, isDenied: true };
+    if (options.web?.isHidden(place)) return { kind: "unreachable", cause, isHidden: true };
+    if (isSilence(error)) return { kind: "unreachable", cause, isSilent: true };
     return { kind: "unreachable", cause, ...(isUnknownHost ? { isUnknownHost } : {}) };
   }
 }
