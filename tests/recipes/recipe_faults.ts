@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { RANKS } from "../../src/election/fitness.ts";
 import { resolve } from "node:path";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
@@ -97,7 +98,8 @@ export async function runFaults(recipe: Recipe, user: string): Promise<void> {
   standby.start(prefix, ...MOVES);
   for (const [name, { cause, repair }] of Object.entries(FAULTS)) {
     await standby.becomes("standby");
-    await cluster.bothQueued();
+    // A leader restarts its command if the standby is still cooling down.
+    await cluster.bothQueued(RANKS.recovering);
     const load = recipe.load(ports.get(leader)!);
     try {
       await until(() => load.lastActive(), (time) => time > 0);

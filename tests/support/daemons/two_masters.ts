@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { NodeStatus } from "../../../src/api/status.ts";
+import { rankOf } from "../../../src/election/latch_order.ts";
 import { connect } from "../../../src/zookeeper/mod.ts";
 import { EmbeddedServer } from "../embedded_server.ts";
 import { freePorts } from "../ports.ts";
@@ -88,10 +89,10 @@ export async function twoMasters({ sessionTimeout = "8 s" } = {}) {
     masters.push(new TestMaster(home, link, port));
   }
   const zk = stack.use(await connect(server.address, { signal: testTimeout() }));
-  const bothQueued = () =>
+  const bothQueued = (minRank = -Infinity) =>
     until(
       () => zk.getChildren("/flink/test/leader/latch"),
-      ({ children }) => children.length === 2,
+      ({ children }) => children.length === 2 && children.every((name) => rankOf(name) >= minRank),
     );
   return Object.assign(stack.move(), {
     shared,
