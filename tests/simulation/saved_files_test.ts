@@ -4,6 +4,7 @@ import { SERVERS } from "./ensemble.ts";
 import type { Master } from "./master.ts";
 import { expectLeader, expectRecovery } from "./recovery.ts";
 import { LONG_MS, scenario, SESSION_MS } from "./scenario.ts";
+import { breakCommand } from "./failing_commands.ts";
 
 const FILES = { masterCount: 2, hasFiles: true };
 
@@ -100,6 +101,21 @@ scenario("a renamed host leads with its unsaved files", async (cluster, _, { a }
   cluster.start("x");
   assert.equal(await expectLeader(cluster), undefined);
 }, FILES);
+
+scenario(
+  "a renamed host knows its unsaved files after failed starts",
+  async (cluster, world, { a }) => {
+    breakCommand(a, { ms: LONG_MS, kind: "cannot-start" });
+    a.kill();
+    const restarted = cluster.boot(a.host);
+    await world.run(2 * LONG_MS);
+    await stopWithFailingSaves(cluster, restarted);
+    cluster.rename(a.host, "x");
+    cluster.start("x");
+    assert.equal(await expectLeader(cluster), undefined);
+  },
+  { ...FILES, masterCount: 1 },
+);
 
 scenario(
   "the replacement of a host with unsaved files waits for the operator",

@@ -179,7 +179,7 @@ export class LeaderFiles implements AsyncDisposable {
     { master, base, writer, stopRequested }: Started,
     problem: string,
   ): Promise<boolean> {
-    const { paths, handover, state, epoch } = this.#options;
+    const { paths, handover, state } = this.#options;
     const isPlanned = stopRequested.aborted && stopRequested.reason !== state.ended.reason &&
       !(stopRequested.reason instanceof GiveUpError);
     // A failover in failsafe mode loses the changes of the whole outage, and may follow the stop of a standby.
@@ -187,7 +187,7 @@ export class LeaderFiles implements AsyncDisposable {
     for (const path of paths) path.setExposed(true);
     if (isReported) { for (const path of paths) path.setBacklog("unsaved"); }
     if (!isPlanned) return false;
-    const unsaved = { master, problem, base, writer, epoch: String(epoch) };
+    const unsaved = { master, problem, base, writer, epoch: paths[0]?.record.epoch };
     const limit = { act: "Marking the files as unsaved", timeoutMs: MARK_LIMIT_MS };
     try {
       const isMarked = await this.#withZooKeeper((signal) => this.#mark(unsaved, signal), limit);
