@@ -52,11 +52,16 @@ Deno.test("zookeeper.sh start uses ZOOKEEPER_HOME, ZK_HEAP and JVMFLAGS", async 
       ...java.environment,
       ZOOKEEPER_HOME: zookeeper,
       ZK_HEAP: "64",
-      JVMFLAGS: "-Da=b -Dc=*",
+      JVMFLAGS: "-XX:+UseG1GC -Da=b -Dc=*",
+      JDK_JAVA_OPTIONS: "-XX:TieredStopAtLevel=4",
     },
   });
   const args = await java.arguments();
-  assert.equal(args[0], "-Xmx64m");
+  assert.deepEqual(args.filter((arg) => arg.startsWith("-X")), [
+    "-Xmx64m",
+    "-Xms8m",
+    "-XX:+UseG1GC",
+  ]);
   assert.deepEqual(args.slice(-6), [
     "-Da=b",
     "-Dc=*",

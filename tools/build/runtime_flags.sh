@@ -6,4 +6,5 @@ set -euo pipefail
 # A failover runs much code for the first time. Compiling it at startup makes failovers a fifth faster, for 2 MB.
 # The launcher omits --no-lazy for short commands.
 # Waking other threads for a young generation of 1 MB costs more than collecting it.
-echo --v8-flags=--max-semi-space-size=1,--max-old-space-size=1000,--no-lazy,--no-flush-bytecode,--no-parallel-scavenge
+# By default, a heap may grow fourfold between two full collections.
+echo --v8-flags=--heap-growing-percent=30,--max-semi-space-size=1,--max-old-space-size=1000,--no-lazy,--no-flush-bytecode,--no-parallel-scavenge

@@ -66,8 +66,10 @@ export async function apacheStart(
     : undefined;
   const command = [
     // Java decodes paths with the encoding of the locale, which may be unset in a call over SSH.
-    ...["env", "LC_ALL=C.UTF-8", await findJava(environment)],
-    ...[`-Xmx${heap}m`, "-XX:+UseSerialGC", APACHE_CONF_OPTION + confDir],
+    ...["env", "LC_ALL=C.UTF-8", `MALLOC_ARENA_MAX=${environment.MALLOC_ARENA_MAX || 1}`],
+    await findJava(environment),
+    ...memoryOptions(heap, environment),
+    APACHE_CONF_OPTION + confDir,
     ...LOG_OPTIONS,
     ...javaOptions,
     ...environment.JVMFLAGS?.match(/\S+/g) ?? [],
@@ -78,6 +80,23 @@ export async function apacheStart(
     command,
     probe: { address: formatHostPort(readiness), responds: () => responds(readiness) },
   };
+}
+
+/**
+ * An election needs 5 MB of heap and no optimizing compiler. An option is omitted if the operator has one of its kind:
+ * Java refuses two collectors, and prefers the command line to its own variables.
+ */
+function memoryOptions(heap: string, environment: Environment): string[] {
+  const { JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS } = environment;
+  const own = [JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS].join(" ");
+  const defaults: [option: string, kind: RegExp][] = [
+    [`-Xmx${heap}m`, /-Xmx|MaxHeapSize|MaxRAM/],
+    ["-Xms8m", /-Xm[sn]|Initial(HeapSize|RAM)|MinHeapSize/],
+    ["-XX:+UseSerialGC", /\+Use(G1|Parallel|ConcMarkSweep|Shenandoah|Z)GC/],
+    ["-XX:TieredStopAtLevel=1", /Tiered/],
+    ["-XX:CICompilerCount=1", /Tiered|CICompilerCount/],
+  ];
+  return defaults.filter(([, kind]) => !kind.test(own)).map(([option]) => option);
 }
 
 async function findJava({ JAVA_HOME }: Environment): Promise<string> {

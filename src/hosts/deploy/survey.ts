@@ -108,7 +108,7 @@ export async function readProcesses(session: ShellSession): Promise<HostProcess[
       executable: executables.get(directory) ?? "",
       program,
       // The launcher appends the command to the first word, because Deno's arguments follow.
-      command: /masterd ([a-z-]+)$/.exec(program)?.[1] ?? command,
+      command: /masterd ([a-z-]+)( [\d,-]+)?$/.exec(program)?.[1] ?? command,
     }
   ));
 }

@@ -37,14 +37,16 @@ export DENO_NO_UPDATE_CHECK=1 DENO_NO_PACKAGE_JSON=1 DENO_DISABLE_NODE_SHIM=1
 masterd_flags=(@FLAGS@)
 [[ $1 == @(jobmanager|taskmanager|guard|run|zookeeper|forward) || "$1 $2" == "release --wait" ]] ||
   masterd_flags=("${masterd_flags[@]/,--no-lazy/}")
-# These processes have small heaps and little to compile, so waking V8's helper threads costs more than it saves. Of
-# its three compilers, only Maglev repays the time for which it then blocks the main thread, also during a failover.
+# These processes have little to compile: of V8's three compilers, only Maglev repays its time and memory.
 [[ $1 != @(jobmanager|taskmanager|guard|release) ]] ||
-  masterd_flags=("${masterd_flags[@]/--v8-flags=/--v8-flags=--single-threaded,--no-turbofan,--no-sparkplug,}")
+  masterd_flags=("${masterd_flags[@]/--v8-flags=/--v8-flags=--no-turbofan,--no-sparkplug,}")
 
 # On SIGUSR1, `deno run` opens a debugger to all local users, so loader.mjs takes that signal away from Deno. But
 # `masterd run` must receive it to forward it. `deno bench` evaluates a module without that handler, for 80 MB more.
 masterd_title="$0 ${1//[^a-z-]/}" masterd_mode=(run --no-code-cache)
+# Deno's arguments come first in `ps`, so the title has what tells the daemons of a host apart.
+masterd_port=' --webui-port[ =]([0-9,-]+)'
+[[ $1 != jobmanager || ! $* =~ ${masterd_port} ]] || masterd_title+=" ${BASH_REMATCH[1]}"
 if [[ $1 == run ]]; then
   masterd_mode=(bench)
   set -- -- "$@"
