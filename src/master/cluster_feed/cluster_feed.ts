@@ -79,7 +79,8 @@ export class ClusterFeed implements MasterObserver {
    */
   async findings(): Promise<readonly Finding[]> {
     if (!this.#isFollowing) return [];
-    this.#options.viewers.asked();
+    // A scrape needs one collection, and does not count as a viewer afterwards.
+    this.#options.viewers.wanted.set(true);
     await this.#untilComplete(FIRST_EVENT_MS);
     return this.#isComplete.value ? this.#snapshot().findings() : this.#lastFindings;
   }
@@ -171,10 +172,11 @@ export class ClusterFeed implements MasterObserver {
   async #sendChanges(signal: AbortSignal): Promise<void> {
     const { hub, viewers } = this.#options;
     await this.#untilComplete(FIRST_EVENT_MS, signal);
-    while (viewers.check()) {
+    while (true) {
       const leader = this.#leaderKey();
       const since = monotonicNow();
       if (this.#isComplete.value) this.#lastFindings = this.#snapshot().findings();
+      if (this.#isComplete.value && !viewers.check()) return;
       if (hub.size > 0) this.#send();
       else this.#forget();
       await this.#alarm.next(LEASE_EVERY_MS, signal);
