@@ -8,7 +8,7 @@ import { clientOptions, nodeAcl } from "./zookeeper_access.ts";
 import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
 
-const CONNECT_TIMEOUT_MS = 10_000;
+export const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
  * Opens a session with ZooKeeper for one command. With `attempts`, it gives up after that many failed connections.

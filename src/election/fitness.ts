@@ -5,7 +5,7 @@
 
 /** The rank of a master by its worst defect. Without a defect, its rank is its priority, which is 0 or more. */
 export const RANKS = {
-  /** It can serve, but has failed its host check recently, or its hot standby is being restarted. */
+  /** It can serve, but has failed recently, or its hot standby is being restarted. */
   recovering: -1,
   /** Some of its virtual IP addresses are unreachable. */
   partial: -2,

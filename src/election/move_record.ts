@@ -47,10 +47,10 @@ export function decodeMoves(data: Uint8Array): MoveRecord {
 /** An unreadable node counts as empty, so that it cannot keep a leader that serves nothing. */
 export async function readMoves(
   zk: ZooKeeper,
-  { layout, signal }: Omit<Place, "acl">,
+  { layout, watch, signal }: Omit<Place, "acl"> & { watch?: () => void },
 ): Promise<{ record: MoveRecord; isFailbackHeld: boolean }> {
   try {
-    const { data, stat } = await zk.getData(layout.failback, { signal });
+    const { data, stat } = await zk.getData(layout.failback, { watch, signal });
     return { record: decodeMoves(data), isFailbackHeld: stat.numChildren > 0 };
   } catch (error) {
     if (!isZkError(error, "NoNode", "NoAuth")) throw error;

@@ -6,6 +6,7 @@ import { rankOf } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 import { findMaintenance, type Maintenance, readMaintenance } from "./maintenance.ts";
 import { RANKS } from "./fitness.ts";
+import { readMoves } from "./move_record.ts";
 import { keepWatching, type Round } from "./watch_loop.ts";
 
 /** What decides whether and where a master stands in the queue. */
@@ -14,6 +15,8 @@ export interface Eligibility {
   rank: () => number;
   /** Called before it joins the queue, and while it stays out. */
   onMaintenance: (own: Maintenance | undefined) => void;
+  /** Called while its rank is low: whether it was left during an outage that is not over. */
+  onTried: (isTried: boolean) => void;
 }
 
 export type LeaveReason = "maintenance" | "barred" | "priority";
@@ -40,7 +43,7 @@ export async function watchPlace(
   options: PlaceOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { eligibility, node, onLeave } = options;
+  const { eligibility, layout, node, participant, onLeave } = options;
   let wake = (): void => {};
   let rank = rankOf(node.name);
   const compareRanks = (): void => {
@@ -51,6 +54,10 @@ export async function watchPlace(
   await sleep(CHECK_DELAY_MS, signal);
   await keepWatching(zk, async (round) => {
     wake = round.watch;
+    if (rankOf(node.name) < 0) {
+      const { record } = await readMoves(zk, { layout, ...round });
+      eligibility.onTried(record.tried.includes(participant));
+    }
     rank = eligibility.rank();
     const reason = await reasonToLeave(zk, { ...options, rank }, round);
     if (reason !== undefined) onLeave(reason);

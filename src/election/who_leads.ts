@@ -14,6 +14,8 @@ export interface Facts {
   isPublished: boolean;
   /** Whether it has served without a defect for `stable-after` during this leadership. */
   hasServed: boolean;
+  /** Whether its last switchover ran out of time. One master with a slow link can delay them all. */
+  isSwitchoverStuck?: boolean;
   /** Undefined if failback is off. */
   failbackDelayMs: number | undefined;
   /** `unreachable`: ZooKeeper does not answer. `hidden`: a module elects the leader, and shows no standbys. */
@@ -114,7 +116,8 @@ export function decide(facts: Facts): Decision {
     attempts: defect ? attempts : [...attempts, move.to],
     reason: defect ? `${participant}: ${defect.reason}` : `failback to ${move.to}`,
   };
-  return isDown ? { kind: "give-up", defect, record } : { kind: "switch-over", ...move, record };
+  const givesUp = defect !== undefined && (isDown || facts.isSwitchoverStuck);
+  return givesUp ? { kind: "give-up", defect, record } : { kind: "switch-over", ...move, record };
 }
 
 /** The worst defect for which a leader would move. */

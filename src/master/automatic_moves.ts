@@ -37,7 +37,7 @@ export interface AutomaticMovesOptions {
   isCommandReady?: () => boolean;
   /** Tests the host and its links now. What all hosts share is back for the target first half of the time. */
   retest: (signal: AbortSignal) => Promise<unknown>;
-  /** Awaits `onPlan` before it changes anything. Returns why the target does not lead, if it does not. */
+  /** Awaits `onPlan` before it changes anything. Returns why it was refused or failed; throws if it got no answer. */
   switchOver: (
     to: string,
     options: { cause: MoveCause; onPlan: () => Promise<void>; signal: AbortSignal },
@@ -50,6 +50,7 @@ interface Observed extends Term {
   movedAt: number;
   servingSince: number;
   hasServed: boolean;
+  isSwitchoverStuck?: boolean;
   /** When each latch node was first seen. A restart, a new session and a new rank replace the node. */
   seenAt: ReadonlyMap<string, number>;
   record?: MoveRecord;
@@ -138,6 +139,7 @@ export class AutomaticMoves {
     const observed = this.#observed;
     const isServing = role.phase.kind === "leading" && isCommandReady?.() !== false &&
       impairmentOf(standing.defects) === undefined;
+    observed.isSwitchoverStuck &&= !isServing;
     if (!isServing) observed.servingSince = now;
     else if (now - observed.servingSince >= (settings().stableAfterMs ?? STABLE_AFTER_MS)) {
       observed.hasServed = true;
@@ -159,6 +161,7 @@ export class AutomaticMoves {
       hasCommand: isCommandReady !== undefined,
       isPublished: role.phase.kind === "leading",
       hasServed: observed.hasServed,
+      isSwitchoverStuck: observed.isSwitchoverStuck,
       failbackDelayMs,
       cluster,
     });
@@ -241,8 +244,11 @@ export class AutomaticMoves {
       observed.movedAt = monotonicNow();
       await this.#write(observed, record);
     };
-    const problem = await switchOver(to, { cause, onPlan, signal })
-      .catch((error) => error === needless ? undefined : describeError(error));
+    const problem = await switchOver(to, { cause, onPlan, signal }).catch((error) => {
+      if (error === needless) return undefined;
+      observed.isSwitchoverStuck = true;
+      return describeError(error);
+    });
     observed.seenAt = new Map();
     if (problem === undefined || signal.aborted) return void this.#failedAt.delete(to);
     if (!this.#failedAt.has(to)) logger.warn("cannot switch over", { to, cause, problem });
@@ -254,6 +260,8 @@ export class AutomaticMoves {
     const isClean = record.moves === 0 && attempts.length === record.attempts.length;
     if (sinceMoveMs >= PROBATION_MS && !isClean) {
       await this.#write(observed, { ...NO_MOVES, attempts });
+    } else if (observed.hasServed && record.tried.length > 0 && !this.#switchover.value) {
+      await this.#write(observed, { ...record, tried: [] });
     }
   }
 

@@ -35,11 +35,17 @@ export function openMoves(master: Placed, parts: Parts): AutomaticMoves {
       const { configuration } = settings();
       const { planAndSwitchOver } = await import("../switchover/planned_switchover.ts");
       const { switchoverText } = await import("../switchover/switchover_text.ts");
+      const { isUnanswered } = await import("../election/switchover/switch_over.ts");
       const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
       const actor = { by: options.cause.replace("-", " "), from: host };
       const request = { ...options, to, timeoutMs, actor, logger: parts.logger };
       const result = await planAndSwitchOver(configuration, request);
-      return result.kind === "switched" ? undefined : switchoverText(result, timeoutMs);
+      if (result.kind === "switched") return undefined;
+      const problem = switchoverText(result, timeoutMs);
+      if (result.kind === "failed" && isUnanswered(result) && !result.filesProblem) {
+        throw new Error(problem);
+      }
+      return problem;
     },
   });
 }

@@ -29,6 +29,8 @@ interface Failure {
   nextStart: AbortSignal | undefined;
   /** Whether the same part has reported a defect since then. The end of that one ends the failure, too. */
   isExplained: boolean;
+  /** No leader has served since. If it regained its priority, two broken masters could keep out a third for ever. */
+  isTried?: boolean;
 }
 
 /** Unless the command configures it. */
@@ -56,8 +58,9 @@ export class Standing implements Eligibility {
       defects.unshift({ level: "barred", cause: "host", reason });
     }
     if (this.#failure) {
-      const { defect: { cause, reason, advice }, barredUntil } = this.#failure;
-      const level = monotonicNow() < barredUntil ? "barred" : "down";
+      const { defect: { cause, reason, advice }, barredUntil, expiresAt } = this.#failure;
+      const now = monotonicNow();
+      const level = now < barredUntil ? "barred" : now < expiresAt ? "down" : "recovering";
       defects.push({ level, cause, reason: `it gave up leadership: ${reason}`, advice });
     }
     if (error) defects.push({ level: "down", cause: "host", reason: error });
@@ -90,6 +93,10 @@ export class Standing implements Eligibility {
       });
     }
     this.#maintenance = own;
+  };
+
+  readonly onTried = (isTried: boolean): void => {
+    if (this.#failure) this.#failure.isTried = isTried;
   };
 
   /** Why an attempt to take part in the election has failed; undefined when this master is back in the queue. */
@@ -136,7 +143,9 @@ export class Standing implements Eligibility {
       this.#coolDown.reset();
       this.#endCoolDown("an operator has started the program");
     } else if (failure.isExplained && !isReported) this.#endCoolDown("its cause has passed");
-    else if (monotonicNow() >= failure.expiresAt) this.#endCoolDown("its time is over");
+    else if (monotonicNow() < failure.expiresAt) return;
+    else if (failure.isTried) this.#options.command()?.endCoolDown();
+    else this.#endCoolDown("its time is over");
   }
 
   #endCoolDown(reason: string): void {

@@ -1,4 +1,5 @@
 import { connect, OPEN_ACL, type ZooKeeper } from "zookeeper";
+import { CONNECT_TIMEOUT_MS } from "../../src/coordination/command_session.ts";
 import { abandonAfter } from "../../src/base/async/abortable.ts";
 import { resetRecord } from "../../src/election/failsafe/record.ts";
 import { electionLayout } from "../../src/election/layout.ts";
@@ -10,7 +11,11 @@ import {
   readMaintenanceState,
 } from "../../src/election/maintenance_change.ts";
 import { pauseFailovers, resumeFailovers } from "../../src/election/pause_failovers.ts";
-import { prepareSwitchover, switchOver } from "../../src/election/switchover/switch_over.ts";
+import {
+  isUnanswered,
+  prepareSwitchover,
+  switchOver,
+} from "../../src/election/switchover/switch_over.ts";
 import type { VirtualIp } from "../../src/net/virtual_ip.ts";
 import { MemoryStorage } from "../support/memory_storage.ts";
 import { IPS } from "./addresses.ts";
@@ -263,7 +268,11 @@ export class Cluster {
     to: string,
     options: { onPlan: () => Promise<unknown>; signal: AbortSignal },
   ): Promise<string> {
-    await using zk = await this.#connect(actor, options.signal);
+    await using zk = await abandonAfter((signal) => this.#connect(actor, signal), {
+      act: "Connecting",
+      timeoutMs: CONNECT_TIMEOUT_MS,
+      signal: options.signal,
+    });
     return await this.#switchOver(zk, to, options);
   }
 
@@ -373,7 +382,9 @@ export class Cluster {
     const { sessionTimeoutMs, loadMs = 0 } = this.settings;
     const options = { ...this.#options(signal), timeoutMs: sessionTimeoutMs + loadMs };
     const failureTimeouts = { handoverMs: options.timeoutMs, leaderMs: options.timeoutMs };
-    return (await switchOver(zk, check.plan, { ...options, isForced, failureTimeouts })).kind;
+    const outcome = await switchOver(zk, check.plan, { ...options, isForced, failureTimeouts });
+    if (onPlan && outcome.kind === "failed" && isUnanswered(outcome)) throw new Error(outcome.why);
+    return outcome.kind;
   }
 
   #rivalOf(master: Master): Master | undefined {

@@ -28,6 +28,12 @@ scenario(
 );
 
 scenario(
+  "two broken masters with a higher priority do not keep out a third",
+  (cluster, _, { a, b, c }) => failExceptOnOne(cluster, [a, b, c]),
+  { priorities: { a: 10, b: 10 }, coolDownMs: 1000 },
+);
+
+scenario(
   "a leader does not give up for unfit standbys",
   (cluster, _, { a, b, c }) => failWithUnfitStandbys(cluster, [a, b, c]),
 );

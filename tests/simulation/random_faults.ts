@@ -205,8 +205,10 @@ async function expectOrder(cluster: Cluster): Promise<void> {
   }
   if (processes.some(({ isOld }) => isOld)) return;
   for (let attempt = 0; attempt < RECOVERY_LIMIT; attempt++) {
-    const standbys = (await cluster.readQueue())?.slice(1);
-    const ranks = standbys?.map((name) =>
+    const queue = await cluster.readQueue();
+    // A name does not tell a replaced host from its replacement.
+    const isUnique = (name: string) => queue!.indexOf(name) === queue!.lastIndexOf(name);
+    const ranks = queue?.slice(1).filter(isUnique).map((name) =>
       cluster.masters.get(name)?.isCoolingDown ? -1 : cluster.priorities[name] ?? 0
     );
     if (ranks?.every((rank, index) => rank >= (ranks[index + 1] ?? rank))) return;

@@ -1,5 +1,6 @@
 /** The real state service of each master with a file in a temporary directory, and the checks of what may be lost. */
 import type { Logger } from "../../src/base/log/logger.ts";
+import { GiveUpError } from "../../src/election/fitness.ts";
 import { isHeld } from "../../src/election/leadership.ts";
 import { decodeMaintenance, findMaintenance } from "../../src/election/maintenance.ts";
 import { ifExists } from "../../src/os/files.ts";
@@ -123,7 +124,10 @@ export class SavedFiles {
         const recovery = await state.recover(options);
         if (recovery.kind !== "recovered" || !isHeld(leadership)) return recovery;
         const own = term = begin();
-        options.signal.addEventListener("abort", () => own.isPlanned = !leadership.lost.aborted);
+        options.signal.addEventListener("abort", () => {
+          own.isPlanned = !leadership.lost.aborted &&
+            !(options.signal.reason instanceof GiveUpError);
+        });
         timer = setInterval(() => isHeld(leadership) && this.#work(own), sessionTimeoutMs);
         return recovery;
       },

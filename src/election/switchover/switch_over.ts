@@ -77,6 +77,11 @@ export type FailureReason =
 /** Maximum time for deleting the request; closing the session deletes it, too. */
 const REMOVAL_LIMIT_MS = 2000;
 
+/** Whether a switchover ran out of time although no master has objected. */
+export function isUnanswered({ why, hold }: SwitchoverOutcome & { kind: "failed" }): boolean {
+  return hold === undefined && (why === "not-ready" || why === "timeout");
+}
+
 /** Checks whether leadership can move to a master, or to the first standby if none is given. */
 export async function prepareSwitchover(
   zk: ZooKeeper,

@@ -64,6 +64,10 @@ const TWO_FAULTS: Record<string, [Situation, string]> = {
     hostCheck: FAILS,
     standbys: [standby("partial")],
   }, "switch-over b"],
+  "a link is down, and a slow standby stalls the switchover": [{
+    address: ONE_LINK,
+    isSwitchoverStuck: true,
+  }, "give-up"],
   "the command fails during a pause": [{ command: CRASHES, isPaused: true }, "stay"],
   "after-stop fails without ZooKeeper": [{
     command: { ...CRASHES, unfinished: "busy" },
