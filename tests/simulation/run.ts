@@ -1,4 +1,23 @@
-/** Simulates seeds in a row until a time is reached, or replays one seed with its trace. */
+/**
+ * Simulates seeds in a row until a time is reached, or replays one seed with its trace. Each run checks:
+ *
+ * - At most one host has an active command or a virtual address. The exception is the
+ *   documented case of a leader that ZooKeeper has forgotten and its
+ *   successor cannot reach; runs count it as `outsideGuarantee`.
+ * - Epochs grow, acknowledged state survives, a pause and a `program stop` hold, and no invariant is
+ *   violated.
+ * - Once all faults have ended and delayed messages have arrived, all clients are served within the
+ *   recovery time: four session timeouts, two starts of the command, and 30 s. This does not apply
+ *   if an operator is needed.
+ * - While faults last, clients get what the best master could serve. They may get less for one
+ *   recovery time, another one plus 10 min for each worse master, and a tenth of the elapsed time.
+ * - Moves become rare: after the first eight and one for each master, two in 10 min on average. A
+ *   leader that no other master can replace stays published.
+ *
+ * Every eighth seed also has saved files in a temporary directory, failing saves, and
+ * forced operations. An orderly stop must lose no change silently, and masters may wait only for a
+ * host that has newer files.
+ */
 import { parseArgs } from "node:util";
 import { simulate } from "./random_faults.ts";
 

@@ -1,6 +1,7 @@
 /**
  * Programs that use the locks of Kazoo and Curator under `masterd run`, while they, masterd and the ZooKeeper servers
  * fail. There must never be two holders, and a program that lives must keep its session.
+ * ROUNDS sets the number of faults, SEED their order, and MASTERD_BIN selects a built binary.
  */
 import assert from "node:assert/strict";
 import { connect, type ZooKeeper } from "zookeeper";

@@ -1,4 +1,19 @@
-/** Compares what masterd did and said with what the client got. A pure function of the record. */
+/**
+ * Compares what masterd did and said with what the client got. A pure function of the record.
+ *
+ * - There are never two commands, or two hosts with the address.
+ * - Acknowledged state is never lost, and only a fault loses the last changes of saved files.
+ * - The service returns within 60 s after a quorum, or six failover times if that is longer. That is
+ *   not required while ZooKeeper's leader has a slow link or a stalled disk.
+ * - Exit code 0 means that the operation took effect, unless a fault struck at about that time.
+ * - After a status without findings, a switchover works and serves the same version. Exempt is what
+ *   status cannot know: a failing hook, a slow link, and a missing volume that a hook might mount.
+ * - Status and the last notification agree with the client, once masters had time to notice a change.
+ * - History shortens no outage by more than one check interval.
+ *
+ * While the earlier release runs, the faults that it is known not to survive are not drawn, and
+ * history and notifications are not judged.
+ */
 import type { Effect, Entry, RunRecord } from "./record.ts";
 import { FAULTS, OUTAGES } from "./situation.ts";
 import { Timeline } from "./timeline.ts";
