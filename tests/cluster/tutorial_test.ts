@@ -8,7 +8,6 @@ import { Network } from "../support/hosts/network.ts";
 
 const PROJECT = new URL("../..", import.meta.url).pathname;
 const STAGE = "/home/masterd-0.2.0";
-const STEP_LIMIT_MS = 300_000;
 const POLL = { intervalMs: 500 };
 
 /** The shell blocks of the tutorial, in their order. */
@@ -23,7 +22,7 @@ async function provideTarball(host: Host): Promise<void> {
   await rename(host.path(`${STAGE}/conf`), host.path(`${STAGE}/conf.example`));
   await cp(`${PROJECT}conf`, host.path(`${STAGE}/conf.example`), { recursive: true });
   await cp(`${PROJECT}examples`, host.path(`${STAGE}/examples`), { recursive: true });
-  const { code, errors } = await host.run("tar -czf masterd-0.2.0.tar.gz masterd-0.1.0");
+  const { code, errors } = await host.run("tar -czf masterd-0.2.0.tar.gz masterd-0.2.0");
   assert.equal(code, 0, errors);
 }
 
@@ -38,14 +37,7 @@ Deno.test({
     const attempt = (commands: string) =>
       operator.run(`set -e; [ ! -d masterd ] || cd masterd\n${commands}`);
     const succeed = async (commands: string) => {
-      // A busy machine may need longer than the default.
-      const patient = commands.replace(/--wait$/m, "--wait=200");
-      // A switchover is refused if the queue changes at that moment, and asks for another attempt.
-      const { code, lines, errors } = await until(
-        () => attempt(patient),
-        ({ errors }) => !errors.includes("Leadership is changing"),
-        { ...POLL, limitMs: STEP_LIMIT_MS },
-      );
+      const { code, lines, errors } = await attempt(commands);
       assert.equal(code, 0, `${commands}\n${lines.join("\n")}\n${errors}`);
       return lines.join("\n");
     };
@@ -55,10 +47,8 @@ Deno.test({
     assert.match(next(), /^make dist /);
     await provideTarball(operator);
     await succeed(next());
-    // With the default, a stall of a busy machine would cause failovers of its own.
-    await succeed(`${next().trimEnd()} --failover-time 12s`);
+    await succeed(next());
     assert.match(await succeed(next()), /^host\d:8081 +leader .* running .*^host\d \d+$/ms);
-    await succeed("./masterd switchover --to host1:8081");
     assert.match(await succeed(next()), /^switched over .*^host2 \d+$/ms);
 
     const [, pid] = /^host2:8081 .* running +(\d+) /m.exec(await succeed("./masterd status"))!;
@@ -68,6 +58,7 @@ Deno.test({
     await succeed(next());
     await network.host(3).kill();
     const afterLoss = next();
+    // The tutorial says to repeat this block if it was too early.
     const { lines } = await until(() => attempt(afterLoss), ({ code }) => code === 0, POLL);
     assert.match(lines.join("\n"), /^host[12] \d+$.* expired$.* crashed$/ms);
     await network.host(3).boot();

@@ -120,15 +120,17 @@ campaign_stages() {
 }
 
 operation_stages() {
-  local directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
+  local tutorial=tests/cluster/tutorial_test.ts directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
     directories=(tests/cluster "${directories[@]}")
+    # Alone, because other tests would stall its hosts for longer than the default failover time tolerates.
+    deno_tests "tutorial" "${tutorial}"
   else
     printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
   fi
-  deno_tests "cluster, recipe, command line, browser and script tests" "${directories[@]}"
+  deno_tests "cluster, recipe, command line, browser and script tests" --ignore="${tutorial}" "${directories[@]}"
 }
 
 daemon_stages() {
