@@ -11,11 +11,14 @@ const TICK_TIME_MS = 2000;
 const SESSION_TIMEOUT_MS = 4000;
 const SESSIONS = 24;
 
-const signal = testTimeout();
-
 function open(address: string, credentials?: ZooKeeper["credentials"]): Promise<ZooKeeper> {
   const sessionTimeoutMs = SESSION_TIMEOUT_MS;
-  return connect(address, { sessionTimeoutMs, closeTimeoutMs: 0, credentials, signal });
+  return connect(address, {
+    sessionTimeoutMs,
+    closeTimeoutMs: 0,
+    credentials,
+    signal: testTimeout(),
+  });
 }
 
 /** A session that owns a node and has lost its connection. */
@@ -66,7 +69,7 @@ apacheTest(
     const holders = await Promise.all(
       Array.from({ length: SESSIONS }, async (_, index) => {
         // Spread over a tick, so that every phase of the leader's PINGs and expiry checks occurs.
-        await delay((index * TICK_TIME_MS) / SESSIONS, { signal });
+        await delay((index * TICK_TIME_MS) / SESSIONS, { signal: testTimeout() });
         return await hold(path(index), {
           server: follower!.address,
           openedAt: index % 2 === 0 ? undefined : other!.address,
