@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { findHostName } from "../../../src/cli/commands/maintenance/host_names.ts";
+import { findHostName } from "../../../src/hosts/host_names.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
 import { freePorts } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

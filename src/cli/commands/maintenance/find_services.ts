@@ -18,7 +18,7 @@ import {
 } from "../../../election/maintenance_change.ts";
 import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { errorMessage } from "../../errors.ts";
-import { findHostName, hostOf } from "./host_names.ts";
+import { findHostName, hostOf } from "../../../hosts/host_names.ts";
 import { leaderText, nameProblem, type Request } from "./one_service.ts";
 
 /** A cluster that uses the host. */

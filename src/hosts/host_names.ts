@@ -1,6 +1,6 @@
 import { resolveHost } from "zookeeper";
-import { abandonAfter } from "../../../base/async/abortable.ts";
-import { isLoopback } from "../../../net/locality.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
+import { isLoopback } from "../net/locality.ts";
 
 const LOOKUP_LIMIT_MS = 3000;
 
