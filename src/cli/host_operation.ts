@@ -1,9 +1,16 @@
+import { ConfigError } from "../base/config_error.ts";
+import {
+  type HostLine,
+  type HostLineOptions,
+  parseHostLines,
+} from "../config/syntax/host_lines.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { VERSION } from "../base/version.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { sshSettings } from "../hosts/ssh.ts";
 import type { CommandContext } from "./command_context.ts";
 import { findDirectories } from "./configuration_files.ts";
+import { UsageError } from "./errors.ts";
 import { interruptible } from "./interruption.ts";
 import { ProgressLine } from "./screen.ts";
 
@@ -41,4 +48,20 @@ export async function runOperation(
       signal,
     });
   }, () => undefined);
+}
+
+/** Parses an argument like a line of conf/masters or conf/workers. */
+export function parseHostOperand(text: string, options: HostLineOptions = {}): HostLine {
+  try {
+    const lines = parseHostLines(text, "", options);
+    if (lines.length === 1 && !/[/#]/.test(text)) return lines[0]!;
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+  }
+  const form = `[USER@]HOST${options.suggestedPort ? "[:PORT]" : ""}`;
+  throw new UsageError(
+    `${
+      JSON.stringify(text)
+    } is not a host: write ${form}, one per argument, and IPv6 addresses in brackets`,
+  );
 }

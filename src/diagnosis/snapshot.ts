@@ -65,6 +65,8 @@ export interface ElectionFacts {
   programStop?: ProgramStop;
   /** Absent if no host is in maintenance. */
   maintenance?: readonly Maintenance[];
+  /** The hosts whose removal is not complete; absent if there are none. */
+  removals?: readonly Maintenance[];
   /** What ZooKeeper does not allow the configured user to do. */
   refusals?: readonly Refusal[];
 }

@@ -23,6 +23,14 @@ const Maintenance = v.object({
   reason: orNull(Printable),
 });
 
+/** Marks the entry of a removed host. Unlike a new field, it survives when an earlier release rewrites the node. */
+export const REMOVAL_REASON = "removed by masterd remove-host";
+
+/** Such an entry only bars masters: no work is under way, and the ZooKeeper server of the host must run. */
+export function isRemoval({ reason }: Maintenance): boolean {
+  return reason === REMOVAL_REASON;
+}
+
 /** This master is in maintenance, and leaves the queue. */
 export class MaintenanceError extends Error {
   override readonly name = "MaintenanceError";

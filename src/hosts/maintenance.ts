@@ -3,8 +3,14 @@ import { abandonAfter } from "../base/async/abortable.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatAddress } from "../config/values/host_port.ts";
 import { type ElectionLayout, electionLayout } from "../election/layout.ts";
-import { findMaintenance, type Maintenance, readMaintenance } from "../election/maintenance.ts";
+import {
+  findMaintenance,
+  isRemoval,
+  type Maintenance,
+  readMaintenance,
+} from "../election/maintenance.ts";
 import { readProgramStop } from "../election/program/records.ts";
+import { markRetired } from "../election/retirement.ts";
 import { openZooKeeper } from "../coordination/command_session.ts";
 import type { Host } from "./host.ts";
 
@@ -18,7 +24,8 @@ export async function loadMaintenance(
   signal: AbortSignal,
 ): Promise<Maintenance[] | undefined> {
   if (configuration.highAvailability.mode.kind !== "zookeeper") return [];
-  return await tryToRead(configuration, readMaintenance, signal);
+  const entries = await ifReachable(configuration, readMaintenance, signal);
+  return entries?.filter((entry) => !isRemoval(entry));
 }
 
 /** False if ZooKeeper does not answer. */
@@ -27,12 +34,21 @@ export async function isProgramStopped(
   signal: AbortSignal,
 ): Promise<boolean> {
   return configuration.highAvailability.mode.kind === "zookeeper" &&
-    await tryToRead(configuration, readProgramStop, signal) !== undefined;
+    await ifReachable(configuration, readProgramStop, signal) !== undefined;
 }
 
-async function tryToRead<T>(
+/** Tells `masterd clusters` that this service is meant to be down, if ZooKeeper still runs. */
+export async function recordRetirement(
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<void> {
+  if (configuration.highAvailability.mode.kind !== "zookeeper") return;
+  await ifReachable(configuration, markRetired, signal);
+}
+
+async function ifReachable<T>(
   { zookeeper }: Configuration,
-  read: (zk: ZooKeeper, options: { layout: ElectionLayout; signal: AbortSignal }) => Promise<T>,
+  call: (zk: ZooKeeper, options: { layout: ElectionLayout; signal: AbortSignal }) => Promise<T>,
   signal: AbortSignal,
 ): Promise<T | undefined> {
   try {
@@ -43,8 +59,8 @@ async function tryToRead<T>(
         attempts: 2 * zookeeper.servers.length,
         signal,
       });
-      return await read(zk, { layout: electionLayout(zookeeper.namespace), signal });
-    }, { act: "Reading from ZooKeeper", timeoutMs: LIMIT_MS, signal });
+      return await call(zk, { layout: electionLayout(zookeeper.namespace), signal });
+    }, { act: "Calling ZooKeeper", timeoutMs: LIMIT_MS, signal });
   } catch {
     signal.throwIfAborted();
   }

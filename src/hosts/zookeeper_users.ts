@@ -33,6 +33,13 @@ export async function findOtherUsers(
   return clients === 0 ? undefined : counted(clients, "other client");
 }
 
+export async function isServing(
+  zookeeper: ZooKeeperConfiguration,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return (await askServers(zookeeper, signal)).length > 0;
+}
+
 /** The replies to `srvr` of the servers that can have clients. */
 async function askServers(
   { servers, tls }: ZooKeeperConfiguration,

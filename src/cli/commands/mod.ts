@@ -23,6 +23,7 @@ export * from "./program/command.ts";
 export * from "./quorum_status/command.ts";
 export * from "./release/command.ts";
 export * from "./reload/command.ts";
+export * from "./remove_host/command.ts";
 export * from "./rolling_restart/command.ts";
 export * from "./run/command.ts";
 export * from "./script_env/command.ts";

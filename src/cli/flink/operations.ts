@@ -15,7 +15,7 @@ import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import { HostCalls } from "../../hosts/host_calls.ts";
 import type { Operation } from "../../hosts/installation.ts";
 import {
-  changeUnits,
+  removeAllUnits,
   completeUnits,
   requireUnits,
   type UnitOperation,
@@ -155,15 +155,15 @@ export async function install(context: CommandContext): Promise<number> {
 /** Removes the units of all hosts, or of this one. */
 export async function remove(context: CommandContext): Promise<number> {
   const flink = context.flink!;
+  const choice = { keepsServers: context.options.flag("keep-zookeeper") };
   if (context.options.flag("local")) {
-    await removeUnits(await hostSettings({ ...context, flink, output: context }));
+    await removeUnits(await hostSettings({ ...context, flink, output: context }), choice);
     return EXIT_OK;
   }
   return await runOperation(
     context,
     flink.configuration,
-    async (operation) =>
-      (await changeUnits(["remove-units"], await onAllHosts(flink, operation))).exitCode,
+    async (operation) => await removeAllUnits(choice, await onAllHosts(flink, operation)),
   );
 }
 

@@ -12,7 +12,7 @@ import { readHistory } from "../../election/history_node.ts";
 import { parseObject } from "../../base/json_document.ts";
 import { latchQueue } from "../../election/latch_order.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
-import { readMaintenance } from "../../election/maintenance.ts";
+import { isRemoval, readMaintenance } from "../../election/maintenance.ts";
 import { readProgramStop } from "../../election/program/records.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
@@ -23,7 +23,7 @@ export type Candidates =
   & Required<
     Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
   >
-  & Pick<ElectionFacts, "maintenance" | "programStop">;
+  & Pick<ElectionFacts, "maintenance" | "removals" | "programStop">;
 
 /** More nodes than any cluster has; limits the reads if another program creates many nodes there. */
 const MAX_READ = 200;
@@ -95,7 +95,7 @@ export class ElectionReader {
       registrations,
       history: history ?? [],
       refusals,
-      ...(maintenance.length > 0 && { maintenance }),
+      ...Object.groupBy(maintenance, (entry) => isRemoval(entry) ? "removals" : "maintenance"),
       ...(programStop && { programStop }),
     };
   }

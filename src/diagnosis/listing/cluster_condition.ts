@@ -10,6 +10,7 @@ import {
 import { latchQueue } from "../../election/latch_order.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { isPublisher } from "../../election/candidates.ts";
+import { isRetired } from "../../election/retirement.ts";
 
 /** The number of registered masters and of state entries. */
 export interface ClusterSize {
@@ -24,7 +25,7 @@ export type ClusterCondition =
   /** There are masters, but no leader. */
   | { kind: "no-leader" } & ClusterSize
   /** Only persistent nodes exist. */
-  | { kind: "dead" } & ClusterSize
+  | { kind: "dead"; isRetired?: true } & ClusterSize
   /** A cluster of Flink or another program; its published leader is assumed to be active. */
   | { kind: "flink"; leader: PublishedLeader | undefined };
 
@@ -35,6 +36,12 @@ export async function readCondition(
 ): Promise<ClusterCondition> {
   if (kind === "flink") return { kind, leader: await readFlinkLeader(reads, path) };
   const nodes = await readNodes(reads, path);
+  if (conditionOf(nodes).kind === "dead") {
+    const mark = await reads.data(electionLayout(path).masters);
+    if (mark && isRetired(mark)) {
+      return { kind: "dead", isRetired: true, masters: 0, entries: nodes.entries };
+    }
+  }
   if (nodes.leader === undefined || nodes.isFirst) return conditionOf(nodes);
   // The leader may have changed between two reads.
   return conditionOf(await readNodes(reads, path));

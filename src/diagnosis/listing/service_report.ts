@@ -177,7 +177,9 @@ async function ask(
 }
 
 /** ZooKeeper alone shows that a service is down. */
-function verdictOf({ kind }: ListedNode, reported: ServiceVerdict): ServiceVerdict {
+function verdictOf(node: ListedNode, reported: ServiceVerdict): ServiceVerdict {
+  const { kind } = node;
+  if ("isRetired" in node) return { severity: "ok", name: null, sentence: "It is retired" };
   if (kind === "alive" || reported.severity !== "unknown") return reported;
   return kind === "dead"
     ? { severity: "critical", name: "no-masters", sentence: "No master is running" }

@@ -21,8 +21,8 @@ const OWN_CLUSTER_ID = "If that program should run next to masterd, give one of 
   "high-availability.cluster-id and restart it";
 
 /** With another ID, a master of the same service would run a second copy of the command. */
-const SEPARATE_CLUSTERS =
-  "Make conf/masters the same on all hosts. Only if these are two services, give one " +
+const SEPARATE_CLUSTERS = "Make conf/masters the same on all hosts, or stop a former master with " +
+  "`masterd remove-host HOST`. Only if these are two services, give one " +
   "of them another high-availability.cluster-id or root, and restart it";
 
 /** Findings about the queue for leadership, and about the published leader. */

@@ -17,12 +17,13 @@ import { isAway } from "./unreachable_masters.ts";
 
 /** The snapshot that rules judge: nothing is expected of a master or worker in maintenance, unless it leads. */
 export function withoutMaintenance<Snapshot extends ClusterSnapshot>(snapshot: Snapshot): Snapshot {
-  const { election: { maintenance = [] }, masters, workers } = snapshot;
-  if (maintenance.length === 0) return snapshot;
+  const { election: { maintenance = [], removals }, masters, workers } = snapshot;
+  if (maintenance.length === 0 && removals === undefined) return snapshot;
   return {
     ...snapshot,
-    masters: masters.filter(({ name, answer }) =>
-      !findMaintenance(maintenance, name) || masterRole(answer) === "leader" ||
+    masters: masters.filter(({ name, answer, isRegistered }) =>
+      !findMaintenance(maintenance, name) && !(isRegistered && findMaintenance(removals, name)) ||
+      masterRole(answer) === "leader" ||
       name === leaderName(snapshot)
     ),
     hasStoppedMasterInMaintenance: masters.some((master) =>
@@ -94,6 +95,21 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
         maintenance.length === 1 ? maintenance[0]!.name : "HOST"
       }\` and ` +
       "`masterd start-cluster`",
+  }),
+  rule({
+    name: "removed-master",
+    severity: "warning",
+    isTolerated: true,
+    when: ({ election: { removals = [], registrations = [] } }) =>
+      some(
+        removals.filter((entry) =>
+          registrations.some(({ participant }) => findMaintenance([entry], participant))
+        ).map(({ name }) => name),
+      ),
+    sentence: (hosts) => `Removed, but still running a master, which cannot lead: ${listed(hosts)}`,
+    advice: ([host]) =>
+      `Run \`masterd remove-host ${host}\` on another host to stop it. To use it again instead, ` +
+      `list it in conf/masters, and run \`masterd maintenance off ${host}\``,
   }),
   rule({
     name: "repeated-moves",

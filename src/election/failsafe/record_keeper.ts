@@ -75,6 +75,10 @@ export class RecordKeeper {
         while (true) {
           const known = masterCount.value;
           await masterCount.until((count) => count !== known, { signal });
+          // A master that an operator has removed does not return, and the mode is off while it is a member.
+          if (masterCount.value < known) {
+            for (const name of this.#removals.keys()) this.#removals.set(name, -Infinity);
+          }
           this.#wake();
         }
       },

@@ -21,6 +21,7 @@ import { listed } from "../../base/text/phrases.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import receiveScript from "./receive_configuration.sh" with { type: "text" };
 import {
+  fetchSerials,
   type HostSerial,
   nextSerial,
   parseSerial,
@@ -191,25 +192,22 @@ export async function deployConfiguration(
   const { installation, signal } = operation;
   const { confDir } = installation;
   // The checksum of gzip detects an incomplete transfer.
-  const args = ["-czf", "-", "-C", confDir, `--exclude=./${SERIAL_FILE}`, "."];
-  const { success, stdout, stderr } = await new Deno.Command("tar", { args, signal }).output();
+  const args = ["tar", "-czf", "-", "-C", confDir, `--exclude=./${SERIAL_FILE}`, "."];
+  // With env, a missing tar is a message like its other errors.
+  const { success, stdout, stderr } = await new Deno.Command("env", { args, signal }).output();
   if (!success) {
     throw new OperationError(`Cannot read ${confDir}: ${new TextDecoder().decode(stderr).trim()}`);
   }
   const directory = quoted(confDir);
   const calls = new HostCalls(operation);
-  const found: HostSerial[] = [];
-  await calls.forEach(hosts, async (host) => {
-    const { output, failure } = await runShell(host, readSerialCommand(directory), operation);
-    found.push({ name: host.name, serial: parseSerial(output.join("\n")), wouldChange: true });
-    return failure;
-  });
+  const found = await fetchSerials(hosts, { ...operation, directory: confDir, calls });
   const serial = nextSerial(found, { own: await readOwnSerial(confDir), isForced });
   const prefix = `$(mkdir -p ${directory} 2>/dev/null && [[ -w ${directory} ]] || echo sudo -n)`;
   const record = writeSerialCommand(serial, { directory, prefix });
   await writeOwnSerial(record, operation);
-  const script = `${requireInstallation(installation)}; ` +
-    `${prefix} bash -c ${quoted(withoutComments(receiveScript))} masterd ${directory} && ${record}`;
+  const script = `${prefix} bash -c ${
+    quoted(withoutComments(receiveScript))
+  } masterd ${directory} && ${record}`;
   await calls.forEach(
     hosts.filter((host) => calls.failureOf(host) === undefined),
     (host) => pipeToShell(host, script, { ...operation, input: new Blob([stdout]).stream() }),

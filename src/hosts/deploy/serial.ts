@@ -7,8 +7,9 @@
 import { listed } from "../../base/text/phrases.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { OperationError } from "../errors.ts";
-import { localHost } from "../host.ts";
-import type { Operation } from "../installation.ts";
+import { type Host, localHost } from "../host.ts";
+import type { HostCalls } from "../host_calls.ts";
+import { type Operation, requireInstallation } from "../installation.ts";
 import { runShell } from "../ssh.ts";
 
 export interface Serial {
@@ -51,6 +52,21 @@ export async function readOwnSerial(directory: string): Promise<Serial | undefin
   return parseSerial(await Deno.readTextFile(`${directory}/${SERIAL_FILE}`).catch(() => ""));
 }
 
+/** Reads the serials of hosts. `calls` records those that fail, or have no installation. */
+export async function fetchSerials(
+  hosts: readonly Host[],
+  { directory, calls, ...operation }: Operation & { directory: string; calls: HostCalls },
+): Promise<HostSerial[]> {
+  const steps = [requireInstallation(operation.installation), readSerialCommand(quoted(directory))];
+  const found: HostSerial[] = [];
+  await calls.forEach(hosts, async (host) => {
+    const { output, failure } = await runShell(host, steps.join("; "), operation);
+    found.push({ name: host.name, serial: parseSerial(output.join("\n")), wouldChange: true });
+    return failure;
+  });
+  return found;
+}
+
 /** Runs a `writeSerialCommand()` here. A read-only installation can be deployed, too. */
 export async function writeOwnSerial(command: string, operation: Operation): Promise<void> {
   const { failure } = await runShell(localHost(), command, operation);
@@ -69,22 +85,28 @@ export function nextSerial(
     source?: string;
   },
 ): Serial {
-  const isMissed = (other: Serial) =>
-    own === undefined
-      ? other.source !== source
-      : other.number > own.number || other.number === own.number && other.source !== own.source;
-  const newer = hosts.filter(({ serial, wouldChange }) => wouldChange && serial && isMissed(serial))
-    .sort((one, other) => other.serial!.number - one.serial!.number);
+  const newer = newerHosts(hosts, { own, source });
   if (newer.length > 0 && !isForced) {
     throw new OperationError(
-      `There is a newer deployment on ${
-        listed(newer.map(({ name }) => name))
-      }, which this host has missed. ` +
+      `There is a newer deployment on ${listed(newer)}, which this host has missed. ` +
         `Nothing was changed. Run masterd deploy-cluster on ${
-          newer[0]!.name
+          newer[0]
         }, or overwrite it with --force.`,
     );
   }
   const numbers = [own, ...hosts.map(({ serial }) => serial)].map((one) => one?.number ?? 0);
   return { number: Math.max(...numbers) + 1, source };
+}
+
+/** The names of the hosts with a deployment that this one has missed, the newest first. */
+export function newerHosts(
+  hosts: readonly HostSerial[],
+  { own, source = Deno.hostname() }: { own?: Serial; source?: string },
+): string[] {
+  const isMissed = (other: Serial) =>
+    own === undefined
+      ? other.source !== source
+      : other.number > own.number || other.number === own.number && other.source !== own.source;
+  return hosts.filter(({ serial, wouldChange }) => wouldChange && serial && isMissed(serial))
+    .sort((one, other) => other.serial!.number - one.serial!.number).map(({ name }) => name);
 }

@@ -51,6 +51,13 @@ export async function readGenerated(confDir: string, name: string): Promise<stri
   return text?.includes(HEADER) ? text : undefined;
 }
 
+/** Edits a file, or creates one. If init could replace it before, it still can. */
+export function editedText(old: string | undefined, edit: (body?: string) => string): string {
+  if (old !== undefined && !isUnchanged(old)) return edit(old);
+  const body = edit(old?.slice(old.indexOf("\n") + 1));
+  return `${header(body)}\n${body}`;
+}
+
 /** Replaces the files only after all are written, so that a full disk changes nothing. */
 export async function writeFiles(files: readonly GeneratedFile[], confDir: string): Promise<void> {
   const draftOf = (name: string) => join(confDir, `.${name}.${Deno.pid}`);

@@ -157,7 +157,7 @@ function zooCfgLines(
   ];
 }
 
-function hostLine(
+export function hostLine(
   { host, user, sshPort, priority }: SshHost & { priority?: number },
   port?: number,
 ): string {

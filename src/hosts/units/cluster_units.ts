@@ -15,7 +15,7 @@ export interface UnitOperation extends Operation {
 }
 
 /** Runs install-units or remove-units on each host. `pending` are the units whose daemons need a restart. */
-export async function changeUnits(
+async function changeUnits(
   args: readonly string[],
   operation: UnitOperation,
 ): Promise<{ exitCode: number; pending: string[] }> {
@@ -57,4 +57,26 @@ export async function completeUnits(operation: UnitOperation): Promise<void> {
   if (options && (await changeUnits(["install-units", ...options], operation)).exitCode !== 0) {
     operation.output.printError("[WARN] The units of these hosts may be missing or outdated.");
   }
+}
+
+/** Removes the units of all hosts, and returns the exit code. */
+export async function removeAllUnits(
+  { keepsServers }: { keepsServers: boolean },
+  operation: UnitOperation,
+): Promise<number> {
+  const { output } = operation;
+  const args = ["remove-units", ...keepsServers ? ["--keep-zookeeper"] : []];
+  const { exitCode } = await changeUnits(args, operation);
+  if (exitCode !== 0) {
+    output.printError(
+      "The hosts that have failed start their daemons at the next boot. When all are reachable, " +
+        "run masterd stop-cluster, and repeat this command.",
+    );
+  } else if (keepsServers) {
+    output.print(
+      "ZooKeeper keeps its units, and needs this installation. When no service uses it any more, " +
+        "run masterd stop-zookeeper-quorum and masterd remove-units.",
+    );
+  }
+  return exitCode;
 }

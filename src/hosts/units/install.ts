@@ -88,16 +88,30 @@ export async function updateUnit(
   }
 }
 
-/** Removes the units of this host, unless one is running. */
-export async function removeUnits(settings: Settings): Promise<void> {
-  const units = (await findUnits(settings)).filter(({ text }) => text !== undefined);
-  for (const unit of units) {
-    if (!await isRunning(unit)) continue;
-    const command = unit.kind === "zookeeper" ? "stop-zookeeper-quorum" : "stop-cluster";
-    throw new OperationError(`${unit.name} is running. Run masterd ${command} first.`);
+/** Removes the units of this host, unless a master or worker is running. Other services may need a running server. */
+export async function removeUnits(
+  settings: Settings,
+  { keepsServers }: { keepsServers: boolean },
+): Promise<void> {
+  const { host, output } = settings;
+  const units = await findUnits(settings);
+  const running: Unit[] = [];
+  for (const unit of units) if (await isRunning(unit)) running.push(unit);
+  const busy = running.filter(({ kind }) => kind !== "zookeeper");
+  if (busy.length > 0) {
+    const user = busy[0]!.systemd.scope === "user" ? " --user" : "";
+    throw new OperationError(
+      `Daemons are running. To stop those of this host: systemctl${user} stop ` +
+        busy.map(({ name }) => name).join(" "),
+    );
   }
-  if (units.length === 0) return settings.output.print(`No units to remove on ${settings.host}.`);
-  for (const unit of units) await removeUnit(unit, settings);
+  if (units.length === 0) return output.print(`No units to remove on ${host}.`);
+  const kept = keepsServers ? units.filter(({ kind }) => kind === "zookeeper") : running;
+  for (const unit of units) {
+    if (kept.includes(unit)) output.print(`Keeping ${unit.name} on ${host}.`);
+    else await removeUnit(unit, settings);
+  }
+  if (kept.length > 0) return;
   const { systemd } = units[0]!;
   await systemd.run(["rm", "-f", join(systemd.directory, environmentName(systemd, settings))]);
 }
@@ -113,6 +127,7 @@ async function removeUnit(unit: Unit, { host, output }: Settings): Promise<void>
   const { name, systemd } = unit;
   await systemd.control(["disable", name]);
   if (await isRunning(unit)) return output.print(`Disabled ${name} on ${host}; it still runs.`);
+  if (unit.text === undefined) return output.print(`Disabled ${name} on ${host}.`);
   const files = [name, releaseUnitOf(name)].map((file) => join(systemd.directory, file));
   await systemd.run(["rm", "-f", ...files]);
   await systemd.control(["daemon-reload"]);

@@ -155,7 +155,8 @@ async function startServers(
   return code || quorumCode;
 }
 
-async function managedServers(
+/** The servers that start and stop with the cluster. */
+export async function managedServers(
   { isManaged, highAvailability }: Configuration,
   { installation }: Operation,
 ): Promise<ServerDaemon[]> {

@@ -30,7 +30,7 @@ export function listingTable(
   ];
   const rows = nodes.map((node) => describe(node, zookeeper)).map((cluster) => [
     shortened(cluster.clusterId),
-    cluster.state.replace("-", " "),
+    cluster.isRetired ? "retired" : cluster.state.replace("-", " "),
     shortened(cluster.leader ?? "-"),
     cluster.masters,
     cluster.entries,
@@ -55,6 +55,7 @@ function describe(node: ListedService, { root, namespace }: ZooKeeperConfigurati
     clusterId: clusterId(node.path, root),
     path: node.path,
     state: node.kind,
+    ..."isRetired" in node && { isRetired: true },
     leader: "leader" in node ? node.leader?.address ?? null : null,
     masters: "masters" in node ? node.masters : null,
     entries: "entries" in node ? node.entries : null,

@@ -2,11 +2,6 @@ import { basename, join } from "node:path";
 import { ConfigError, type Problem, ProblemList } from "../../../base/config_error.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseDuration } from "../../../config/values/duration.ts";
-import {
-  type HostLine,
-  type HostLineOptions,
-  parseHostLines,
-} from "../../../config/syntax/host_lines.ts";
 import { parsePort } from "../../../config/values/host_port.ts";
 import { hostKey } from "../../../net/locality.ts";
 import { KEYS } from "../../../config/keys.ts";
@@ -47,7 +42,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { type Directories, findDirectories, SYSTEM } from "../../configuration_files.ts";
 import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
-import { runOperation } from "../../host_operation.ts";
+import { parseHostOperand, runOperation } from "../../host_operation.ts";
 import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
 import type { Host } from "../../../hosts/host.ts";
@@ -151,9 +146,9 @@ function requestFrom(options: Options): ClusterRequest {
   if (invalid) throw new UsageError(`-D: ${JSON.stringify(invalid.key)} is not a key`);
   const witness = options.text("witness");
   const request: ClusterRequest = {
-    masters: options.operands.map((text) => parseHost(text, { suggestedPort: WEB_PORT })),
-    workers: options.list("worker").map((text) => parseHost(text, {})),
-    witness: witness === undefined ? undefined : parseHost(witness, {}),
+    masters: options.operands.map((text) => parseHostOperand(text, { suggestedPort: WEB_PORT })),
+    workers: options.list("worker").map((text) => parseHostOperand(text)),
+    witness: witness === undefined ? undefined : parseHostOperand(witness),
     omitsWorkers: options.flag("no-workers"),
     clientPort: options.parsed("zookeeper-port", (text) => parsePort(text, { min: 1 })) ??
       CLIENT_PORT,
@@ -185,21 +180,6 @@ function checkWitness({ witness, masters, workers, settings }: ClusterRequest): 
   if (masters.length === 0 || others.size < 2) {
     throw new UsageError("--witness needs two other hosts: init HOST1 HOST2 --witness HOST3");
   }
-}
-
-function parseHost(text: string, options: HostLineOptions): HostLine {
-  try {
-    const lines = parseHostLines(text, "", options);
-    if (lines.length === 1 && !/[/#]/.test(text)) return lines[0]!;
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error;
-  }
-  const form = `[USER@]HOST${options.suggestedPort ? "[:PORT]" : ""}`;
-  throw new UsageError(
-    `${
-      JSON.stringify(text)
-    } is not a host: write ${form}, one per argument, and IPv6 addresses in brackets`,
-  );
 }
 
 /** Runs the checks of check-config on a temporary copy of the files. */

@@ -5,7 +5,7 @@ import { printable } from "../../../base/text/printable.ts";
 import { askMaster } from "../../../diagnosis/collect/ask_master.ts";
 import { parsePlaces } from "../../../diagnosis/collect/master_places.ts";
 import { filesProblem } from "../../../diagnosis/rules/files_rules.ts";
-import { findMaintenance } from "../../../election/maintenance.ts";
+import { findMaintenance, isRemoval } from "../../../election/maintenance.ts";
 import {
   leaveMaintenance,
   type MaintenanceState,
@@ -74,6 +74,7 @@ export async function leaveAll(zk: ZooKeeper, request: Request): Promise<Result>
   if (services.length === 0 && obstacles.length === 0) return await unknownHost(zk, request);
   const ended: string[] = [];
   for (const service of services.filter((service) => ownEntries(service).length > 0)) {
+    if (ownEntries(service).some(isRemoval)) continue;
     try {
       await audit(zk, "off", service);
       const { queue } = await leaveMaintenance(zk, service.name, service);

@@ -89,7 +89,7 @@ export async function findServices(zk: ZooKeeper, request: Request) {
     if (name !== undefined) services.push({ ...own, id, name, before });
     else if (report.hosts.length > 0) {
       skipped.push(`${id}: has no daemon on ${request.name}; ${leaderText(before)}`);
-    } else {
+    } else if (!("isRetired" in node)) {
       skipped.push(
         `warning: ${id} is skipped, because none of its masters can be asked. If it has a stopped ` +
           `one on ${request.name}, run \`masterd maintenance on\` in its directory`,

@@ -8,7 +8,7 @@ import { currentUser } from "../../../config/local_host.ts";
 import { formatAddress, formatHost } from "../../../config/values/host_port.ts";
 import { loadConfiguredCluster } from "../../../diagnosis/collect/configured_cluster.ts";
 import { stateOf } from "../../../diagnosis/ensemble/server_state.ts";
-import { findMaintenance } from "../../../election/maintenance.ts";
+import { findMaintenance, isRemoval } from "../../../election/maintenance.ts";
 import {
   enterMaintenance,
   type EnterOutcome,
@@ -81,16 +81,16 @@ export async function nameProblem(
 export async function enter(
   zk: ZooKeeper,
   state: MaintenanceState,
-  request: Request,
+  request: Request & { reason?: string },
 ): Promise<EnterOutcome> {
   const { name, configuration, context: { options, printError }, timeoutMs, signal } = request;
   const before = state.entries.find((entry) => entry.name.toLowerCase() === name.toLowerCase());
-  const entry = {
+  const entry = before && isRemoval(before) ? before : {
     name,
     since: new Date().toISOString(),
     by: `${await currentUser() ?? "unknown"}@${Deno.hostname()}`,
     ...before,
-    reason: options.text("reason") ?? before?.reason ?? null,
+    reason: request.reason ?? options.text("reason") ?? before?.reason ?? null,
   };
   const isForced = options.flag("force");
   return await enterMaintenance(zk, entry, {
@@ -137,11 +137,12 @@ export function leaderText({ leader, queue }: MaintenanceState): string {
 /** Nobody may have noticed that a server is down, such as that of a witness. */
 export async function warnOfQuorum(
   { entries }: MaintenanceState,
-  { configuration, context, signal }: Request,
+  { name, configuration, context, signal }: Request,
 ): Promise<void> {
+  const planned = [{ name }, ...entries.filter((entry) => !isRemoval(entry))];
   const { servers, tls } = configuration.zookeeper;
   const hosts = servers.map(({ host }) => formatHost(host))
-    .filter((host) => findMaintenance(entries, host));
+    .filter((host) => findMaintenance(planned, host));
   if (hosts.length === 0) return;
   const others = servers.filter(({ host }) => !hosts.includes(formatHost(host)));
   const states = await Promise.all(
@@ -171,11 +172,15 @@ async function turnOff(zk: ZooKeeper, state: MaintenanceState, request: Request)
   if (!state.entries.some((entry) => isPart(entry.name))) {
     return { outcome: "off", message: `${name} is not in maintenance` };
   }
-  const { queue, masters: running } = await leaveMaintenance(zk, name, request);
   const { masters } = await loadConfiguredCluster(configuration);
   const hasMaster = masters.some(({ host, linePort: port }) =>
     isPart(formatAddress({ host, port }))
   );
+  if (!hasMaster && state.entries.some((entry) => isPart(entry.name) && isRemoval(entry))) {
+    const message = `${name} was removed; to let it lead again, first add it to conf/masters`;
+    return { outcome: "refused", message };
+  }
+  const { queue, masters: running } = await leaveMaintenance(zk, name, request);
   const message = `the maintenance of ${name} has ended`;
   if (!hasMaster || queue.some(({ participant }) => isPart(participant))) {
     return { outcome: "off", message };

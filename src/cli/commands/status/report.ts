@@ -221,6 +221,7 @@ function remark(
 ): string {
   const remarks: string[] = [];
   if (findMaintenance(election.maintenance, name)) remarks.push("in maintenance");
+  if (findMaintenance(election.removals, name)) remarks.push("removed");
   if (answer.kind === "master" && answer.status.priority) {
     remarks.push(`priority ${answer.status.priority}`);
   }

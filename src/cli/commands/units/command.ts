@@ -31,9 +31,18 @@ export const REMOVE_UNITS: Declaration = {
   name: "remove-units",
   task: "setup",
   summary: "Removes the systemd units of a stopped cluster from all hosts",
-  notes: ["Configuration, data and drop-in files are kept.", "", ...HOST_NOTES],
-  options: { "local": flag("Only removes the units of this host"), ...DIRECTORY },
-  examples: [["remove-units", "Return to the scripts, after stop-cluster"]],
+  notes: [
+    "Configuration, data and drop-in files are kept, and so are the units of a running ZooKeeper, which other",
+    "services may use. Units from the templates are disabled. To take one host out, use remove-host.",
+    "",
+    ...HOST_NOTES,
+  ],
+  options: {
+    "keep-zookeeper": flag("Keeps the units of ZooKeeper even if it is stopped"),
+    "local": flag("Only removes the units of this host"),
+    ...DIRECTORY,
+  },
+  examples: [["remove-units", "After stop-cluster: retire the service, or return to the scripts"]],
   permissions: HOST_ACCESS,
   load: async () => (await import("./units.ts")).remove,
 };

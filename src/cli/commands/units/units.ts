@@ -5,9 +5,11 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import type { DaemonSettings } from "../../../hosts/daemons/settings.ts";
 import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
 import { configuredMasters, configuredServers } from "../../../hosts/host.ts";
-import { changeUnits, requireUnits } from "../../../hosts/units/cluster_units.ts";
+import { removeAllUnits, requireUnits } from "../../../hosts/units/cluster_units.ts";
 import { installUnits, removeUnits } from "../../../hosts/units/install.ts";
 import { unitNeeds } from "../../../hosts/units/needs.ts";
+import { recordRetirement } from "../../../hosts/maintenance.ts";
+import { isServing } from "../../../hosts/zookeeper_users.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
@@ -15,7 +17,7 @@ import { UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import { Options } from "../../options.ts";
-import { startCluster } from "../cluster_control/cluster_control.ts";
+import { managedServers, startCluster } from "../cluster_control/cluster_control.ts";
 import { settingsFor } from "../daemon_script/daemon_script.ts";
 import { rollingRestart } from "../rolling_restart/rolling_restart.ts";
 
@@ -41,13 +43,23 @@ export async function install(context: CommandContext): Promise<number> {
 /** Removes the units of all hosts, or of this one. */
 export async function remove(context: CommandContext): Promise<number> {
   const { configuration } = await loadFor(context);
+  const keepsServers = context.options.flag("keep-zookeeper");
   if (context.options.flag("local")) {
-    await removeUnits(await localSettings(context, configuration));
+    await removeUnits(await localSettings(context, configuration), { keepsServers });
     return EXIT_OK;
   }
   return await runOperation(context, configuration, async (operation) => {
-    const listHosts = () => clusterHosts(configuration, operation.installation);
-    return (await changeUnits(["remove-units"], { ...operation, listHosts })).exitCode;
+    const { installation, signal } = operation;
+    const listHosts = () => clusterHosts(configuration, installation);
+    // A server that is down at the moment must not lose its unit while the others serve.
+    const isInUse = (await managedServers(configuration, operation)).length > 0 &&
+      await isServing(configuration.zookeeper, signal);
+    const code = await removeAllUnits({ keepsServers: keepsServers || isInUse }, {
+      ...operation,
+      listHosts,
+    });
+    if (code === EXIT_OK) await recordRetirement(configuration, signal);
+    return code;
   });
 }
 

@@ -285,6 +285,11 @@ export const SITUATIONS: readonly [
     /one standby can take over; C is in maintenance since \S+ by root@host \(disk\)$/,
   ],
   [
+    "removed-master",
+    { election: election({ removals: [{ name: "b", ...PAUSE }, { name: "gone", ...PAUSE }] }) },
+    /^Removed, but still running a master, which cannot lead: b$/,
+  ],
+  [
     "maintenance-ignored",
     { election: election({ maintenance: [{ name: "b", ...PAUSE }] }) },
     /^In maintenance, but still in the election: b:8081$/,

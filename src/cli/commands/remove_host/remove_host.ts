@@ -1,0 +1,123 @@
+import type { ZooKeeper } from "zookeeper";
+import { recordAction } from "../../../api/access/audit_records.ts";
+import { isTimeoutError } from "../../../base/async/abortable.ts";
+import { EXIT_NOT_COMPLETED, EXIT_OK } from "../../../base/exit_codes.ts";
+import { printable } from "../../../base/text/printable.ts";
+import { quoted } from "../../../base/text/shell_word.ts";
+import { switchoverTimeoutMs } from "../../../config/sections/leader_command.ts";
+import { formatHost } from "../../../config/values/host_port.ts";
+import { openZooKeeper } from "../../../coordination/command_session.ts";
+import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
+import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
+import { electionLayout } from "../../../election/layout.ts";
+import { findMaintenance, REMOVAL_REASON } from "../../../election/maintenance.ts";
+import { leaveMaintenance, readMaintenanceState } from "../../../election/maintenance_change.ts";
+import { OperationError } from "../../../hosts/errors.ts";
+import { hostLine } from "../../../hosts/init/plan.ts";
+import { applyRemoval, findReachable, type RemovalResult } from "../../../hosts/removal/apply.ts";
+import { planRemoval, type Removal, witnessNote } from "../../../hosts/removal/plan.ts";
+import { toStateError } from "../../../state/failure.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
+import { parseHostOperand, runOperation } from "../../host_operation.ts";
+import { warnOfOtherLeaders } from "../maintenance/find_services.ts";
+import { enter, leaderText, nameProblem, type Request } from "../maintenance/one_service.ts";
+
+/** Removes a host. Each step can be repeated, and a maintenance bars the host until all have succeeded. */
+export async function removeHost(context: CommandContext): Promise<number> {
+  const operand = parseHostOperand(context.options.operands[0]!);
+  const loaded = await loadFor(context);
+  const configuration = requireZooKeeper(loaded, "there is no election to leave");
+  requireLease(loaded);
+  const { zookeeper, jobmanager } = configuration;
+  return await runOperation(context, configuration, async (operation) => {
+    const removal = await planRemoval(operand, configuration, operation);
+    const request: Request = {
+      name: formatHost(removal.host.name),
+      configuration,
+      context,
+      layout: electionLayout(zookeeper.namespace),
+      acl: nodeAcl(zookeeper),
+      timeoutMs: switchoverTimeoutMs(jobmanager.command),
+      signal: operation.signal,
+    };
+    await inZooKeeper(request, (zk) => requireMember(zk, removal, request));
+    const reachable = await findReachable(removal, operation);
+    await inZooKeeper(request, (zk) => bar(zk, request));
+    const result = await applyRemoval(removal, reachable, operation).catch((error) => {
+      throw error instanceof OperationError ? notCompleted([error.message], removal) : error;
+    });
+    await inZooKeeper(request, (zk) => conclude(zk, { ...removal, ...result }, request));
+    return EXIT_OK;
+  });
+}
+
+/** Each step has its own session, because the calls of hosts between them can take minutes. */
+async function inZooKeeper(
+  { configuration, signal }: Request,
+  step: (zk: ZooKeeper) => Promise<void>,
+): Promise<void> {
+  await using zk = await openZooKeeper(configuration.zookeeper, { signal });
+  await step(zk).catch((cause) => {
+    if (!isTimeoutError(cause)) throw toStateError("remove the host", cause);
+    const options = { cause, exitCode: EXIT_NOT_COMPLETED };
+    throw new OperationError("ZooKeeper did not answer in time. Repeat the command.", options);
+  });
+}
+
+/** The line of the host may be gone, by an edit or an earlier attempt. */
+async function requireMember(zk: ZooKeeper, removal: Removal, request: Request): Promise<void> {
+  const state = await readMaintenanceState(zk, request);
+  const known = [...state.masters, ...state.entries.map(({ name }) => name)];
+  if (removal.isListed || known.some((name) => findMaintenance([request], name))) return;
+  const problem = await nameProblem(state, request) ?? `${request.name} has no master or worker.`;
+  throw new OperationError([printable(problem), ...witnessNote(removal)].join("\n"));
+}
+
+async function bar(zk: ZooKeeper, request: Request): Promise<void> {
+  const { name, configuration: { zookeeper }, signal } = request;
+  await recordAction(zk, "remove-host", { zookeeper, detail: name, signal });
+  const state = await readMaintenanceState(zk, request);
+  const outcome = await enter(zk, state, { ...request, reason: REMOVAL_REASON });
+  // A master that ignores the entry is stopped next.
+  if (outcome.kind !== "refused") return;
+  throw new OperationError(printable(
+    `${name} was not removed: ${outcome.problem}. With --force, it is removed even if no other ` +
+      "master takes over, and changes to files that are not saved are lost.",
+  ));
+}
+
+async function conclude(
+  zk: ZooKeeper,
+  removal: Removal & RemovalResult,
+  request: Request,
+): Promise<void> {
+  const { name, context: { print } } = request;
+  const state = await readMaintenanceState(zk, request);
+  const isRunning = state.masters.some((master) => findMaintenance([request], master));
+  const problems = [...removal.problems, ...isRunning ? [`A master still runs on ${name}.`] : []];
+  if (problems.length > 0) throw notCompleted(problems, removal);
+  // Until another master has led, only the entry lets it do so without the unsaved files of this host.
+  const staysBarred = !removal.wasReached || state.leader === undefined;
+  if (!staysBarred) await leaveMaintenance(zk, name, request);
+  print(printable(`${name} is removed; ${leaderText(state)}.`));
+  if (!removal.wasReached) {
+    print(`If it returns, it cannot lead; stop its daemons then with ${commandFor(removal)}.`);
+  }
+  if (staysBarred) print(`A new master of that name needs \`masterd maintenance off ${name}\`.`);
+  for (const line of witnessNote(removal)) print(line);
+  await warnOfOtherLeaders(zk, request);
+}
+
+function notCompleted(problems: readonly string[], removal: Removal): OperationError {
+  return new OperationError(
+    `${removal.host.name} can no longer lead, but its removal is not complete. ` +
+      `${problems.join(" ")} Fix that, and repeat ${commandFor(removal)} on this host.`,
+    { exitCode: EXIT_NOT_COMPLETED },
+  );
+}
+
+/** With the login, which the configuration no longer contains. */
+function commandFor({ host }: Removal): string {
+  return `\`masterd remove-host ${quoted(hostLine({ ...host, host: host.name }))}\``;
+}

@@ -1,0 +1,49 @@
+import { join } from "node:path";
+import { findConfFile, loadWitnesses } from "../../config/syntax/conf_file.ts";
+import { parseHostLines } from "../../config/syntax/host_lines.ts";
+import { normalHost } from "../../net/locality.ts";
+import { ifExists, writeDraft } from "../../os/files.ts";
+import { OperationError } from "../errors.ts";
+import { editedText } from "../init/generated_files.ts";
+import { hostLine, WEB_PORT, WITNESSES_NOTE } from "../init/plan.ts";
+import type { Removal } from "./plan.ts";
+
+/** Deletes the lines of a host, and lists it as a witness if it has a server. A dry run only tests that it could. */
+export async function unlistHost(
+  { host, server }: Pick<Removal, "host" | "server">,
+  { confDir, isDryRun }: { confDir: string; isDryRun?: boolean },
+): Promise<void> {
+  const isLineOfHost = (line: string): boolean =>
+    parseHostLines(line, "", { suggestedPort: WEB_PORT }).some(isFor(host.name));
+  const without = (body = ""): string =>
+    body.split("\n").filter((line) => !isLineOfHost(line)).join("\n");
+  const edits = new Map<string, (body?: string) => string>();
+  // First, because it keeps the login of the host.
+  if (server && !(await loadWitnesses(confDir)).some(isFor(server.host.name))) {
+    const line = hostLine({ ...host, host: server.host.name });
+    edits.set("witnesses", (body = WITNESSES_NOTE) => `${body.trimEnd()}\n${line}\n`);
+  }
+  for (const [name, edit] of edits.set("workers", without).set("masters", without)) {
+    const old = (await findConfFile(confDir, name))?.text;
+    const text = editedText(old, edit);
+    if (text !== old) rewrite(join(confDir, name), text, { isDryRun });
+  }
+}
+
+function isFor(name: string): (line: { host: string }) => boolean {
+  return ({ host }) => normalHost(host) === normalHost(name);
+}
+
+/** Keeps link, owner and mode, because the daemons may run as another user. */
+function rewrite(file: string, text: string, { isDryRun }: { isDryRun?: boolean }): void {
+  try {
+    const path = ifExists(() => Deno.realPathSync(file)) ?? file;
+    const old = ifExists(() => Deno.statSync(path));
+    using draft = writeDraft(path, text, { isDurable: true });
+    if (old && Deno.uid() === 0) Deno.chownSync(draft.path, old.uid, old.gid);
+    Deno.chmodSync(draft.path, (old?.mode ?? 0o644) & 0o777);
+    if (!isDryRun) Deno.renameSync(draft.path, path);
+  } catch (cause) {
+    throw new OperationError(`Cannot write ${file}: ${(cause as Error).message}.`, { cause });
+  }
+}

@@ -1,0 +1,104 @@
+import type { Configuration } from "../../config/configuration.ts";
+import { loadSshHosts, type SshHost } from "../../config/logins.ts";
+import { hasConfFile } from "../../config/syntax/conf_file.ts";
+import { formatHost } from "../../config/values/host_port.ts";
+import { normalHost } from "../../net/locality.ts";
+import { clusterHosts } from "../deploy/deploy.ts";
+import { OperationError } from "../errors.ts";
+import {
+  configuredServers,
+  configuredWorkers,
+  type Host,
+  listedMasters,
+  locateHosts,
+  type ServerDaemon,
+} from "../host.ts";
+import { findHostName } from "../host_names.ts";
+import type { Operation } from "../installation.ts";
+
+/** What the configuration says about a host that is to be removed. */
+export interface Removal {
+  readonly configuration: Configuration;
+  readonly host: Host;
+  /** Whether it has a line in conf/masters or conf/workers. */
+  readonly isListed: boolean;
+  /** Its ZooKeeper server, which stays. */
+  readonly server?: ServerDaemon & { readonly canBeReplaced: boolean };
+  /** The other hosts of the cluster. */
+  readonly others: readonly Host[];
+}
+
+/** Throws if the removal would stop all masters, or a daemon that stays listed. */
+export async function planRemoval(
+  operand: SshHost,
+  configuration: Configuration,
+  { installation, signal }: Pick<Operation, "installation" | "signal">,
+): Promise<Removal> {
+  const { confDir } = installation;
+  const line = (await loadSshHosts(confDir)).get(normalHost(operand.host));
+  const { user = line?.user, sshPort = line?.sshPort } = operand;
+  const host = (await locateHosts([{ host: line?.host ?? operand.host, user, sshPort }]))[0]!;
+  const isNamed = ({ name }: Host): boolean => normalHost(name) === normalHost(host.name);
+  const daemons = [...await listedMasters(configuration), ...await configuredWorkers(installation)];
+  const staying = daemons.filter(({ host }) => !isNamed(host));
+  if (!staying.some(({ kind }) => kind === "master")) {
+    throw new OperationError(
+      `${host.name} has the last master. Add another one first, or retire the service with ` +
+        "masterd stop-cluster and masterd remove-units.",
+    );
+  }
+  // Another SSH port may lead to another machine.
+  const twin = await findOn(host, staying.filter(({ host }) => host.sshPort === sshPort), signal);
+  if (twin !== undefined) {
+    throw new OperationError(
+      `${host.name} is the same host as ${twin.host.name} in conf/${twin.kind}s. Use one name for it.`,
+    );
+  }
+  const servers = await hasConfFile(confDir, "zoo.cfg")
+    ? await configuredServers(installation)
+    : [];
+  const server = await findOn(host, servers, signal);
+  return {
+    configuration,
+    host,
+    isListed: staying.length < daemons.length,
+    server: server && { ...server, canBeReplaced: servers.length >= 3 },
+    others: (await clusterHosts(configuration, installation))
+      .filter((other) => !isNamed(other) && other.key !== server?.host.key),
+  };
+}
+
+/** The lines that say how to free the host of its ZooKeeper server; none if it has no server. */
+export function witnessNote({ host: { name }, server }: Removal): string[] {
+  if (server === undefined) return [];
+  const fact = `${name} stays as a witness, because it has ZooKeeper server ${server.id}.`;
+  const rename = `Write the new host into server.${server.id} of conf/zoo.cfg, conf/witnesses, ` +
+    "and high-availability.zookeeper.quorum of each service.";
+  const steps = server.canBeReplaced
+    ? [
+      `On ${name}, run bin/zookeeper.sh stop and masterd remove-units --local. If it is dead, keep it off.`,
+      `On another host: ${rename}`,
+      "Run masterd deploy-cluster, start-cluster, and rolling-restart --zookeeper.",
+    ]
+    : [
+      "Run masterd state export FILE, stop-cluster, and remove-units.",
+      rename,
+      "Run masterd deploy-cluster, start-zookeeper-quorum, state import FILE, stop-zookeeper-quorum, " +
+      "and install-units or start-cluster.",
+    ];
+  const condition = server.canBeReplaced
+    ? "To replace it, while all other servers work:"
+    : "The service needs that server, and must stop if you replace it:";
+  return [`${fact} ${condition}`, ...steps.map((step, index) => `  ${index + 1}. ${step}`)];
+}
+
+/** The first daemon on the host, under any of its names. */
+async function findOn<Daemon extends { host: Host }>(
+  { name, key }: Host,
+  daemons: readonly Daemon[],
+  signal: AbortSignal,
+): Promise<Daemon | undefined> {
+  const names = daemons.map(({ host }) => formatHost(host.name).toLowerCase());
+  const found = await findHostName(formatHost(name).toLowerCase(), names, signal);
+  return daemons.find(({ host }, index) => host.key === key || names[index] === found);
+}

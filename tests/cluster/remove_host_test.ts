@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import type { Host } from "../support/hosts/host.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
+import { until } from "../support/until.ts";
+import { Cluster } from "./cluster.ts";
+
+Deno.test({
+  name: `hosts are removed, and the service is retired${whyNot}`,
+  ignore: !rights,
+  async fn(test) {
+    await using network = await Network.start({ hosts: 3 });
+    const [first, operator, third] = network.hosts as [Host, Host, Host];
+    const cluster = await Cluster.prepare(network, {
+      masters: ["host1:8081", "host2:8081", "host3:8081"],
+      workers: [],
+      servers: ["host1"],
+      sessionTimeoutMs: 10_000,
+      command: ["sleep", "1000"],
+      conf: "masterd.failsafe: true\nmasterd.zookeeper.server: embedded\n",
+    });
+    const run = async (command: string, { on = operator, code = 0 } = {}): Promise<string> => {
+      const outcome = await cluster.run(on, command, { limitS: 240 });
+      const text = [...outcome.lines, outcome.errors].join("\n");
+      assert.equal(outcome.code, code, `${command}\n${text}`);
+      return text;
+    };
+    const untilPrints = (command: string, pattern: RegExp) =>
+      until(() => cluster.run(operator, command), ({ lines }) => pattern.test(lines.join("\n")), {
+        intervalMs: 500,
+      });
+    const hasMaster = (host: Host): boolean =>
+      host.processes().values().some((line) => line.includes(" jobmanager "));
+    await cluster.install(network.hosts);
+    await run("bin/zookeeper.sh start 1 && bin/jobmanager.sh start host1 8081", { on: first });
+    await untilPrints("curl -s host1:8081/api/v1/status; echo", /"role": ?"leader"/);
+
+    await test.step("a mistyped name and the only running master are refused", async () => {
+      assert.match(await run("./masterd remove-host hots1", { code: 1 }), /not a part of this/);
+      assert.match(await run("./masterd remove-host host1", { code: 1 }), /no other master takes/);
+      await run("grep host1 conf/masters");
+    });
+
+    await test.step("a dead host is removed", async () => {
+      await run("bin/jobmanager.sh start host2 8081");
+      await third.kill();
+      assert.match(await run("./masterd remove-host host3"), /If it returns, it cannot lead/);
+      await run("! grep host3 conf/masters", { on: first });
+      assert.doesNotMatch(await run("./masterd status --wait 120"), /host3/);
+    });
+
+    await test.step("it neither leads nor undoes that when it returns", async () => {
+      await third.boot();
+      await operator.reaches(third);
+      await run("bin/jobmanager.sh start host3 8081", { on: third });
+      await untilPrints("./masterd doctor", /Removed, but still running a master/);
+      await run("./masterd switchover host3:8081", { code: 1 });
+      assert.match(await run("./masterd maintenance off host3", { code: 1 }), /was removed/);
+      assert.match(
+        await run("./masterd remove-host host2", { on: third, code: 1 }),
+        /missed a deployment/,
+      );
+      await run("./masterd remove-host host3");
+      await until(() => !hasMaster(third), Boolean);
+    });
+
+    await test.step("a leader with a server becomes a witness", async () => {
+      assert.match(
+        await run("./masterd remove-host host1"),
+        /host2:8081 leads.*\nhost1 stays as a witness/,
+      );
+      await until(() => !hasMaster(first), Boolean);
+      await run("grep -x host1 conf/witnesses && ! grep host1 conf/masters", { on: first });
+      assert.match(await run("./masterd maintenance off host1"), /is not in maintenance/);
+    });
+
+    await test.step("a service counts as retired until a master has run again", async () => {
+      await run("./masterd stop-cluster && ./masterd remove-units");
+      assert.match(await run("./masterd clusters --check"), /^\/cluster +retired /m);
+      await run("./masterd start-cluster --wait=120 && ./masterd stop-cluster");
+      await run("./masterd clusters --check", { code: 2 });
+    });
+  },
+});
