@@ -15,6 +15,26 @@ async function leaderAmong(hosts: readonly Host[]): Promise<Host> {
   return (await until(() => hosts.filter(runsCommand), (found) => found.length === 1))[0]!;
 }
 
+/** Leaves the hosts as they were. */
+async function refusesUnfitHosts(network: Network): Promise<void> {
+  const [blocked, old] = [network.host(2), network.host(3)];
+  const rule = (verb: string) =>
+    blocked.root("ip", "rule", verb, ..."ipproto tcp dport 3888 prohibit".split(" "));
+  await rule("add");
+  await old.run(
+    "mkdir -p zk/lib && touch zk/zookeeper-3.4.14.jar && echo 'export ZOOKEEPER_HOME=~/zk' >>.bash_profile",
+  );
+  const { code, errors } = await network.host(1).run(
+    "cd /opt/masterd && ./masterd init host1 host2 host3",
+    { limitS: 240 },
+  );
+  assert.equal(code, 1, errors);
+  assert.match(errors, /^host1: error: host2 cannot connect to TCP port 3888;/m);
+  assert.match(errors, /^host3: error: .* older than 3\.5; .* >>\/home\/\.bash_profile/m);
+  await rule("delete");
+  await old.run("sed -i '$d' .bash_profile && find .bash_profile -empty -delete");
+}
+
 Deno.test({
   name: `four commands lead from a tarball to a failover on three hosts${whyNot}`,
   ignore: !rights,
@@ -35,6 +55,7 @@ Deno.test({
       succeed(`cd /opt/masterd && ${command}`, host);
 
     await succeed("tar -xzf masterd.tar.gz -C /opt");
+    await refusesUnfitHosts(network);
     const { lines, errors } = await inHome(
       "./masterd init host1 host2 host3 --command 'sleep 600'",
     );

@@ -11,11 +11,11 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 ((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/keepalived=keepalived
+tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip alerts keepalived
+  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip alerts keepalived removal unfit_hosts
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"

@@ -15,8 +15,8 @@ import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import { HostCalls } from "../../hosts/host_calls.ts";
 import type { Operation } from "../../hosts/installation.ts";
 import {
-  removeAllUnits,
   completeUnits,
+  removeAllUnits,
   requireUnits,
   type UnitOperation,
 } from "../../hosts/units/cluster_units.ts";

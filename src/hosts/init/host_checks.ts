@@ -14,18 +14,21 @@ export type InspectedHost = HostNeeds & HostFacts;
 type Findings = Generator<Finding>;
 
 const MIN_GLIBC = "2.27";
+export const MIN_ZOOKEEPER = "3.5";
 const MAX_CLOCK_OFFSET_MS = 5000;
+/** Where the advice puts programs. The sandbox of the units shows /opt. */
+const PLACES = { ZOOKEEPER_HOME: "/opt/zookeeper", JAVA_HOME: "/opt/java" };
 const MB = 1024 * 1024;
 /** The binary, and the first log file of Apache ZooKeeper. */
 const MIN_FREE_BYTES = 200 * MB;
 const LOW_FREE_BYTES = 1024 * MB;
 
 /** The cluster cannot start. */
-function error(name: string, sentence: string, advice: string | null): Finding {
+export function error(name: string, sentence: string, advice: string | null): Finding {
   return { name, severity: "critical", sentence, advice };
 }
 
-function warning(name: string, sentence: string, advice: string): Finding {
+export function warning(name: string, sentence: string, advice: string): Finding {
   return { name, severity: "warning", sentence, advice };
 }
 
@@ -63,6 +66,10 @@ export function accessFinding(
   );
 }
 
+export function isOlder(version: string, other: string): boolean {
+  return version.localeCompare(other, "en", { numeric: true }) < 0;
+}
+
 function* checkSystem(host: InspectedHost): Findings {
   const { architecture, glibc, clockOffsetMs } = host;
   if (architecture !== Deno.build.arch && !host.package) {
@@ -72,7 +79,7 @@ function* checkSystem(host: InspectedHost): Findings {
       "use another host",
     );
   }
-  if (glibc === undefined || glibc.localeCompare(MIN_GLIBC, "en", { numeric: true }) < 0) {
+  if (glibc === undefined || isOlder(glibc, MIN_GLIBC)) {
     yield error(
       "glibc",
       `masterd needs glibc ${MIN_GLIBC}, found ${glibc ?? "none"}`,
@@ -93,7 +100,9 @@ function* checkSystem(host: InspectedHost): Findings {
 
 function* checkResources(host: InspectedHost): Findings {
   const { ports, usedPorts, freeBytes, homeDir, missingPrograms, isInstalled } = host;
-  for (const { port, remedy } of ports.filter(({ port }) => usedPorts.includes(port))) {
+  for (
+    const { port, remedy } of ports.filter(({ port, remedy }) => remedy && usedPorts.includes(port))
+  ) {
     const hint = isInstalled ? " (bin/stop-cluster.sh, if it is this cluster)" : "";
     yield error("port-taken", `port ${port} is in use`, `stop its program${hint}, or ${remedy}`);
   }
@@ -107,7 +116,7 @@ function* checkResources(host: InspectedHost): Findings {
   }
   for (const program of missingPrograms) {
     const remedy = TOOLS.has(program)
-      ? `run as root: apt-get install ${TOOLS.get(program)}`
+      ? `run as root: apt-get install ${TOOLS.get(program)}, or dnf install ${TOOLS.get(program)}`
       : host.package
       ? "install it there"
       : `install it there, or put it into ${homeDir}/bin, which is copied to all hosts`;
@@ -147,29 +156,53 @@ function* checkUser(
   }
 }
 
-function* checkZooKeeper({ server, apache, hasJava, serverIds, homeDir }: InspectedHost): Findings {
+function* checkApache(host: InspectedHost): Findings {
+  const { server, apache, hasJava, hidden, usesUnits } = host;
+  const unpack = "unpack apache-zookeeper-VERSION-bin.tar.gz from zookeeper.apache.org as " +
+    `${PLACES.ZOOKEEPER_HOME}, ${exportAdvice("ZOOKEEPER_HOME", host)}`;
+  const replace = server?.kind === "auto"
+    ? `add -D masterd.zookeeper.server=embedded, or ${unpack}`
+    : unpack;
+  if (apache === "absent") {
+    yield error(
+      "zookeeper-missing",
+      "Apache ZooKeeper is missing",
+      `on Debian 12 or newer, run as root: apt-get install zookeeper; elsewhere, ${unpack}`,
+    );
+  } else if (apache === "invalid home") {
+    yield error("zookeeper-missing", "ZOOKEEPER_HOME has no lib/zookeeper-VERSION.jar", replace);
+  } else if (apache === "old") {
+    yield error("zookeeper-old", `Apache ZooKeeper is older than ${MIN_ZOOKEEPER}`, replace);
+  }
+  if (!hasJava) {
+    yield error(
+      "java-missing",
+      "Java is missing",
+      "run as root: apt-get install default-jre-headless, or dnf install java-17-openjdk-headless; " +
+        `or install it as ${PLACES.JAVA_HOME}, ${exportAdvice("JAVA_HOME", host)}`,
+    );
+  }
+  for (const variable of ["ZOOKEEPER_HOME", "JAVA_HOME"] as const) {
+    if (!usesUnits || !hidden.includes(variable)) continue;
+    yield error(
+      "sandbox",
+      `the user masterd cannot read ${variable} in its unit, which hides /home, /root and /tmp`,
+      `copy it to ${PLACES[variable]}, run \`chmod -R a+rX ${PLACES[variable]}\`, ` +
+        exportAdvice(variable, host),
+    );
+  }
+}
+
+/** Only other hosts are called in a new login shell. */
+function exportAdvice(variable: keyof typeof PLACES, { host, profile }: InspectedHost): string {
+  const step = `run \`echo 'export ${variable}=${PLACES[variable]}' >>${quoted(profile)}\``;
+  return host.isLocal ? `${step}, and log in again (with sudo: sudo -i)` : `and ${step}`;
+}
+
+function* checkZooKeeper(host: InspectedHost): Findings {
+  const { server, apache, serverIds, homeDir } = host;
   if (server?.kind === "apache" || server?.kind === "auto" && apache !== "absent") {
-    if (apache === "absent") {
-      yield error(
-        "zookeeper-missing",
-        "Apache ZooKeeper is missing",
-        "run as root: apt-get install zookeeper, or export ZOOKEEPER_HOME in ~/.profile",
-      );
-    }
-    if (apache === "invalid home") {
-      yield error(
-        "zookeeper-missing",
-        "ZOOKEEPER_HOME has no directory lib",
-        "set it to an unpacked ZooKeeper release",
-      );
-    }
-    if (!hasJava) {
-      yield error(
-        "java-missing",
-        "Java is missing",
-        "run as root: apt-get install default-jre-headless, or export JAVA_HOME in ~/.profile",
-      );
-    }
+    yield* checkApache(host);
   }
   for (const id of serverIds.filter((id) => id !== server?.id)) {
     yield warning(
@@ -180,7 +213,7 @@ function* checkZooKeeper({ server, apache, hasJava, serverIds, homeDir }: Inspec
   }
 }
 
-function* checkNames(viewer: InspectedHost, all: readonly InspectedHost[]): Findings {
+export function* checkNames(viewer: InspectedHost, all: readonly InspectedHost[]): Findings {
   const twin = all.find(({ identity }) => identity === viewer.identity)!;
   if (twin !== viewer) {
     yield error(
@@ -225,6 +258,6 @@ function isWrongAddress(addresses: readonly string[], all: readonly InspectedHos
   );
 }
 
-function addressesOf(name: string, { resolved }: InspectedHost): readonly string[] {
+export function addressesOf(name: string, { resolved }: InspectedHost): readonly string[] {
   return isIPv4(name) || isIPv6(name) ? [name] : resolved.get(name) ?? [];
 }

@@ -4,6 +4,16 @@
 fact() { echo "$mark $*"; }
 existing() { local path=$1; until [[ -e $path ]]; do path=$(dirname -- "$path"); done; echo "$path"; }
 refuse() { exit 1; }
+# Container nodes came with ZooKeeper 3.5. The names of classes in a jar are not compressed.
+is_old() { [[ ${1##*/} = *-3.[0-4].* ]] || { grep -qs QuorumPeerMain "$1" && ! grep -qs ContainerManager "$1"; }; }
+check_sandbox() { # VARIABLE FILE
+  local hidden='^/(home|root|run/user|tmp|var/tmp)/'
+  if [[ $2 =~ $hidden || $(readlink -f -- "$2") =~ $hidden ]]; then
+    fact hidden "$1"
+  elif [[ $(setpriv --reuid masterd --regid masterd --init-groups bash -c "[[ -r \$0 ]] || echo no" "$2" 2>/dev/null </dev/null) ]]; then
+    fact hidden "$1"
+  fi
+}
 echo
 fact time "$(date +%s)"
 fact identity "$(</proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net) $(uname -n)"
@@ -26,10 +36,21 @@ for directory in "${directories[@]}"; do
 done
 for program in "${programs[@]}"; do (require_program "$program") || fact missing "$program"; done
 for file in "${files[@]}"; do [[ -e $file ]] || fact missing-file "$file"; done
-(require_program "${JAVA_HOME:+$JAVA_HOME/bin/}java") && fact java yes
-library=${ZOOKEEPER_HOME:-$debian_home}/lib
-[[ $library = "$debian_home/lib" ]] && library=$debian_library
-if [[ -e $library ]]; then fact apache installed; elif [[ -n ${ZOOKEEPER_HOME:-} ]]; then fact apache invalid home; fi
+# Bash reads only the first of these.
+for profile in ~/.bash_profile ~/.bash_login ~/.profile; do [[ ! -r $profile ]] || break; done
+fact profile "$profile"
+java=${JAVA_HOME:+$JAVA_HOME/bin/}java
+(require_program "$java") && fact java yes && check_sandbox JAVA_HOME "$(command -v "$java")"
+jars=("${debian_library%.jar}"{-[0-9]*,}.jar)
+[[ ${ZOOKEEPER_HOME:-$debian_home} = "$debian_home" || $ZOOKEEPER_HOME = "$debian_home/" ]] ||
+  jars=("$ZOOKEEPER_HOME"/lib/{,../}zookeeper{-[0-9]*,}.jar)
+for jar in "${jars[@]}"; do [[ ! -e $jar ]] || break; done
+if [[ -e $jar ]]; then
+  if is_old "$jar"; then fact apache old; else fact apache installed; fi
+  check_sandbox ZOOKEEPER_HOME "$jar"
+elif [[ -n ${ZOOKEEPER_HOME:-} ]]; then
+  fact apache invalid home
+fi
 if [[ -c ${watchdog[0]:-} ]]; then
   fact watchdog exists yes
   [[ -w ${watchdog[0]} ]] && fact watchdog writable yes

@@ -12,6 +12,7 @@ import type { VirtualIp } from "../../net/virtual_ip.ts";
 import type { Resolved } from "../../config/setting_resolver.ts";
 import { sysfsDirectoryOf } from "../../supervisor/watchdog/device.ts";
 import type { WatchdogSettings } from "../../supervisor/watchdog/timing.ts";
+import type { HostPort } from "../../config/values/host_port.ts";
 
 /** What the daemons of a host need. */
 export interface HostNeeds {
@@ -26,7 +27,10 @@ export interface HostNeeds {
   readonly needsNoCommand?: boolean;
   /** The hosts to which they connect. */
   readonly names: readonly string[];
-  readonly ports: readonly { readonly port: number; readonly remedy: string }[];
+  /** The ports on which they listen, 0 for any free one, and the hosts that connect to each. */
+  readonly ports: readonly { port: number; remedy?: string; clients: readonly Host[] }[];
+  /** The ZooKeeper servers that they use, if the cluster has none of its own. */
+  readonly existingServers?: readonly HostPort[];
   /** They must be writable, or possible to create. */
   readonly directories: readonly string[];
   readonly programs: readonly string[];
@@ -107,8 +111,13 @@ export function parseFacts(
     ),
     hasSystemd: one("systemd") === "yes",
     hasJava: one("java") === "yes",
-    apache: (["installed", "invalid home"] as const).find((state) => state === one("apache")) ??
-      "absent" as const,
+    apache:
+      (["installed", "old", "invalid home"] as const).find((state) => state === one("apache")) ??
+        "absent" as const,
+    /** JAVA_HOME or ZOOKEEPER_HOME, if the user of the packages cannot read that program in its sandbox. */
+    hidden: all("hidden"),
+    /** The file that a login shell reads. */
+    profile: one("profile"),
     isInstalled: one("installed") === "yes",
     /** The IDs of the ZooKeeper servers that have data in the installation. */
     serverIds: all("server").map(Number).filter(Number.isInteger),

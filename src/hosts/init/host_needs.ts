@@ -18,6 +18,8 @@ export const TOOLS: ReadonlyMap<string, string> = new Map([
   ["setsid", "util-linux"],
   ["xargs", "findutils"],
   ["grep", "grep"],
+  ["tar", "tar"],
+  ["gzip", "gzip"],
 ]);
 
 /** What a configuration needs from each of its hosts. */
@@ -41,17 +43,28 @@ export async function hostNeeds(
   const check = configuration.hostCheck?.target;
   const { watchdog } = configuration;
   const isEnsemble = servers.length > 1;
+  const hostsOf = (daemons: readonly { host: Host }[]): Host[] => daemons.map(({ host }) => host);
+  const clients = hostsOf([...masters, ...workers]);
+  const [rpcPort = 0, nextRpcPort] = highAvailability.jobmanagerPort.ports();
+  const workerPort = {
+    port: rpcPort,
+    // The master skips the used ports of a range.
+    remedy: nextRpcPort === undefined ? "change high-availability.jobmanager.port" : undefined,
+    clients: hostsOf(workers),
+  };
   const serverPorts = [
     {
       port: clientPort,
+      clients,
       remedy: "choose another with --zookeeper-port, or use that ZooKeeper with --zookeeper",
     },
     ...(isEnsemble ? PEER_PORTS : []).map((port) => ({
       port,
+      clients: hostsOf(servers),
       remedy: "use that ZooKeeper with --zookeeper",
     })),
   ];
-  return distinctHosts([...masters, ...workers, ...servers].map(({ host }) => host)).map((host) => {
+  return distinctHosts([...clients, ...hostsOf(servers)]).map((host) => {
     const isHere = (daemon: { host: Host }) => daemon.host.key === host.key;
     const server = servers.find(isHere);
     const storageDir = masters.some(isHere) && storage?.scheme === "file"
@@ -81,9 +94,12 @@ export async function hostNeeds(
         ...masters.filter(isHere).map(({ port }) => ({
           port,
           remedy: "choose another with HOST:PORT",
+          clients,
         })),
+        ...masters.some(isHere) ? [workerPort] : [],
         ...server ? serverPorts : [],
       ],
+      existingServers: servers.length === 0 ? zookeeper.servers : [],
       directories: [...new Set([homeDir, ...directories.filter((path) => path !== undefined)])],
       programs: [...new Set([...TOOLS.keys(), ...programs])],
       // The checks of the configuration cover the files of this host.

@@ -8,6 +8,7 @@ import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { findProcesses } from "../daemons/process_table.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
+import { environmentText, followLogin } from "./environment_file.ts";
 import { LOW_PORT_CAPABILITY } from "./needs.ts";
 import prepareUser from "./prepare_user.sh" with { type: "text" };
 import { call, Systemd } from "./systemd.ts";
@@ -33,10 +34,6 @@ import {
 /** Follows the name of a unit whose daemon runs without it, or with older settings. Callers on other hosts look for it. */
 export const NEEDS_RESTART = "takes effect when its daemon is restarted.";
 
-/** The variables of the login shell that daemons keep. */
-const INHERITED =
-  /^(?:PATH|LD_LIBRARY_PATH|LANG|TZ|JAVA_HOME|JVMFLAGS|ZOOKEEPER_HOME|ZK_HEAP|KRB5_CONFIG|HIGH_AVAILABILITY|CONTAINER_ID|JVM_ARGS|FLINK_(?:ENV_JAVA_OPTS\w*|TM_COMPUTE_NUMA|(?:LIB|OPT|PLUGINS)_DIR)|(?:HADOOP|SSL_CERT)_\w+)$/;
-
 type Settings = Omit<DaemonSettings, "kind">;
 type Setup = Omit<UnitSetup, "servers"> & { readonly systemd: Systemd };
 
@@ -61,6 +58,7 @@ export async function installUnits(
   }
   if (plans.length === 0) return;
   const setup = await chooseSetup(installed, settings);
+  await updateEnvironment(setup);
   const units = await writeUnits(plans.map(({ needs }) => needs), { ...setup, installed });
   for (const [index, unit] of units.entries()) {
     const { old, isUnmanaged } = plans[index]!;
@@ -220,7 +218,9 @@ async function writeUnits(
     input: withoutComments(prepareUser),
   });
   if (!existsSync(setup.environmentFile)) {
-    await systemd.write(environmentName(systemd, setup), environmentText(), { isPrivate: true });
+    await systemd.write(environmentName(systemd, setup), environmentText(Deno.env.toObject()), {
+      isPrivate: true,
+    });
   }
   for (const { name, text, releaseText } of changed) {
     if (releaseText !== undefined) await systemd.write(releaseUnitOf(name), releaseText);
@@ -241,16 +241,20 @@ function requireNoCapabilities(all: readonly UnitNeeds[]): void {
   );
 }
 
-function environmentName({ scope }: Systemd, settings: Settings): string {
-  return `${unitPrefix(scope, settings)}.env`;
+async function updateEnvironment(setup: Setup): Promise<void> {
+  const { systemd, environmentFile, environment, output } = setup;
+  // It may not exist yet, and a rule for sudo may allow only systemctl.
+  const old = await systemd.run(["cat", environmentFile]).catch(() => undefined);
+  if (old === undefined) return;
+  const { text, notes } = followLogin(old, environment);
+  if (text.trim() !== old) {
+    await systemd.write(environmentName(systemd, setup), text, { isPrivate: true });
+  }
+  for (const note of notes) output.print(`${environmentFile} ${note}`);
 }
 
-function environmentText(): string {
-  const lines = Object.entries(Deno.env.toObject()).filter(([name]) => INHERITED.test(name))
-    .map(([name, value]) => `${name}="${value.replace(/["\\$`]/g, "\\$&")}"\n`);
-  return `# Variables of the daemons and their commands. masterd keeps your changes.\n${
-    lines.join("")
-  }`;
+function environmentName({ scope }: Systemd, settings: Settings): string {
+  return `${unitPrefix(scope, settings)}.env`;
 }
 
 function isUnitOf({ kind, name }: UnitNeeds, unit: Unit): boolean {

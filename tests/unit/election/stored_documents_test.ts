@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
-import { decodeMaintenance, encodeMaintenance } from "../../../src/election/maintenance.ts";
+import type { NodeData } from "zookeeper";
+import {
+  decodeMaintenance,
+  encodeMaintenance,
+  isRemoval,
+} from "../../../src/election/maintenance.ts";
 import { decodeMoves } from "../../../src/election/move_record.ts";
+import { isRetired } from "../../../src/election/retirement.ts";
 
 // Persistent nodes in format 1. Later versions must still read these bytes.
 const MAINTENANCE = '{"format":1,"hosts":[' +
@@ -33,4 +39,17 @@ Deno.test("an unreadable maintenance or failback node lists nobody", () => {
     assert.deepEqual(decodeMaintenance(bytes(text)), [], text);
     assert.deepEqual(decodeMoves(bytes(text)).attempts, [], text);
   }
+});
+
+Deno.test("the entry of a removed host is recognized by its reason", () => {
+  const stored = MAINTENANCE.replace("new kernel", "removed by masterd remove-host");
+  assert.deepEqual(decodeMaintenance(bytes(stored)).map(isRemoval), [true, false]);
+});
+
+Deno.test("the mark of a retired service counts until a master registers", () => {
+  const node = (pzxid: bigint): NodeData => ({
+    data: bytes("retired"),
+    stat: { mzxid: 5n, pzxid } as NodeData["stat"],
+  });
+  assert.deepEqual([node(4n), node(6n)].map(isRetired), [true, false]);
 });

@@ -66,7 +66,9 @@ for (const name of UNIT_NAMES) {
     const unit = await UnitFile.read(name);
     assert.deepEqual(unit.all("MemoryDenyWriteExecute"), []);
     const programs = [...unit.all("ExecStart"), ...unit.all("ExecStopPost")];
-    for (const program of programs) assert.match(program, /^-?\/opt\/masterd\/(masterd|bin\/)/);
+    for (const program of programs) {
+      assert.match(program, /^-?\/usr\/bin\/env \/opt\/masterd\/(masterd|bin\/)/);
+    }
   });
 }
 
@@ -86,7 +88,7 @@ for (const name of [MASTER, "masterd-taskmanager.service"] as const) {
   Deno.test(`${name} uses existing masterd commands and options`, async () => {
     const unit = await UnitFile.read(name);
     for (const line of [unit.one("ExecStart"), unit.one("ExecStopPost")]) {
-      const [, command, ...words] = line.replaceAll("%i", "8081").split(" ");
+      const [, , command, ...words] = line.replaceAll("%i", "8081").split(" ");
       const found = COMMANDS[command!];
       assert.ok(found !== undefined && "options" in found, `no command ${command}`);
       parseOptions(words, found.options);

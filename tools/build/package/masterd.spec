@@ -14,7 +14,7 @@ Release: @RELEASE@
 Summary: Runs a command on exactly one of several hosts
 License: Apache-2.0
 AutoReqProv: no
-Requires: bash, coreutils, findutils, grep, util-linux, glibc >= 2.27, libgcc_s.so.1()(64bit)
+Requires: bash, coreutils, findutils, grep, gzip, tar, util-linux, glibc >= 2.27, libgcc_s.so.1()(64bit)
 Requires(post): /usr/sbin/useradd
 
 %description

@@ -25,6 +25,8 @@ import {
   type InspectedHost,
 } from "../../../hosts/init/host_checks.ts";
 import { type HostNeeds, readHostFacts } from "../../../hosts/init/host_facts.ts";
+import { tryRoutes } from "../../../hosts/init/connections.ts";
+import { checkConnections, routesOf } from "../../../hosts/init/firewall_checks.ts";
 import { hostNeeds } from "../../../hosts/init/host_needs.ts";
 import {
   type ClusterRequest,
@@ -242,11 +244,13 @@ async function checkHosts(
     results.set(host, { ...own, ...facts });
   });
   const inspected = hosts.flatMap((host) => results.get(host) ?? []);
+  const connections = await tryRoutes(routesOf(inspected), { ssh, signal });
   let errors = 0;
   for (const host of hosts) {
     const failure = calls.failureOf(host);
     const findings = failure ? [accessFinding(host, failure)] : [
       ...checkHost(results.get(host)!, inspected),
+      ...checkConnections(host, connections),
       // A host that was not inspected may be the leader.
       ...inspected.length === hosts.length ? checkVirtualIps(results.get(host)!, inspected) : [],
     ];

@@ -1,0 +1,109 @@
+import { listed } from "../../base/text/phrases.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import type { Finding } from "../../diagnosis/rules/finding.ts";
+import type { Host } from "../host.ts";
+import type { Connection, Route } from "./connections.ts";
+import {
+  addressesOf,
+  checkNames,
+  error,
+  type InspectedHost,
+  isOlder,
+  MIN_ZOOKEEPER,
+  warning,
+} from "./host_checks.ts";
+
+/** The connections to test. A wrong name or a used port has its own finding, and would look like a firewall. */
+export function routesOf(all: readonly InspectedHost[]): Route[] {
+  return all.filter((from) =>
+    !checkNames(from, all).some(({ severity }) => severity === "critical")
+  )
+    .flatMap((from) => {
+      const own = all.filter(({ identity }) => identity !== from.identity)
+        .flatMap(({ host: to, ports, usedPorts }) =>
+          ports.filter(({ port, clients }) =>
+            !usedPorts.includes(port) && clients.some(({ key }) => key === from.host.key)
+          )
+            .map(({ port }) => ({ to, name: to.name, port }))
+        );
+      const existing = from.existingServers?.map(({ host: name, port }) => ({ name, port })) ?? [];
+      return [...own, ...existing]
+        .map((route) => ({ ...route, from: from.host, addresses: addressesOf(route.name, from) }));
+    });
+}
+
+/** Reports the ports of a host that others cannot reach, and the existing servers that it cannot use. */
+export function checkConnections(host: Host, all: readonly Connection[]): Finding[] {
+  return [
+    ...checkIncoming(all.filter(({ to }) => to === host)),
+    ...checkExisting(all.filter(({ from, to }) => from === host && to === undefined)),
+  ];
+}
+
+function* checkIncoming(connections: readonly Connection[]): Generator<Finding> {
+  const blocked = connections.filter(({ result }) => result === "blocked");
+  const { fixed, free } = Object.groupBy(blocked, ({ port }) => port ? "fixed" : "free");
+  if (fixed) {
+    yield error(
+      "firewall",
+      `${sources(fixed)} cannot connect to TCP port ${portsOf(fixed).join(", ")}`,
+      openAdvice(portsOf(fixed)),
+    );
+  }
+  if (free) {
+    yield error(
+      "firewall",
+      `workers on ${sources(free)} cannot connect to a port that the master chooses at its start`,
+      `add --no-workers, or add -D high-availability.jobmanager.port=6123 and ${
+        openAdvice([6123])
+      }`,
+    );
+  }
+  const untested = portsOf(
+    connections.filter(({ port, result }) =>
+      port && (result === "refused" || result === "unknown")
+    ),
+  );
+  if (untested.length > 0) {
+    yield warning(
+      "firewall",
+      `cannot test TCP port ${untested.join(", ")}`,
+      "make sure that the firewall lets the other hosts in",
+    );
+  }
+}
+
+function* checkExisting(servers: readonly Connection[]): Generator<Finding> {
+  const names = (found: readonly Connection[]): string =>
+    listed(found.map(({ name: host, port }) => formatHostPort({ host, port })));
+  const absent = servers.filter(({ result }) => result === "blocked" || result === "refused");
+  if (absent.length > 0) {
+    yield (absent.length === servers.length ? error : warning)(
+      "zookeeper-unreachable",
+      `cannot connect to ZooKeeper at ${names(absent)}`,
+      "start it, and open that port in its firewall",
+    );
+  }
+  const old = servers.filter(({ version }) => version && isOlder(version, MIN_ZOOKEEPER));
+  if (old.length > 0) {
+    yield error(
+      "zookeeper-old",
+      `ZooKeeper at ${names(old)} is older than ${MIN_ZOOKEEPER}`,
+      "upgrade it",
+    );
+  }
+}
+
+function openAdvice(ports: readonly number[]): string {
+  const options = ports.map((port) => `--add-port=${port}/tcp`).join(" ");
+  return `allow that in the firewall, in a private network with \`ufw allow ${ports.join()}/tcp\` or ` +
+    `\`firewall-cmd --permanent ${options} && firewall-cmd --reload\``;
+}
+
+function sources(connections: readonly Connection[]): string {
+  return listed([...new Set(connections.map(({ from }) => from.name))]);
+}
+
+function portsOf(connections: readonly Connection[]): number[] {
+  return [...new Set(connections.map(({ port }) => port))];
+}
