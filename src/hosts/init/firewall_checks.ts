@@ -1,6 +1,7 @@
 import { listed } from "../../base/text/phrases.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { isIPv4 } from "../../net/ip_address.ts";
 import type { Host } from "../host.ts";
 import type { Connection, Route } from "./connections.ts";
 import {
@@ -12,6 +13,7 @@ import {
   MIN_ZOOKEEPER,
   warning,
 } from "./host_checks.ts";
+import { PEER_PORTS } from "./plan.ts";
 
 /** The connections to test. A wrong name or a used port has its own finding, and would look like a firewall. */
 export function routesOf(all: readonly InspectedHost[]): Route[] {
@@ -28,8 +30,17 @@ export function routesOf(all: readonly InspectedHost[]): Route[] {
         );
       const existing = from.existingServers?.map(({ host: name, port }) => ({ name, port })) ?? [];
       return [...own, ...existing]
-        .map((route) => ({ ...route, from: from.host, addresses: addressesOf(route.name, from) }));
+        .map((route) => ({ ...route, from: from.host, addresses: usedAddresses(route, from) }));
     });
+}
+
+/** masterd tries all addresses of a name, but Java does not try IPv6 if there is an IPv4 address. */
+function usedAddresses(
+  { name, port }: Pick<Route, "name" | "port">,
+  from: InspectedHost,
+): readonly string[] {
+  const all = addressesOf(name, from);
+  return PEER_PORTS.some((one) => one === port) && all.some(isIPv4) ? all.filter(isIPv4) : all;
 }
 
 /** Reports the ports of a host that others cannot reach, and the existing servers that it cannot use. */

@@ -286,7 +286,18 @@ export const SITUATIONS: readonly [
   ],
   [
     "removed-master",
-    { election: election({ removals: [{ name: "b", ...PAUSE }, { name: "gone", ...PAUSE }] }) },
+    {
+      election: election({
+        registrations: [{
+          participant: "b:8081",
+          session: "0x2",
+          version: null,
+          pid: null,
+          startedAt: null,
+        }],
+        removals: [{ name: "b", ...PAUSE }, { name: "gone", ...PAUSE }],
+      }),
+    },
     /^Removed, but still running a master, which cannot lead: b$/,
   ],
   [

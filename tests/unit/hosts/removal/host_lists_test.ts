@@ -5,7 +5,8 @@ import { planRemoval, witnessNote } from "../../../../src/hosts/removal/plan.ts"
 import { testTimeout } from "../../../support/test_timeout.ts";
 
 const FILES = {
-  "flink-conf.yaml": "",
+  "flink-conf.yaml":
+    "high-availability: zookeeper\nhigh-availability.zookeeper.quorum: localhost:2181\nhigh-availability.storageDir: /srv\n",
   "masters": "# ours\nann@[2001:db8::1]:8081 ssh-port=2222 priority=3\n192.0.2.20:8081 # last\n",
   "workers": "/rack/[2001:db8:0::1]\n192.0.2.20\n",
   "zoo.cfg": "server.1=[2001:db8::1]:2888:3888\n",
