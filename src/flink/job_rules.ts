@@ -3,6 +3,10 @@ import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import { type FlinkJob, hasWaitingTasks, isActive, MANY_FAILURES } from "./rest_api.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 
+/** Jobs recover within this time after an interruption. */
+const RECOVERY_MS = 60_000;
+const REPORTED_MS = 600_000;
+
 /** Findings about the jobs of the leader. */
 export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
   rule({
@@ -63,6 +67,26 @@ export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
       }`,
     advice: (_, { leader }) =>
       `If this lasts, check the exceptions and free slots at ${leader?.address}`,
+  }),
+  rule({
+    name: "jobs-interrupted",
+    severity: "warning",
+    isTolerated: true,
+    when: ({ jobManagers = [], jobs = [] }) =>
+      some(jobManagers.flatMap(({ name, supervisor }) => {
+        if (supervisor?.interruption === undefined) return [];
+        const { what, fromMs, toMs } = supervisor.interruption;
+        const restarted = jobs.filter(isActive).filter(({ changedMs, startMs, durationMs }) =>
+          changedMs >= fromMs && changedMs < toMs + RECOVERY_MS &&
+          startMs + durationMs < toMs + REPORTED_MS
+        ).map(({ name }) => name);
+        return some(restarted) ? [`${listed(restarted)} after JobManager ${name} was ${what}`] : [];
+      })),
+    sentence: (restarts) =>
+      `masterd has probably caused a restart of job ${restarts.join(", and of ")}`,
+    advice: () =>
+      "If that host or ZooKeeper was only slow, raise masterd.flink.lease or masterd.flink.unresponsive-timeout. " +
+      "This warning ends after ten minutes",
   }),
   rule({
     name: "jobs-unreadable",

@@ -9,6 +9,7 @@ import type { SessionSource } from "../coordination/services.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import { decodeLease, leasesPath } from "./jobmanager_lease.ts";
+import { leaseTiming } from "./lease_terms.ts";
 import type { Watching } from "../election/watch_loop.ts";
 
 export interface EvictorOptions {
@@ -19,11 +20,8 @@ export interface EvictorOptions {
   logger: Logger;
 }
 
-/**
- * After an outage of ZooKeeper, a living leader gets this time to return. If it needs longer, the jobs resume under the
- * next one instead; they restart in any case.
- */
-const AFTER_CONNECT_MS = 1000;
+/** The longest pause of a supervisor between two attempts to connect. */
+const RECONNECT_PAUSE_MS = 500;
 /** Where Flink 1 and 2 lock jobs and checkpoints. */
 const LOCKS = ["jobgraphs/*/locks/*", "execution-plans/*/locks/*", "jobs/*/checkpoints/*/locks/*"];
 const PARALLEL_REQUESTS = 8;
@@ -37,12 +35,14 @@ export async function evictLostLeaders(
   while (!signal.aborted) {
     const zk = await sessions.connected(signal);
     let connectedAt = monotonicNow();
+    let leaseMs: number | undefined;
     const unsubscribe = zk.onStateChange(() => connectedAt = monotonicNow());
     await evictWhenSilent(zk, {
       findHolder: (watching) => findLeader(zk, options, watching),
-      leaseMsOf: (data, { owner }) => decodeLease(data, formatSessionId(owner))?.leaseMs,
+      leaseMsOf: (data, { owner }) => leaseMs = decodeLease(data, formatSessionId(owner))?.leaseMs,
       notBefore: () => {
-        const time = connectedAt + AFTER_CONNECT_MS;
+        // After a stall of ZooKeeper, a living leader may first have to give up an attempt to connect.
+        const time = connectedAt + leaseTiming(leaseMs!).answerLimitMs + RECONNECT_PAUSE_MS;
         return Promise.resolve(monotonicNow() < time ? time : undefined);
       },
       onEvicted: ({ owner }) =>

@@ -20,6 +20,8 @@ export interface WatchOptions {
   report: LatestValue<SupervisorReport>;
   /** How often the report was deleted, as it is with all nodes of the cluster. */
   deletions: LatestValue<number>;
+  /** Whether the JobManager is frozen for lack of a lease. */
+  isFrozen: () => boolean;
   kill: (reason: string) => void;
   logger: Logger;
 }
@@ -62,7 +64,7 @@ export async function watchJobManager(
 /** A run whose port has never been open is not killed: it may be waiting for ZooKeeper or its storage. */
 async function killWhenUnresponsive(
   { instance: port }: FlinkDaemon,
-  { flink: { configuration: { rest, flinkTimeoutMs: timeoutMs } }, report, kill, logger }:
+  { flink: { configuration: { rest, flinkTimeoutMs: timeoutMs } }, report, isFrozen, kill, logger }:
     WatchOptions,
   signal: AbortSignal,
 ): Promise<void> {
@@ -74,9 +76,10 @@ async function killWhenUnresponsive(
     const startMs = monotonicNow();
     await delay(Math.min(PING_INTERVAL_MS, limit.timeoutMs), { signal });
     const { pid } = report.value;
+    const wasFrozen = isFrozen();
     const error = await ping({ host, port }, limit).catch((error: Error) => error);
     signal.throwIfAborted();
-    if (pid === null || pid !== report.value.pid) continue;
+    if (pid === null || pid !== report.value.pid || wasFrozen || isFrozen()) continue;
     if (!error || watched?.pid !== pid && error.name === "TimeoutError") {
       watched = { pid, silentMs: 0 };
     }

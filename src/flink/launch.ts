@@ -19,8 +19,8 @@ const RELAY_SETTINGS = [
   // Otherwise Curator reads the addresses of the servers from ZooKeeper, and bypasses the relay.
   "high-availability.zookeeper.client.ensemble-tracker=false",
 ];
-/** Each run reads Flink's configuration again, which may have changed since the supervisor has decided on a lease. */
-const LEASE_SETTING = `${KEYS.tolerateSuspendedConnections.name}=false`;
+/** The lease prevents a second leader instead. */
+const LEASE_SETTING = `${KEYS.tolerateSuspendedConnections.name}=true`;
 const LAUNCHER = ["bash", "-c", withoutComments(script), "masterd-flink"] as const;
 
 /** How a daemon is started, so that it behaves as under Flink's scripts and leaves no files behind. */
@@ -74,8 +74,9 @@ export class Launch {
   relay(application?: Application): RelayedEnsemble | undefined {
     if (!this.usesRelay) return undefined;
     const { quorum, tls } = this.#flink.configuration.zookeeper;
-    const isLeased = this.leaseMs !== undefined && !changesZooKeeperSettings(application);
-    return { quorum, tls, port: 0, isLeased, silenceLimitMs: this.#silenceLimitMs };
+    if (changesZooKeeperSettings(application)) return { quorum, tls, port: 0, hasLease: false };
+    const hasLease = this.leaseMs !== undefined;
+    return { quorum, tls, port: 0, hasLease, silenceLimitMs: this.#silenceLimitMs };
   }
 
   /** The command of a new run. */
@@ -92,7 +93,7 @@ export class Launch {
       ...temporary.settings,
       ...added.map(({ key, value }) => `${key}=${value}`),
       ...this.usesRelay ? RELAY_SETTINGS : [],
-      ...this.leaseMs === undefined ? [] : [LEASE_SETTING],
+      ...this.relay(application)?.hasLease ? [LEASE_SETTING] : [],
     ];
     const jvmOptions = [
       // In the foreground, Flink names log4j-console.properties under the older name of this property.

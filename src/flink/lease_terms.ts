@@ -5,22 +5,25 @@ import { leaseBudget } from "../election/lease.ts";
 import type { Application } from "./application.ts";
 import type { FlinkKind } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";
-import { needsServerNames, usesRelay } from "./settings.ts";
+import { javaProperty, needsServerNames, usesRelay } from "./settings.ts";
 
 const TOLERATE = KEYS.tolerateSuspendedConnections.name;
-/** ZooKeeper's Java client sleeps for 100 ms before it reports a lost connection. */
+/** For a late timer, and for what the JobManager has sent just before it is frozen. */
 const REACTION_MS = 250;
 
 /** Why a JobManager of this host has no lease; undefined if it has one. */
 export function whyNoLease(flink: FlinkInstallation): string | undefined {
   const { configuration: { flinkLeaseMs, zookeeper }, version: [major, minor], values } = flink;
   if (flinkLeaseMs === 0) return "it is turned off";
-  // masterd's own default of this key differs from Flink's.
-  if ((values.get(TOLERATE) ?? "false").toLowerCase() !== "false") return `${TOLERATE} is true`;
+  // Each end of the lease would restart the jobs.
+  if (values.get(TOLERATE)?.toLowerCase() === "false") return `${TOLERATE} is false`;
   if (new Set(flink.jobManagers.map(({ host }) => normalHost(host))).size < 2) {
     return "conf/masters has no other host that could take over";
   }
   if (!usesRelay(flink)) return "with Kerberos, the JobManagers bypass the relay";
+  if (javaProperty("zookeeper.client.secure", { kind: "jobmanager", flink }) === "true") {
+    return "the JobManagers encrypt their connections themselves";
+  }
   // Their ensemble tracker cannot be turned off. Before 1.15, each component also has a latch of its own.
   if (major < 2 && minor < 18) return "Flink before 1.18 can bypass the relay";
   if (flinkLeaseMs >= zookeeper.sessionTimeoutMs) return "the session timeout is not longer";
@@ -55,8 +58,8 @@ export function leaseTiming(
  */
 export function silenceLimitMs(kind: FlinkKind, flink: FlinkInstallation): number | undefined {
   const { configuration: { zookeeper: { servers, tls } }, values } = flink;
-  // A TaskManager encrypts its own connection, and keeps its tasks only with the setting that masterd adds.
+  // A TaskManager encrypts its own connection.
   const isSuitable = kind === "jobmanager" ||
-    tls === undefined && !values.has(TOLERATE) && !needsServerNames(flink, kind);
+    tls === undefined && !needsServerNames(flink, kind);
   return isSuitable && servers.length > 1 ? leaseMsOf(flink) : undefined;
 }

@@ -19,6 +19,8 @@ const Job = v.object({
   tasks: Tasks,
   startMs: Count,
   durationMs: Count,
+  /** When its state last changed. */
+  changedMs: Count,
 });
 const TaskManager = v.object({ id: Text, slots: Count, freeSlots: Count });
 
@@ -100,6 +102,7 @@ export class RestApi {
           id: job.jid,
           startMs: job["start-time"],
           durationMs: job.duration,
+          changedMs: job["last-modification"],
           tasks: { ...fields(job.tasks) },
         })
       );

@@ -2,9 +2,12 @@ import { closeSession, parseConnectString, type SessionCredentials } from "zooke
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { Logger } from "../base/log/logger.ts";
+import { monotonicNow } from "../base/clock.ts";
+import { duration } from "../base/text/phrases.ts";
 import { openZooKeeperServices } from "../coordination/zookeeper.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { ownProgram } from "../os/own_program.ts";
+import { trySignal } from "../os/processes.ts";
 import type { RunContext } from "../supervisor/command_options.ts";
 import type { CommandState, RunEnd } from "../supervisor/command_state.ts";
 import { takeOverSessionFile } from "../supervisor/release/release_session.ts";
@@ -92,7 +95,7 @@ export async function superviseFlink(
     ...lease ? [(signal: AbortSignal) => lease.keep(services.zookeeper!, signal)] : [],
     ...daemon.kind === "jobmanager"
       ? [
-        // Also without a lease of its own: a leader that has one gives up at its end.
+        // Also without a lease of its own: a leader that has one is frozen at its end.
         (signal: AbortSignal) =>
           evictLostLeaders({
             sessions: services.zookeeper!,
@@ -106,6 +109,7 @@ export async function superviseFlink(
             services,
             report: process.report,
             deletions,
+            isFrozen: () => process.isFrozen(),
             kill: (reason) => process.kill(reason),
           }, signal),
       ]
@@ -153,6 +157,8 @@ class FlinkProcess implements AsyncDisposable {
       namespace,
       acl: nodeAcl(zookeeper),
       killJobManager: (signal) => this.#killEvicted(signal),
+      onEnded: () => this.#freeze(),
+      onResumed: (gapMs) => this.#resumed(gapMs),
       logger,
     });
     this.#crashes = new Crashes(this.report, options);
@@ -181,8 +187,8 @@ class FlinkProcess implements AsyncDisposable {
         const files = { logFile: launch.logFile(this.#application), outputFile: launch.outputFile };
         await this.#crashes.beforeStart(files, { signal });
       },
-      onSessions: (sessions, isLeased) => {
-        this.#publishLease(isLeased ? sessions : []);
+      onSessions: (sessions, hasLease) => {
+        this.#publishLease(hasLease ? sessions : []);
         this.#sessionsChanged(sessions);
       },
       onWorkload: (workload) => {
@@ -203,16 +209,17 @@ class FlinkProcess implements AsyncDisposable {
     const { logger } = this.#options;
     const { environment } = this.#launch;
     const { lease } = this;
-    if (lease && !this.#launch.relay(application)?.isLeased) {
+    if (lease && !this.#launch.relay(application)?.hasLease) {
       logger.warn(
         "the JobManager has no lease, because the application has settings for ZooKeeper",
       );
     }
-    // Flink has its own election, so the lease limits only the relay.
+    // Flink has its own election, so the end of the lease does not end the run.
     const context: RunContext = {
       environment,
       deadline: () => Infinity,
       relayDeadline: lease && (() => lease.deadline()),
+      onConnected: lease && ((sessionIds) => lease.connected = sessionIds),
       onRenewal: (listener) => lease?.onRenewal(listener) ?? (() => {}),
     };
     const restart = (signal: AbortSignal) =>
@@ -228,7 +235,12 @@ class FlinkProcess implements AsyncDisposable {
     await runTogether([restart, (signal) => this.#crashes.follow(signal)], signal);
   }
 
+  isFrozen(): boolean {
+    return this.#hasPublishedRun.value && this.lease!.hasEnded();
+  }
+
   kill(reason: string): void {
+    this.#interrupted(reason);
     this.#killReason = reason;
     this.#supervisor.signal("SIGKILL");
   }
@@ -258,12 +270,14 @@ class FlinkProcess implements AsyncDisposable {
     if (state.kind === "running") this.#update({ pid: state.pid });
     if (state.kind === "idle") this.#update({ pid: null, resourceId: null });
     if (state.kind !== "waiting") return;
-    const time = new Date().toISOString().replace(/\.\d+/, "");
+    if (state.lastEnd.cause.startsWith("guard-")) {
+      this.#interrupted("killed after a failure of its guard");
+    }
     this.#update({
       pid: null,
       resourceId: null,
       restarts: state.restarts,
-      lastExit: `${this.#killReason ?? describeEnd(state.lastEnd)} at ${time}`,
+      lastExit: `${this.#killReason ?? describeEnd(state.lastEnd)} at ${timeText()}`,
     });
     this.#crashes.ended(state.lastEnd, { hasHung: this.#killReason !== undefined, signal });
     this.#killReason = undefined;
@@ -285,6 +299,28 @@ class FlinkProcess implements AsyncDisposable {
     ));
     this.#update({ leaseMs: undefined });
     this.#sessionsChanged([]);
+  }
+
+  /** The guard does the same, unless it is frozen itself. */
+  #freeze(): void {
+    const { pid } = this.report.value;
+    if (pid === null || !this.isFrozen()) return;
+    trySignal(-pid, "SIGSTOP");
+    this.#options.logger.warn("the JobManager is frozen until ZooKeeper renews its lease");
+  }
+
+  #resumed(gapMs: number): void {
+    if (!this.isFrozen()) return;
+    this.#options.logger.warn("the JobManager continues", { frozenMs: Math.round(gapMs) });
+    this.#interrupted(`frozen for ${duration(gapMs)} without a lease`);
+  }
+
+  #interrupted(how: string): void {
+    if (this.report.value.kind !== "jobmanager") return;
+    const gapMs = monotonicNow() - (this.lease?.deadline() ?? Infinity);
+    const toMs = Date.now();
+    const fromMs = gapMs > 0 && gapMs < Infinity ? toMs - Math.round(gapMs) : toMs;
+    this.#update({ interruption: { what: `${how} at ${timeText()}`, fromMs, toMs } });
   }
 
   async #killEvicted(signal: AbortSignal): Promise<void> {
@@ -325,6 +361,10 @@ class FlinkProcess implements AsyncDisposable {
       workloads: this.#workload ? [this.#workload] : [],
     });
   }
+}
+
+function timeText(): string {
+  return new Date().toISOString().replace(/\.\d+/, "");
 }
 
 function describeEnd(end: RunEnd): string {

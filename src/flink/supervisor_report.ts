@@ -49,6 +49,8 @@ const SupervisorReport = v.object({
   sessions: v.array(v.fallback(Printable, "")),
   /** The length of the lease that is published for them. */
   leaseMs: orAbsent(v.number()),
+  /** How masterd last froze or killed a JobManager, and the period without it on the wall clock. */
+  interruption: orAbsent(v.object({ what: Printable, fromMs: v.number(), toMs: v.number() })),
   /** The ID with which the current run of a TaskManager registers. */
   resourceId: orNull(Printable),
   /** Whether its unit was enabled when it started; absent under an unknown service manager. */

@@ -10,8 +10,8 @@ export interface RelayedEnsemble {
   tls?: AccessSettings["tls"];
   /** The port on the loopback addresses; 0 for a free one. */
   port: number;
-  /** Whether it connects the command only until the `relayDeadline` of its context. */
-  isLeased?: boolean;
+  /** Whether the command is frozen and disconnected after the `relayDeadline` of its context. */
+  hasLease?: boolean;
   /** It cuts a connection if the host of the server is silent for this time. */
   silenceLimitMs?: number;
 }
@@ -51,8 +51,10 @@ export interface RunContext {
   readonly environment: Readonly<Record<string, string>>;
   /** The deadline of the command on the clock of monotonicNow(); Infinity without a limit. */
   deadline(): number;
-  /** The same for a leased relay. The command continues after it. */
+  /** The same for a leased relay. A renewal after it continues the command. */
   relayDeadline?(): number;
+  /** Called with the sessions that have a connection through a leased relay. */
+  onConnected?(sessionIds: readonly string[]): void;
   /** Calls the listener whenever a deadline has moved; returns the unsubscribe function. */
   onRenewal(listener: () => void): () => void;
   /** The longest stop grace period that fits before the deadline; a longer one is reduced to it. */

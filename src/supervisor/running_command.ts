@@ -50,7 +50,7 @@ export interface SupervisedCommandOptions {
   /** Called when the workload must be recorded again. */
   onWorkload?: (workload: Workload) => void | Promise<void>;
   /** Called with all sessions that the command has open through its relay. */
-  onSessions?: (sessions: readonly SessionCredentials[], isLeased?: boolean) => void;
+  onSessions?: (sessions: readonly SessionCredentials[], hasLease?: boolean) => void;
 }
 
 /** The command of one guard. If the guard fails, the daemon kills the command itself. */
@@ -238,7 +238,9 @@ export class SupervisedCommand implements RunningCommand {
         this.#remains = report.remains;
         return this.#settle(this.#startError(report));
       case "sessions":
-        return this.#options.onSessions?.(report.sessions.map(parseSession), report.isLeased);
+        return this.#options.onSessions?.(report.sessions.map(parseSession), report.hasLease);
+      case "connected":
+        return this.#options.context.onConnected?.(report.sessionIds);
       case "expiring":
         return logger.warn("the lease is about to expire: stopping the command", {
           pid: this.#pid,

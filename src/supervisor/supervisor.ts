@@ -29,7 +29,7 @@ export interface SupervisorOptions {
   /** A command is not started until this resolves. It is called when all processes of the previous one are dead. */
   beforeStart?: (signal: AbortSignal) => Promise<void>;
   /** Called with all sessions that the command has open through its relay; must not throw. */
-  onSessions?: (sessions: readonly SessionCredentials[], isLeased?: boolean) => void;
+  onSessions?: (sessions: readonly SessionCredentials[], hasLease?: boolean) => void;
   /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
   unfinished?: Unfinished;
   /** The processes of this host by default. */

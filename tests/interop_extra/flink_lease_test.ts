@@ -9,10 +9,18 @@ const ROUNDS = Number(Deno.env.get("MASTERD_TEST_ROUNDS") ?? 1);
 /** Whether the lost host also has the leader of ZooKeeper. */
 const LOSES_LEADER = Deno.env.has("MASTERD_TEST_LOSE_ZOOKEEPER_LEADER");
 const LEASE_MS = 8000;
-const OUTAGES = 3;
 const PAUSE_MS = 20_000;
-/** ZooKeeper's client pauses for up to 2 s between its attempts; JobManager and TaskManager each have one. */
-const OUTAGE_SPREAD_MS = 3000;
+/** An eviction after a stall would happen within this time. */
+const AFTER_STALL_MS = 5000;
+const DROP_RULES =
+  "add table inet stall; add chain inet stall in { type filter hook input priority 0; }; " +
+  "add rule inet stall in tcp dport 2181 drop";
+
+function fieldOf(pid: number, name: string): string {
+  return new RegExp(`^${name}:\\s*(\\w+)`, "m").exec(
+    Deno.readTextFileSync(`/proc/${pid}/status`),
+  )![1]!;
+}
 
 function median(times: readonly number[]): number {
   const sorted = times.toSorted((one, other) => one - other);
@@ -20,7 +28,7 @@ function median(times: readonly number[]): number {
 }
 
 // The lost host has the leading JobManager, a TaskManager, and one of three ZooKeeper servers.
-Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM nothing", async (test) => {
+Deno.test("a lost host costs a third of plain Flink's time, and a stall no more restarts", async (test) => {
   await using cluster = await FlinkCluster.prepare({ hosts: 3 });
   await cluster.run("bin/zookeeper.sh stop");
   await cluster.configure([...QUICK_JVMS, ...ENDLESS_RESTARTS]);
@@ -54,10 +62,12 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     jobManagers.find(({ role }) => role === "leader")!;
   const leadingHost = (status: FlinkSnapshot) =>
     cluster.hosts.find(({ name }) => name === leaderOf(status).host)!;
-  const signalLeader = (status: FlinkSnapshot, signal: Deno.Signal) => {
+  const leaderPid = (status: FlinkSnapshot) => {
     const processes = leadingHost(status).processes();
-    Deno.kill(cluster.pids("jobmanager").find((pid) => processes.has(pid))!, signal);
+    return cluster.pids("jobmanager").find((pid) => processes.has(pid))!;
   };
+  const signalLeader = (status: FlinkSnapshot, signal: Deno.Signal) =>
+    Deno.kill(leaderPid(status), signal);
   const runs = () => Deno.readTextFileSync(`${cluster.shared}/runs`).trim().split("\n").length;
 
   const loseHosts = async (title: string, startDaemons: (host: Host) => Promise<unknown>) => {
@@ -77,25 +87,79 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     console.log(`${title}: median ${median(times)} ms of ${ROUNDS}`);
     return median(times);
   };
-  /** The time from the return of ZooKeeper to the next run. The job may also restart as the outage begins. */
-  const loseQuorum = async (title: string) => {
-    const lost = cluster.hosts.slice(1);
-    const times: number[] = [];
-    while (times.length < OUTAGES) {
-      await cluster.settled();
-      for (const [pid, words] of lost.flatMap((host) => [...host.processes()])) {
-        if (words.includes("FlinkZooKeeperQuorumPeer")) Deno.kill(pid, "SIGKILL");
-      }
-      await sleep(LEASE_MS);
-      const count = runs();
-      await Promise.all(lost.map(startZooKeeper));
-      await until(() => modeOf(cluster.hosts[0]!), Boolean, { ...LIMITS, intervalMs: 100 });
-      const returnedMs = performance.now();
-      await until(runs, (now) => now > count, { ...LIMITS, intervalMs: 100 });
-      times.push(Math.round(performance.now() - returnedMs));
-      console.log(`${title}: ${times.at(-1)} ms after the return of ZooKeeper`);
+  const signalServers = (hosts: readonly Host[], signal: Deno.Signal) => {
+    for (const [pid, words] of hosts.flatMap((host) => [...host.processes()])) {
+      if (words.includes("FlinkZooKeeperQuorumPeer")) Deno.kill(pid, signal);
     }
-    return median(times);
+  };
+  const pauseServers = async (hosts: readonly Host[], ms: number) => {
+    signalServers(hosts, "SIGSTOP");
+    await sleep(ms);
+    signalServers(hosts, "SIGCONT");
+  };
+  const restartServers = async (hosts: readonly Host[], downMs: number) => {
+    signalServers(hosts, "SIGKILL");
+    await sleep(downMs);
+    await Promise.all(hosts.map(startZooKeeper));
+    for (const host of hosts) await until(() => modeOf(host).catch(() => ""), Boolean, LIMITS);
+  };
+  const stalls = {
+    "all servers paused for 8 s": () => pauseServers(cluster.hosts, 8000),
+    "their leader paused for 7 s": async () => {
+      const modes = await Promise.all(cluster.hosts.map(modeOf));
+      await pauseServers([cluster.hosts[modes.indexOf("leader")]!], 7000);
+    },
+    "port 2181 dropped for 10 s": async () => {
+      await Promise.all(cluster.hosts.map((host) => host.root("nft", DROP_RULES)));
+      await sleep(10_000);
+      await Promise.all(cluster.hosts.map((host) => host.root("nft", "delete table inet stall")));
+    },
+    "servers restarted one by one": async () => {
+      for (const host of cluster.hosts) await restartServers([host], 1000);
+    },
+  };
+  const restartsBy = async (title: string, fault: () => Promise<void>) => {
+    await cluster.settled();
+    const before = runs();
+    await fault();
+    await sleep(AFTER_STALL_MS);
+    await cluster.settled();
+    console.log(`${title}: ${runs() - before} job restarts; load ${Deno.loadavg()[0]}`);
+    return runs() - before;
+  };
+  const stallZooKeeper = async (title: string) => {
+    const counts: number[] = [];
+    for (const [name, stall] of Object.entries(stalls)) {
+      counts.push(await restartsBy(`${title}, ${name}`, stall));
+    }
+    return counts;
+  };
+  /** The job must restart once, and not again when the host returns. Returns how the old leader ended. */
+  const cutOffLeader = async (
+    { before, meanwhile }: {
+      before?: (pid: number) => void;
+      meanwhile?: (pid: number, host: Host) => Promise<void>;
+    },
+  ) => {
+    const [status, count] = [await cluster.settled(), runs()];
+    const [host, pid] = [leadingHost(status), leaderPid(status)];
+    try {
+      await cluster.resumesAfter(async () => {
+        before?.(pid);
+        await host.isolate();
+        await until(() => fieldOf(pid, "State"), (state) => state === "T");
+        assert.equal(runs(), count);
+      });
+      await meanwhile?.(pid, host);
+    } finally {
+      await host.plug();
+    }
+    const after = await cluster.settled();
+    assert.notEqual(leaderOf(after).name, leaderOf(status).name);
+    assert.equal(runs(), count + 1);
+    assert.match(await cluster.masterd("doctor", { code: 1 }), /caused a restart of job counting/);
+    return after.jobManagers.find(({ name }) => name === leaderOf(status).name)!.supervisor!
+      .lastExit!;
   };
 
   assert.match(await cluster.masterd("start-cluster"), /LEASE/);
@@ -109,27 +173,34 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     signalLeader(status, "SIGCONT");
     assert.deepEqual([(await cluster.settled()).leader, runs()], [status.leader, count]);
   });
-  let outageMs = 0;
-  // Flink itself may exit when Curator has used up its retries.
-  await test.step("an outage of ZooKeeper evicts nobody", async () => {
-    outageMs = await loseQuorum("with masterd");
-    for (const { supervisor } of (await cluster.settled()).jobManagers) {
-      assert.doesNotMatch(supervisor!.lastExit ?? "", /killed/);
-    }
+  await test.step("an outage of ZooKeeper restarts no job", async () => {
+    const outage = () => restartServers(cluster.hosts.slice(1), LEASE_MS);
+    assert.equal(await restartsBy("with masterd, no quorum", outage), 0);
+    assert.match(await cluster.masterd("status --wait 300"), /LAST FREEZE/);
   });
+  const restarts = await stallZooKeeper("with masterd");
   await test.step("a JVM that is paused and cut off is replaced, and is killed when its host returns", async () => {
-    const [status, count] = [await cluster.settled(), runs()];
-    const host = leadingHost(status);
-    await cluster.resumesAfter(async () => {
-      signalLeader(status, "SIGSTOP");
-      await host.isolate();
-    });
-    await host.plug();
-    const after = await cluster.settled();
-    assert.notEqual(leaderOf(after).name, leaderOf(status).name);
-    const { supervisor } = after.jobManagers.find(({ name }) => name === leaderOf(status).name)!;
-    assert.match(supervisor!.lastExit!, /loss of its lease/);
-    assert.equal(runs(), count + 1);
+    const exit = await cutOffLeader({ before: (pid) => Deno.kill(pid, "SIGSTOP") });
+    assert.match(exit, /loss of its lease/);
+  });
+  await test.step("tasks that are cut off with the leader end by themselves, while it stays frozen", async () => {
+    const meanwhile = async (pid: number, host: Host) => {
+      const startMs = performance.now();
+      const size = () => runOn(host, "cat log/masterd-taskmanager-*-command.log | wc -c");
+      const grows = async () => await size() !== await sleep(2000).then(size);
+      assert.ok(await grows(), "the tasks are on the leader's host");
+      await until(grows, (isRunning) => !isRunning, LIMITS);
+      console.log(
+        `old tasks ran beside new ones for ${Math.round(performance.now() - startMs)} ms`,
+      );
+      assert.equal(fieldOf(pid, "State"), "T");
+    };
+    // The previous step has moved leader and tasks to one host.
+    assert.match(await cutOffLeader({ meanwhile }), /loss of its lease/);
+  });
+  await test.step("a leader that is cut off stops in time although its guard is frozen", async () => {
+    const before = (pid: number) => Deno.kill(Number(fieldOf(pid, "PPid")), "SIGSTOP");
+    assert.match(await cutOffLeader({ before }), /SIGKILL|loss of its lease/);
   });
 
   await cluster.masterd("stop-cluster");
@@ -138,7 +209,10 @@ Deno.test("a lost host costs a third of plain Flink's time, and a paused JVM not
     "without masterd",
     (host) => runOn(host, `bin/jobmanager.sh start ${host.name} 8081 && bin/taskmanager.sh start`),
   );
-  const plainOutageMs = await loseQuorum("without masterd");
+  const plainRestarts = await stallZooKeeper("without masterd");
+  assert.ok(
+    restarts.every((count, index) => count <= plainRestarts[index]!),
+    `${restarts} restarts, but ${plainRestarts} without masterd`,
+  );
   assert.ok(lostMs <= plainMs / 3, `${lostMs} ms is more than a third of ${plainMs} ms`);
-  assert.ok(outageMs <= plainOutageMs + OUTAGE_SPREAD_MS);
 });

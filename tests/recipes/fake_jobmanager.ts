@@ -41,10 +41,8 @@ const zk = await connect(setting("high-availability.zookeeper.quorum"), {
 });
 for (const path of [latch, parentPath(connectionInfo)]) await zk.createPath(path);
 await zk.create(`${latch}/${Deno.pid}-latch-`, new Uint8Array(), { mode: "ephemeralSequential" });
-// Flink gives up leadership at this moment.
-zk.onStateChange(({ kind }) =>
-  kind === "suspended" && appendFileSync("roles", `${port} suspended\n`)
-);
+// Shows who acts as the leader, and in which order.
+const act = () => existsSync("acts") && appendFileSync("acts", `${port}\n`);
 const readQueue = () => zk.getChildren(latch);
 const { signal } = new AbortController();
 while (
@@ -68,6 +66,7 @@ appendFileSync(
     : "session\n",
 );
 for (let known = taskManagers(); !existsSync("exit"); await sleep(20)) {
+  act();
   const now = taskManagers();
   if (known.some((id) => !now.includes(id))) appendFileSync("events", "lost a TaskManager\n");
   known = now;

@@ -23,7 +23,8 @@ readonly CACHE
 # PyFlink consists of Flink's scripts and configuration in one package, and its jars in another one.
 needed_flink() { # VERSION
   "${tools}/apt.sh" javac=default-jdk-headless python3=python3-venv /usr/sbin/sshd=openssh-server ip=iproute2 \
-    curl=curl numactl=numactl /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server || return
+    curl=curl numactl=numactl /usr/sbin/nft=nftables \
+    /usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server || return
   [[ ! -e "${CACHE}/flink-$1" ]] || return 0
   local work="${CACHE}/flink.unfinished"
   rm -rf -- "${work}"

@@ -80,7 +80,7 @@ function explainLease(setting: Setting, flink: FlinkInstallation): Setting {
   const { validMs, intervalMs } = leaseTiming(flink.configuration.flinkLeaseMs);
   const effect = reason
     ? `no lease, because ${reason}, so a lost host costs the session timeout`
-    : `a lost host is replaced after this time; jobs restart if ZooKeeper stalls for more than ${
+    : `a lost host is replaced after this time; JobManagers tolerate suspended connections, and are frozen while ZooKeeper stalls for more than ${
       duration(Math.floor((validMs - intervalMs) / 100) * 100)
     }`;
   return { ...setting, origin: `${setting.origin}; ${effect}`, hasEffect: reason === undefined };

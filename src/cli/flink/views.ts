@@ -146,6 +146,10 @@ function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: 
   const runs = (report?: SupervisorReport) => [report?.pid, report?.restarts, report?.lastExit];
   const hasPorts = jobManagers.some(({ supervisor }) => supervisor?.statusPort);
   const hasLeases = jobManagers.some(({ supervisor }) => supervisor?.leaseMs);
+  // A kill is the last exit.
+  const freezeOf = (report?: SupervisorReport) =>
+    report?.interruption?.what.match(/^frozen for (.*)/)?.[1];
+  const hasFreezes = jobManagers.some(({ supervisor }) => freezeOf(supervisor));
   const runTitles = ["PID", "RESTARTS", "LAST EXIT"];
   return [
     ...section(
@@ -156,6 +160,7 @@ function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: 
         ...hasLeases ? ["LEASE"] : [],
         ...hasPorts ? ["STATUS PORT"] : [],
         ...runTitles,
+        ...hasFreezes ? ["LAST FREEZE"] : [],
       ],
       jobManagers.map((
         { name, role, hasFastFailover: isFast, supervisor },
@@ -166,6 +171,7 @@ function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: 
         ...hasLeases ? [supervisor?.leaseMs && duration(supervisor.leaseMs)] : [],
         ...hasPorts ? [supervisor?.statusPort] : [],
         ...runs(supervisor),
+        ...hasFreezes ? [freezeOf(supervisor)] : [],
       ]),
     ),
     ...section(

@@ -7,7 +7,7 @@ import { Alarm } from "../../os/alarm.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { onParentExiting } from "../../os/processes.ts";
 import { RelayLease } from "../../zookeeper/relay/relay_lease.ts";
-import { formatSession } from "../../zookeeper/relay/session_text.ts";
+import { formatSession, formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import { withConnectString, ZooKeeperRelay } from "../../zookeeper/relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "../command_options.ts";
 import type { Confinement } from "../launch/confinement.ts";
@@ -93,13 +93,15 @@ class Guard implements AsyncDisposable {
   readonly #killing = new AbortController();
   readonly #closing = new AbortController();
   readonly #inputEnded = new AbortController();
-  readonly #relayLease = new RelayLease();
+  readonly #relayLease = new RelayLease((isValid) => this.#leaseChanged(isValid));
   readonly #daemonPid = Deno.ppid;
   readonly #alarm = new Alarm(() => this.#handle({ kind: "time-passed" }));
   #state: GuardState = { kind: "idle" };
   #output: Promise<void> = Promise.resolve();
   #log: LogQueue | undefined;
   #relay: ZooKeeperRelay | undefined;
+  /** Nobody relies on the lease of a command until it has opened a session. */
+  #leased: "no" | "running" | "frozen" = "no";
   #stopSignal: Deno.Signal = "SIGTERM";
   #afterStop: Hooks["afterStop"];
   /** Why the command was not started, for the last report. */
@@ -188,6 +190,14 @@ class Guard implements AsyncDisposable {
     }
   }
 
+  /** See flink/jobmanager_lease.ts. The daemon may have frozen the command, too. */
+  #leaseChanged(isValid: boolean): void {
+    if (this.#leased === "no") return;
+    this.#leased = isValid ? "running" : "frozen";
+    if (this.#state.kind === "running") this.#options.command.setFrozen(!isValid);
+    else if (this.#state.kind === "terminating") this.#options.command.kill();
+  }
+
   #run(order: RunOrder): void {
     // If this process was frozen, the daemon may be dead and its session released, even if the end of the
     // input was not read yet.
@@ -272,7 +282,10 @@ class Guard implements AsyncDisposable {
   #enter(state: GuardState): void {
     switch (state.kind) {
       case "terminating":
-        this.#options.command.terminate(this.#stopSignal);
+        this.#relayLease.check();
+        // It would have to continue in order to handle the stop signal.
+        if (this.#leased === "frozen") this.#options.command.kill();
+        else this.#options.command.terminate(this.#stopSignal);
         if (state.cause === "deadline") this.#report({ kind: "expiring" });
         return;
       case "killing":
@@ -335,16 +348,20 @@ class Guard implements AsyncDisposable {
     });
   }
 
-  #openRelay({ quorum, port, tls, isLeased, silenceLimitMs }: RelayedEnsemble): ZooKeeperRelay {
+  #openRelay({ quorum, port, tls, hasLease, silenceLimitMs }: RelayedEnsemble): ZooKeeperRelay {
     return new ZooKeeperRelay({
       ensemble: parseConnectString(quorum),
       access: { tls },
       port,
-      lease: isLeased ? this.#relayLease : undefined,
+      lease: hasLease ? this.#relayLease : undefined,
       silenceLimitMs,
       logger: this.#options.logger,
+      onConnected: (ids) => {
+        if (hasLease) this.#report({ kind: "connected", sessionIds: ids.map(formatSessionId) });
+      },
       onSessions: (sessions) => {
-        this.#report({ kind: "sessions", sessions: sessions.map(formatSession), isLeased });
+        if (hasLease && this.#leased === "no") this.#leased = "running";
+        this.#report({ kind: "sessions", sessions: sessions.map(formatSession), hasLease });
         return this.#options.output.flushed();
       },
     });

@@ -81,9 +81,11 @@ const REPORTS = [
   // All sessions that the command has open through the relay; sent when they change.
   message("sessions", {
     sessions: named<readonly SessionText[]>("a list of sessions", v.array(SessionText)),
-    /** Confirms `relay.isLeased`, which guards of earlier versions ignore. */
-    isLeased: v.optional(Flag),
+    /** Confirms `relay.hasLease`, which guards of earlier versions ignore. */
+    hasLease: v.optional(Flag),
   }),
+  // Those of them that have a connection; only with `relay.hasLease`.
+  message("connected", { sessionIds: Texts }),
   message("expiring", {}),
   message("ended", {
     code: v.nullable(Whole),

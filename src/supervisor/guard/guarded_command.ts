@@ -93,6 +93,11 @@ export class GuardedCommand {
     trySignal(-this.pid, "SIGCONT");
   }
 
+  /** Stops or continues its process group. */
+  setFrozen(isFrozen: boolean): void {
+    trySignal(-this.pid, isFrozen ? "SIGSTOP" : "SIGCONT");
+  }
+
   /** Kills its process group. */
   kill(): void {
     trySignal(-this.pid, "SIGKILL");

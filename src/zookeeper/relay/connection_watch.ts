@@ -61,6 +61,11 @@ export class ConnectionWatch {
     return this.#isConnecting && this.#sessionId === 0n;
   }
 
+  /** The session that the server has granted on this connection. */
+  get session(): bigint | undefined {
+    return this.#isConnecting || this.#sessionId === 0n ? undefined : this.#sessionId;
+  }
+
   sent(chunk: Uint8Array): void {
     if (!this.#isReadable) return;
     this.#read(() => this.#readRequest(chunk));

@@ -7,14 +7,23 @@ import { monotonicNow, RESUME_CHECK_MS } from "../../base/clock.ts";
  */
 export class RelayLease implements Disposable {
   readonly #term = new LatestValue<AbortController | undefined>(undefined);
+  readonly #onChange: (isValid: boolean) => void;
   #deadline = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
+
+  /** `onChange` is called at the start and the end of each term, before any connection is affected. */
+  constructor(onChange: (isValid: boolean) => void = () => {}) {
+    this.#onChange = onChange;
+  }
 
   /** Sets the deadline, on the clock of `monotonicNow()`. */
   renew(deadline: number): void {
     this.check();
     this.#deadline = deadline;
-    if (monotonicNow() < deadline) this.#term.set(this.#term.value ?? new AbortController());
+    if (monotonicNow() < deadline && this.#term.value === undefined) {
+      this.#onChange(true);
+      this.#term.set(new AbortController());
+    }
     this.#watch();
   }
 
@@ -23,6 +32,7 @@ export class RelayLease implements Disposable {
     const term = this.#term.value;
     if (term === undefined || monotonicNow() < this.#deadline) return;
     this.#term.set(undefined);
+    this.#onChange(false);
     term.abort();
   }
 

@@ -39,6 +39,8 @@ export interface RelayOptions {
    * session only after this has resolved, so that no session with nodes is unknown if this process is killed.
    */
   onSessions?: (sessions: readonly SessionCredentials[]) => void | Promise<void>;
+  /** Called with the sessions that have a connection, whenever they may have changed; must not throw. */
+  onConnected?: (sessionIds: readonly bigint[]) => void;
 }
 
 // Clients with a short session timeout give up earlier, and then try the next address.
@@ -65,6 +67,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
   readonly #stop = new AbortController();
   readonly #serving: Promise<unknown>;
   readonly #connections = new Set<Promise<void>>();
+  readonly #watches = new Set<ConnectionWatch>();
   readonly #unreachable = new Set<Server>();
   readonly #warnings = new Set<string>();
   /** `address:port` of servers that accepted a connection but no session, the latest last. */
@@ -180,6 +183,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
       return false;
     }
     const watch = new ConnectionWatch(this.#events);
+    this.#watches.add(watch);
     const broken = new Set<Socket>();
     using cut = cutWhenDue({ client, server, address }, { ...this.#options, watch, term });
     const passing = { broken, isCut: cut.isDone };
@@ -204,6 +208,8 @@ export class ZooKeeperRelay implements AsyncDisposable {
     await close();
     await Promise.all([requests, replies]);
     watch.closed();
+    this.#watches.delete(watch);
+    this.#reportConnected();
     if (watch.isConnecting) this.#failed = [...this.#failed, address].slice(-MAX_FAILED_ADDRESSES);
     return !watch.isConnecting;
   }
@@ -273,6 +279,7 @@ export class ZooKeeperRelay implements AsyncDisposable {
     opened: (session) => {
       const isKnown = this.#sessions.has(session.id);
       this.#sessions.set(session.id, session);
+      this.#reportConnected();
       if (!isKnown) this.#recorded = Promise.resolve(this.#options.onSessions?.(this.sessions));
     },
     ended: (id) => {
@@ -290,6 +297,10 @@ export class ZooKeeperRelay implements AsyncDisposable {
           "or in Flink, set high-availability.zookeeper.client.ensemble-tracker: false)",
       ),
   };
+
+  #reportConnected(): void {
+    this.#options.onConnected?.([...this.#watches].flatMap(({ session }) => session ?? []));
+  }
 
   #warnOnce(warning: string): void {
     if (!this.#warnings.has(warning)) this.#options.logger.warn(warning);

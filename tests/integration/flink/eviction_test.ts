@@ -101,3 +101,45 @@ Deno.test("a supervisor evicts only a session whose lease was published and has 
     },
   ], testTimeout());
 });
+
+Deno.test("a JobManager without its latch node is killed, unless it has left the election itself", async () => {
+  await using server = await EmbeddedServer.start();
+  await using zk = await connect(server.address, {
+    sessionTimeoutMs: 600_000,
+    signal: testTimeout(),
+  });
+  const session = formatSessionId(zk.credentials.id);
+  const cases = [
+    { hasEnded: true, isConnected: false, hasLatch: true, isKilled: false },
+    { hasEnded: true, isConnected: true, hasLatch: false, isKilled: true },
+    { hasEnded: false, isConnected: false, hasLatch: false, isKilled: true },
+    { hasEnded: false, isConnected: true, hasLatch: false, isKilled: false },
+  ];
+  for (const one of cases) {
+    const events: string[] = [];
+    const lease = new JobManagerLease({
+      name: "a:1",
+      leaseMs: 600_000,
+      namespace,
+      acl: OPEN_ACL,
+      killJobManager: () => Promise.resolve(void events.push("killed")),
+      logger,
+    });
+    lease.onRenewal(() => events.push("renewed"));
+    const beat = async () => {
+      await runTogether([
+        (signal) => lease.keep({ connected: () => Promise.resolve(zk) }, signal),
+        () => until(() => events.includes("renewed"), Boolean),
+      ], testTimeout());
+      return events.splice(0)[0];
+    };
+    const latch = await createEphemeral(zk, "leader/latch/a-latch-0000000000");
+    lease.sessions.set([session]);
+    assert.equal(await beat(), "renewed");
+    lease.connected = one.isConnected ? [session] : [];
+    lease.hasEnded = () => one.hasEnded;
+    if (!one.hasLatch) await zk.delete(latch);
+    assert.equal(await beat(), one.isKilled ? "killed" : "renewed", JSON.stringify(one));
+    if (one.hasLatch) await zk.delete(latch);
+  }
+});

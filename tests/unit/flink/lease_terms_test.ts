@@ -21,13 +21,14 @@ async function onTwoHosts(settings: readonly string[], version?: string) {
   return { flink: both, jobManager: launch("jobmanager"), taskManager: launch("taskmanager") };
 }
 
-Deno.test("a JobManager with a lease cannot be configured to tolerate the cut", async () => {
+Deno.test("a JobManager tolerates suspended connections only with a lease", async () => {
   const { jobManager } = await onTwoHosts([]);
   assert.equal(jobManager.leaseMs, 8000);
-  assert.equal(jobManager.relay()?.isLeased, true);
-  assert.ok(jobManager.argv({ resourceId: null }).includes(`${TOLERATE}=false`));
+  assert.equal(jobManager.relay()?.hasLease, true);
+  assert.ok(jobManager.argv({ resourceId: null }).includes(`${TOLERATE}=true`));
   const application = { arguments: [`-D${TOLERATE}=true`] } as unknown as Application;
-  assert.equal(jobManager.relay(application)?.isLeased, false);
+  assert.equal(jobManager.relay(application)?.hasLease, false);
+  assert.ok(!jobManager.argv({ application, resourceId: null }).includes(`${TOLERATE}=true`));
 });
 
 Deno.test("there is no lease where it would be unsafe or useless, and a warning says why", async () => {
@@ -36,7 +37,8 @@ Deno.test("there is no lease where it would be unsafe or useless, and a warning 
     "security.kerberos.login.keytab: /k",
   ];
   const cases: [RegExp, string[], string?][] = [
-    [/tolerate-suspended-connections is true/, [`${TOLERATE}: TRUE`]],
+    [/tolerate-suspended-connections is false/, [`${TOLERATE}: FALSE`]],
+    [/encrypt/, ["env.java.opts.all: -Dzookeeper.client.secure=true"]],
     [/Kerberos/, kerberos],
     [/before 1.18/, [], "1.17.2"],
     [/session timeout/, ["high-availability.zookeeper.client.session-timeout: 9 s"]],
@@ -51,8 +53,8 @@ Deno.test("there is no lease where it would be unsafe or useless, and a warning 
       reason,
     );
     assert.equal(jobManager.leaseMs, undefined);
-    assert.ok(!jobManager.relay()?.isLeased);
-    assert.ok(!jobManager.argv({ resourceId: null }).includes(`${TOLERATE}=false`));
+    assert.ok(!jobManager.relay()?.hasLease);
+    assert.ok(!jobManager.argv({ resourceId: null }).includes(`${TOLERATE}=true`));
   }
   assert.match(whyNoLease((await onTwoHosts(["masterd.flink.lease: 0"])).flink)!, /turned off/);
   await assert.rejects(onTwoHosts(["masterd.flink.lease: 1 s"]), /masterd.flink.lease/);
@@ -60,8 +62,8 @@ Deno.test("there is no lease where it would be unsafe or useless, and a warning 
 
 Deno.test("a TaskManager gets a relay only to leave the server of a lost host", async () => {
   const { taskManager } = await onTwoHosts([ENSEMBLE]);
-  const { isLeased, silenceLimitMs } = taskManager.relay()!;
-  assert.deepEqual([isLeased, silenceLimitMs], [false, 8000]);
+  const { hasLease, silenceLimitMs } = taskManager.relay()!;
+  assert.deepEqual([hasLease, silenceLimitMs], [false, 8000]);
   assert.ok(taskManager.argv({ resourceId: "id" }).includes(`${TOLERATE}=true`));
   for (
     const settings of [
