@@ -3,9 +3,11 @@ import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { AppliedConfiguration } from "../../reload/live_configuration.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
+import type { MasterViewOptions } from "./master_view.ts";
 import type { Notifier, NotifierOptions } from "./notifier.ts";
 
-export interface NotificationsOptions extends Omit<NotifierOptions, "configuration"> {
+export interface NotificationsOptions
+  extends MasterViewOptions, Omit<NotifierOptions, "configuration"> {
   applied: LatestValue<AppliedConfiguration>;
 }
 
@@ -36,7 +38,9 @@ export class Notifications implements MasterObserver {
     while (!signal.aborted) {
       await applied.until(isOn, { signal });
       const { Notifier } = await import("./notifier.ts");
-      const notifier = this.#notifier = new Notifier({ ...this.#options, configuration }, values);
+      const { masterView } = await import("./master_view.ts");
+      const view = masterView(this.#options, values);
+      const notifier = this.#notifier = new Notifier({ configuration, logger }, view);
       await runTogether([
         (signal) => notifier.run(signal),
         (signal) => applied.until((now) => !isOn(now), { signal }),

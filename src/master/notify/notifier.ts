@@ -1,20 +1,15 @@
 import { aborted } from "../../base/async/abortable.ts";
 import { runTogether } from "../../base/async/run_together.ts";
-import type { LeaderStatus, NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { isLeader } from "../../diagnosis/collect/master_snapshot.ts";
-import { actingLeader, type ClusterSnapshot, masterName } from "../../diagnosis/snapshot.ts";
-import { electionLayout } from "../../election/layout.ts";
+import type { SessionSource } from "../../coordination/services.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { Alarm } from "../cluster_feed/cluster_feed.ts";
-import type { FollowedValues } from "../master_observer.ts";
 import {
   type Announced,
   ChangeDetector,
   describeChange,
-  judge,
   type Leader,
   type Observation,
   SETTLE_MS,
@@ -30,16 +25,24 @@ import {
   SharedRecord,
 } from "./shared_record.ts";
 import { assignEvents, isOutdated } from "./pending_events.ts";
-import type { ServiceStatus } from "../../api/cluster_document.ts";
-import { judgeService, ownService } from "../../diagnosis/service.ts";
 
 export interface NotifierOptions {
   /** As last loaded. */
   configuration: () => Configuration;
-  status: () => NodeStatus;
-  /** Starts collecting, or continues it for a while. Undefined until all nodes were asked. */
-  snapshot: () => ClusterSnapshot | undefined;
   logger: Logger;
+}
+
+/** What a notifier knows about its cluster. */
+export interface ClusterView {
+  source: { clusterId: string; reportedBy: string };
+  sessions: SessionSource | undefined;
+  recordPath(namespace: string): string;
+  /** The published leader. */
+  leader(): Leader | null;
+  /** There are findings only some time after the first call with `asksNodes`. */
+  observe(options: { asksNodes: boolean }): Omit<Observation, "reportsVerdict">;
+  /** Keeps the view current until the signal aborts. */
+  follow(onChange: () => void, signal: AbortSignal): Promise<void>;
 }
 
 const INTERVAL_MS = 500;
@@ -53,7 +56,7 @@ const QUIET_MS = 1000;
  */
 export class Notifier {
   readonly #options: NotifierOptions;
-  readonly #values: FollowedValues;
+  readonly #cluster: ClusterView;
   readonly #source: { clusterId: string; reportedBy: string };
   readonly #alarm = new Alarm();
   readonly #detector = new ChangeDetector();
@@ -71,23 +74,22 @@ export class Notifier {
   #ownAlarm: { token: string; announced: Announced; since: number } | undefined;
   #isTestDue = false;
 
-  constructor(options: NotifierOptions, values: FollowedValues) {
-    const { configuration, status, logger } = options;
-    const { clusterId, node } = status();
+  constructor(options: NotifierOptions, cluster: ClusterView) {
+    const { configuration, logger } = options;
     this.#options = options;
-    this.#values = values;
-    this.#source = { clusterId, reportedBy: masterName(node) };
+    this.#cluster = cluster;
+    this.#source = cluster.source;
     this.#outbox = new Outbox({
       send: (event, signal) => runNotifyCommand(configuration().notify!, event, signal),
       onFinished: () => this.#alarm.ring(),
       logger,
     });
     const { zookeeper } = configuration();
-    this.#shared = values.zookeeper && new SharedRecord({
-      source: values.zookeeper,
-      path: electionLayout(zookeeper.namespace).notify,
+    this.#shared = cluster.sessions && new SharedRecord({
+      source: cluster.sessions,
+      path: cluster.recordPath(zookeeper.namespace),
       acl: nodeAcl(zookeeper),
-      master: masterName(node),
+      master: cluster.source.reportedBy,
       logger,
     });
   }
@@ -97,19 +99,21 @@ export class Notifier {
     return this.#outbox.problem;
   }
 
+  /** The name of the announced verdict, once no event is pending. */
+  get deliveredVerdict(): string | undefined {
+    return this.#record?.pending.length === 0 ? this.#record.announced.verdict.name : undefined;
+  }
+
   /** Sends a test event if the last run failed, so that the finding can end without waiting for an incident. */
   retest(): void {
     this.#isTestDue = this.problem !== undefined;
   }
 
   async run(signal: AbortSignal): Promise<void> {
-    const { leader, command } = this.#values;
-    const ring = () => this.#alarm.ring();
     await runTogether([
       (signal) => this.#shared?.follow(signal) ?? aborted(signal),
       (signal) => this.#outbox.run(signal),
-      (signal) => leader.follow(ring, signal),
-      (signal) => command?.follow(ring, signal) ?? aborted(signal),
+      (signal) => this.#cluster.follow(() => this.#alarm.ring(), signal),
       async (signal) => {
         while (true) {
           await this.#alarm.next(INTERVAL_MS, signal);
@@ -223,9 +227,8 @@ export class Notifier {
     const { token, announced, since = 0 } = alarm ?? {};
     if (!announced?.isLeaderless || token === leaderlessToken || isLeaderless || !leader) return;
     const leadership = { kind: "other", leader } as const;
-    const status = this.#options.status();
-    const isCurrent = status.leader?.leaderSessionId === leader.sessionId;
-    const service = serviceOf(status, this.#options.snapshot());
+    const isCurrent = this.#cluster.leader()?.sessionId === leader.sessionId;
+    const { service } = this.#cluster.observe({ asksNodes: true });
     // The leader has not been asked again yet, and no later event would correct this one.
     if ((!isCurrent || service.state === "unknown") && monotonicNow() - since < SETTLE_MS) {
       this.#ownAlarm = alarm;
@@ -274,47 +277,14 @@ export class Notifier {
   }
 
   #observe(view: RecordView | undefined, now: number): Observation {
-    const status = this.#options.status();
-    const leader = status.leader && toLeader(status.leader);
+    const leader = this.#cluster.leader();
     const masters = view?.members.map(masterOf).sort() ?? [];
     const reporter = masters.find((name) => name === leader?.name) ?? masters[0];
     const ageMs = this.#detector.leaderChangeAgeMs(now);
     const isFailover = leader === null && ageMs < QUIET_MS && !view?.record.announced.isLeaderless;
     const reportsVerdict = view === undefined ||
       reporter === this.#source.reportedBy && !isFailover;
-    const snapshot = reportsVerdict || ageMs >= QUIET_MS ? this.#options.snapshot() : undefined;
-    return {
-      leadership: leadershipOf(status, snapshot),
-      service: serviceOf(status, snapshot),
-      ...snapshot ? judge(snapshot) : { findings: undefined, problems: [] },
-      reportsVerdict,
-    };
+    const asksNodes = reportsVerdict || ageMs >= QUIET_MS;
+    return { ...this.#cluster.observe({ asksNodes }), reportsVerdict };
   }
-}
-
-/** Without ZooKeeper, the last publication means nothing: only a master that says so leads. */
-function leadershipOf(
-  { leader, connection }: NodeStatus,
-  snapshot: ClusterSnapshot | undefined,
-): Observation["leadership"] {
-  if (leader?.own) return { kind: "own", leader: toLeader(leader) };
-  const acting = snapshot && actingLeader(snapshot)?.status.leader;
-  const published = snapshot?.masters.find((master) => isLeader(master, snapshot.election));
-  // It is not masterd, or listens only on its loopback interface.
-  const cannotBeAsked = published?.answer.kind === "unasked";
-  if (connection.kind === "connected") {
-    if (leader === null) return { kind: "none" };
-    return { kind: acting || cannotBeAsked ? "other" : "unconfirmed", leader: toLeader(leader) };
-  }
-  if (acting) return { kind: "other", leader: toLeader(acting) };
-  return { kind: snapshot === undefined || cannotBeAsked ? "unknown" : "none" };
-}
-
-/** A new leader reports itself before it has asked the other nodes. */
-function serviceOf(status: NodeStatus, snapshot: ClusterSnapshot | undefined): ServiceStatus {
-  return snapshot === undefined ? ownService(status) : judgeService(snapshot);
-}
-
-function toLeader({ leaderSessionId, address, epoch }: LeaderStatus): Leader {
-  return { sessionId: leaderSessionId, name: address.replace(/^https?:\/\//, ""), epoch };
 }

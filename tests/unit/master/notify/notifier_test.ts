@@ -6,6 +6,7 @@ import type { Configuration } from "../../../../src/config/configuration.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import type { FollowedValues } from "../../../../src/master/master_observer.ts";
 import { NOTHING_ANNOUNCED } from "../../../../src/master/notify/changes.ts";
+import { masterView } from "../../../../src/master/notify/master_view.ts";
 import { Notifier } from "../../../../src/master/notify/notifier.ts";
 import { encodeRecord, newRecord } from "../../../../src/master/notify/shared_record.ts";
 import { testConfiguration } from "../../../support/examples/configuration.ts";
@@ -32,17 +33,16 @@ Deno.test("An alarm does not end with a leader that only the record still names"
   );
   const session = Promise.withResolvers();
   const log = recordedLog();
-  const notifier = new Notifier({
-    configuration: () => CONFIGURATION,
+  const view = masterView({
     status: () => ({ ...STATUS, role: "standby", leader: null }),
     snapshot: () => undefined,
-    logger: log.logger,
   }, {
     leader: new LatestValue(undefined),
     zookeeper: {
       connected: (signal: AbortSignal) => abortable(session.promise, signal),
     },
   } as unknown as FollowedValues);
+  const notifier = new Notifier({ configuration: () => CONFIGURATION, logger: log.logger }, view);
   const sent = () => log.lines.filter((line) => line.includes("notification sent"));
   await runTogether([(signal) => notifier.run(signal), async (signal) => {
     await until(sent, ({ length }) => length > 0, { signal });
