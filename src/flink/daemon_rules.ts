@@ -90,6 +90,20 @@ export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
       }`,
     advice: () => "Fix the cause. A change of the configuration needs `masterd rolling-restart`",
   }),
+  rule({
+    name: "notify-failing",
+    severity: "warning",
+    isTolerated: true,
+    when: ({ jobManagers }) =>
+      some(reportsOf(jobManagers).filter(({ notifyProblem }) => notifyProblem)),
+    sentence: (failed) =>
+      `Notifications may be lost: masterd.notify failed on ${
+        listed(failed.map(({ name, notifyProblem }) => `${name} (${notifyProblem})`))
+      }`,
+    advice: () =>
+      "Fix the command, and try it on that host with `masterd notify --test`. " +
+      "This warning ends when that supervisor delivers an event or is restarted",
+  }),
 ];
 
 function reportsOf(daemons: readonly { supervisor?: SupervisorReport }[]): SupervisorReport[] {

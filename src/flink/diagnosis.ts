@@ -80,7 +80,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     when: ({ taskManagers }) =>
       some(unexplained(taskManagers).filter(({ state }) => state === "unregistered")),
     sentence: (missing) => `The leader has no registration of TaskManager ${described(missing)}`,
-    advice: () => `masterd restarts a TaskManager that has exited. ${READ_LOGS}`,
+    advice: () => `masterd restarts a TaskManager that has exited or does not return. ${READ_LOGS}`,
     explains: ["taskmanagers-dead"],
   }),
   rule({
@@ -135,8 +135,12 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
 ];
 
 /** Applies the rules about ZooKeeper and Flink. */
-export function diagnoseFlink(snapshot: FlinkSnapshot): Diagnosis {
-  return applyRules(snapshot, snapshot.application?.end ? [APPLICATION_ENDED] : FLINK_RULES);
+export function diagnoseFlink(
+  snapshot: FlinkSnapshot,
+  { without }: { without?: string } = {},
+): Diagnosis {
+  const rules = FLINK_RULES.filter(({ name }) => name !== without);
+  return applyRules(snapshot, snapshot.application?.end ? [APPLICATION_ENDED] : rules);
 }
 
 /** Whether only an operator can remove the obstacles. */

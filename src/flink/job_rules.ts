@@ -1,6 +1,7 @@
-import { listed } from "../base/text/phrases.ts";
+import { duration, listed } from "../base/text/phrases.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
-import { type FlinkJob, hasWaitingTasks, isActive, MANY_FAILURES } from "./rest_api.ts";
+import { openFailures } from "./failed_jobs.ts";
+import { hasWaitingTasks, isActive, MANY_FAILURES } from "./rest_api.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 
 /** Jobs recover within this time after an interruption. */
@@ -14,14 +15,13 @@ export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
     severity: "warning",
     // No operation can harm such a job any more.
     isTolerated: true,
-    when: ({ jobs = [] }) =>
-      some(jobs.filter((job) =>
-        job.state === "FAILED" &&
-        !jobs.some(({ name, startMs }) => name === job.name && startMs > job.startMs)
-      )),
+    when: (snapshot) => some(openFailures(snapshot)),
     sentence: (jobs) => `Flink has given up job ${described(jobs, ({ exception }) => exception)}`,
-    advice: (_, { leader }) =>
-      `Read its exceptions at ${leader?.address}, and submit it again, from a savepoint or retained checkpoint`,
+    advice: ([first]) =>
+      `Fix the cause, and submit it again from ${
+        first!.checkpoint ?? "a savepoint or retained checkpoint"
+      }. ` +
+      `If it is no longer needed: \`masterd job dismiss ${first!.id}\``,
   }),
   rule({
     name: "checkpoints-failing",
@@ -35,6 +35,20 @@ export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
     advice: () =>
       "A failover would lose all progress since the last one. Check that all hosts can write " +
       "execution.checkpointing.dir and high-availability.storageDir, and read `masterd logs`",
+    explains: ["checkpoints-stale"],
+  }),
+  rule({
+    name: "checkpoints-stale",
+    severity: "warning",
+    // Planned restarts have a check of their own.
+    isTolerated: true,
+    when: ({ jobs = [] }) => some(jobs.filter(({ staleMs }) => staleMs)),
+    sentence: (jobs) =>
+      `Checkpoints are overdue in job ${
+        described(jobs, ({ staleMs }) => `none for ${duration(staleMs!)}`)
+      }`,
+    advice: (_, { leader }) =>
+      `A failover would lose all progress since the last one. Look for back pressure, blocked tasks and slow storage at ${leader?.address}`,
   }),
   rule({
     name: "jobs-restarting",
@@ -98,9 +112,9 @@ export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
   }),
 ];
 
-function described(
-  jobs: readonly FlinkJob[],
-  factOf: (job: FlinkJob) => string | undefined,
+function described<Job extends { name: string }>(
+  jobs: readonly Job[],
+  factOf: (job: Job) => string | undefined,
 ): string {
   return listed(jobs.map((job) => factOf(job) ? `${job.name} (${factOf(job)})` : job.name));
 }

@@ -1,3 +1,4 @@
+import type { ZooKeeper } from "zookeeper";
 import { aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
@@ -7,7 +8,11 @@ import { isWildcard } from "../net/locality.ts";
 import { isSameName } from "../diagnosis/text.ts";
 import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { monotonicNow } from "../base/clock.ts";
+import { electionLayout } from "../election/layout.ts";
+import { keepWatching, type Round, warnOnce } from "../election/watch_loop.ts";
+import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import type { FlinkDaemon } from "./daemon.ts";
+import { currentFailures, updateFailedJobs } from "./failed_jobs.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { ping } from "./rest_api.ts";
 import { checkStorage } from "./shared_storage.ts";
@@ -27,6 +32,7 @@ export interface WatchOptions {
 }
 
 const PING_INTERVAL_MS = 1000;
+const JOBS_INTERVAL_MS = 1000;
 const ELECTION_CHECKS = 6;
 const AFTER_DELETION_MS = 1500;
 const RECOVERY_INTERVAL_MS = 2000;
@@ -44,6 +50,7 @@ export async function watchJobManager(
   await runTogether([
     (signal) => killWhenUnresponsive(daemon, options, signal),
     (signal) => killWhenOutsideElection(daemon, { ...options, cluster }, signal),
+    (signal) => recordFailedJobs(daemon, { ...options, cluster }, signal),
     (signal) => forgetRecoveryFailure(report, cluster, signal),
     async (signal) => {
       const { name } = report.value;
@@ -127,6 +134,52 @@ async function killWhenOutsideElection(
       }
     },
   ], signal);
+}
+
+/** Keeps the record of failed jobs current while this JobManager leads. */
+async function recordFailedJobs(
+  { host, instance: port }: FlinkDaemon,
+  { flink: { configuration: { zookeeper } }, services, cluster, report, logger }: WatchOptions & {
+    cluster: FlinkCollector;
+  },
+  signal: AbortSignal,
+): Promise<void> {
+  const api = cluster.restApi({ host: host.name, port });
+  let recorded: string | undefined;
+  const update = async (zk: ZooKeeper, round: Round) => {
+    const published = await zk.exists(electionLayout(zookeeper.namespace).connectionInfo, round);
+    if (published === undefined) return;
+    // Without the relay, the role is not known. A standby gives the leader's answers.
+    const { sessions } = report.value;
+    if (sessions.length > 0 && !sessions.includes(formatSessionId(published.ephemeralOwner))) {
+      return;
+    }
+    round.wakeAt(monotonicNow());
+    // A leader that does not answer has a finding of its own.
+    const listed = await api.jobs().catch(() => undefined);
+    const states = `${published.mzxid} ${listed?.map(({ id, state }) => id + state).sort()}`;
+    if (listed === undefined || states === recorded) return;
+    const jobs = [...listed];
+    for (const [index, job] of listed.entries()) {
+      if (job.state === "FAILED") {
+        jobs[index] = { ...job, ...await api.health(job).catch(() => ({})) };
+      }
+    }
+    await updateFailedJobs((failedJobs) => currentFailures({ jobs, failedJobs }), {
+      zk,
+      zookeeper,
+      signal,
+    });
+    recorded = states;
+  };
+  while (!signal.aborted) {
+    const zk = await services.zookeeper!.connected(signal);
+    await keepWatching(zk, (round) => update(zk, round), {
+      settleMs: () => JOBS_INTERVAL_MS,
+      onError: warnOnce(logger, "cannot record the failed jobs"),
+      signal,
+    });
+  }
 }
 
 /** As a standby, a JobManager that cannot recover looks healthy. It lists the jobs only after a recovery. */

@@ -57,7 +57,7 @@ export function leaseTiming(
  * has such a server, and Flink would wait for it for two thirds of the session timeout before it sees the new leader.
  */
 export function silenceLimitMs(kind: FlinkKind, flink: FlinkInstallation): number | undefined {
-  const { configuration: { zookeeper: { servers, tls } }, values } = flink;
+  const { configuration: { zookeeper: { servers, tls } } } = flink;
   // A TaskManager encrypts its own connection.
   const isSuitable = kind === "jobmanager" ||
     tls === undefined && !needsServerNames(flink, kind);

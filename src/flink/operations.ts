@@ -1,12 +1,13 @@
 import { EXIT_FAILED, EXIT_UNREACHABLE } from "../base/exit_codes.ts";
-import { counted } from "../base/text/phrases.ts";
+import { counted, duration } from "../base/text/phrases.ts";
 import { failureText, isSameName } from "../diagnosis/text.ts";
 import { OperationError } from "../hosts/errors.ts";
+import { distinctHosts, localHost } from "../hosts/host.ts";
 import { callHost, HostCalls } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { completeUnits } from "../hosts/units/cluster_units.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { daemonName, type FlinkDaemon } from "./daemon.ts";
+import { daemonName, type FlinkDaemon, unlistedDaemons } from "./daemon.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
 import type { FlinkKind } from "./distribution.ts";
 import { incomplete, refusal } from "./errors.ts";
@@ -39,13 +40,23 @@ export class FlinkOperations {
     this.#recovery = new Recovery(options);
   }
 
-  /** Starts the daemons that are not running, and returns the exit code. */
+  /** Starts the daemons that are not running or keep failing, and returns the exit code. */
   async start(prepareUnits = completeUnits): Promise<number> {
     const { daemons } = this.#options;
     const calls = new HostCalls(this.#options);
     await provideMasterd(daemons, calls, this.#options);
     await prepareUnits(unitOperation(daemons, this.#options));
-    await this.#call("start", daemons.filter(({ host }) => !calls.failureOf(host)), calls);
+    const failing = failingDaemons(await this.#options.cluster.collect());
+    // A supervisor keeps the options of its start, and the causes that it has seen since.
+    await calls.run(
+      daemons.filter(({ host }) => !calls.failureOf(host)).map((daemon) =>
+        flinkCommand(
+          failing.includes(daemonName(daemon)) ? "restart" : "start",
+          daemon,
+          this.#options.installation,
+        )
+      ),
+    );
     calls.printSummary();
     return calls.exitCode;
   }
@@ -70,7 +81,7 @@ export class FlinkOperations {
 
   /** Stops the TaskManagers last, because jobs can fail for good if a leader sees them go. Returns the exit code. */
   async stop(): Promise<number> {
-    const { daemons } = this.#options;
+    const daemons = [...this.#options.daemons, ...await this.#unlisted()];
     const calls = new HostCalls(this.#options);
     await provideMasterd(daemons, calls, this.#options);
     const survivor = await this.#stopJobManagers(daemons, calls);
@@ -164,7 +175,8 @@ export class FlinkOperations {
         "After an interruption, masterd start-cluster resumes them.",
     );
     const calls = new HostCalls(this.#options);
-    const survivor = await this.#stopJobManagers(jobManagers, calls);
+    const unlisted = await this.#unlisted("jobmanager");
+    const survivor = await this.#stopJobManagers([...jobManagers, ...unlisted], calls);
     if (survivor === undefined && calls.exitCode === 0) await this.#call("restart", workers, calls);
     await this.#call("start", jobManagers, calls);
     if (calls.exitCode !== 0) calls.printSummary();
@@ -193,6 +205,28 @@ export class FlinkOperations {
       );
     return now.jobs !== undefined && workers.some(isMissing) &&
       this.#recovery.jobObstacle(now) !== undefined;
+  }
+
+  /** The daemons that run although `conf` no longer lists them. */
+  async #unlisted(only?: FlinkKind): Promise<FlinkDaemon[]> {
+    const { cluster, daemons: listed, output } = this.#options;
+    const reports = await cluster.reports();
+    if (reports === undefined) {
+      output.printError(
+        "masterd: warning: without ZooKeeper, only this host and those in conf are searched for daemons",
+      );
+      const hosts = distinctHosts([...listed.map(({ host }) => host), localHost()]);
+      return (only ? [only] : ["jobmanager", "taskmanager"] as const).flatMap((kind) =>
+        hosts.filter(({ key }) => !ofKind(kind, listed).some(({ host }) => host.key === key))
+          .map((host) => ({ kind, host, instance: 0 }))
+      );
+    }
+    const running = reports.filter(({ kind }) => kind === (only ?? kind));
+    const found = await unlistedDaemons(running, { listed, confDir: cluster.flink.confDir });
+    for (const daemon of found) {
+      output.print(`Also stopping ${daemonName(daemon)}, which conf no longer lists.`);
+    }
+    return found;
   }
 
   /** Stops the leader last. Returns the name of a JobManager that may still run jobs. */
@@ -259,9 +293,12 @@ export class FlinkOperations {
           throw refusal(`Cannot read the checkpoints of job ${job.name}: ${failureText(error)}`);
         },
       );
-      if (!hasCheckpoint) {
+      if (!hasCheckpoint || job.staleMs) {
+        const loss = hasCheckpoint
+          ? `has had no checkpoint for ${duration(job.staleMs!)} and would lose its progress`
+          : "has no checkpoint and would lose its state";
         throw refusal(
-          `Job ${job.name} has no checkpoint and would lose its state (switchover and rolling-restart accept that with --force)`,
+          `Job ${job.name} ${loss} (switchover and rolling-restart accept that with --force)`,
         );
       }
     }
@@ -302,6 +339,19 @@ export class FlinkOperations {
 /** The leader, if it answers. */
 export function leaderOf({ jobManagers }: FlinkSnapshot): JobManagerSnapshot | undefined {
   return jobManagers.find(({ role }) => role === "leader");
+}
+
+/** The names of the daemons that keep crashing, and that no job depends on. */
+function failingDaemons({ jobManagers, taskManagers, jobs, leader }: FlinkSnapshot): string[] {
+  return [
+    ...jobManagers.filter((one) =>
+      !one.isPublished &&
+      (one.supervisor?.crashLoop && !takesPart(one) || one.supervisor?.recoveryFailure && !jobs)
+    ),
+    ...taskManagers.filter(({ state, supervisor }) =>
+      supervisor?.crashLoop && (state === "unregistered" || !leader)
+    ),
+  ].map(({ name }) => name);
 }
 
 function ofKind(kind: FlinkKind, daemons: readonly FlinkDaemon[]): FlinkDaemon[] {

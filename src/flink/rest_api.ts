@@ -34,6 +34,8 @@ export interface JobHealth {
   /** How many of the last checkpoints have failed in a row, and why. */
   failedCheckpoints?: number;
   checkpointFailure?: string;
+  /** For how long it has run without completing a checkpoint, if that is much longer than their interval. */
+  staleMs?: number;
   /** Its failures in the last minutes that no checkpoint has followed, up to `MANY_FAILURES`. */
   recentFailures?: number;
   /** The root cause of its last failure, unless it has made a checkpoint since. */
@@ -43,6 +45,8 @@ export interface JobHealth {
 /** Single failures of a checkpoint or a job are normal, for example when a TaskManager is restarted. */
 export const MANY_FAILURES = 3;
 
+/** Checkpoints are stale after this many intervals and durations, plus the slack. */
+const STALE = { cycles: 3, slackMs: 30_000 };
 const RECENT_MS = 300_000;
 const TIMEOUT_MS = 5000;
 const MAX_BYTES = 32 * 1024 * 1024;
@@ -136,6 +140,7 @@ export class RestApi {
     return {
       isStreaming: fields(plan).type === "STREAMING" || undefined,
       failedCheckpoints: failed.length,
+      staleMs: await this.#staleMs(job, fields(latest)),
       checkpointFailure: failed[0] && v.parse(Text, failed[0].failure_message),
       // All these times are from the clock of the leader.
       recentFailures: failures.filter(({ atMs }) => atMs > startMs + durationMs - RECENT_MS).length,
@@ -150,6 +155,23 @@ export class RestApi {
     });
     const { completed, restored } = fields(latest);
     return Boolean(completed ?? restored);
+  }
+
+  async #staleMs(
+    { id, state, startMs, durationMs }: FlinkJob,
+    latest: JsonObject,
+  ): Promise<number | undefined> {
+    const ms = (value: unknown) => v.parse(Count, value);
+    const last = fields(latest.completed);
+    const ageMs = startMs + durationMs - Math.max(startMs, ms(last.latest_ack_timestamp));
+    if (state !== "RUNNING" || ageMs <= STALE.slackMs) return undefined;
+    // Without periodic checkpoints, the interval is missing or huge.
+    const { interval, min_pause: pause } = await this.#get(
+      `jobs/${encodeURIComponent(id)}/checkpoints/config`,
+      { isOptional: true },
+    );
+    const cycleMs = Math.max(ms(interval), ms(pause) + ms(last.end_to_end_duration));
+    return ms(interval) > 0 && ageMs > STALE.cycles * cycleMs + STALE.slackMs ? ageMs : undefined;
   }
 
   async #get(path: string, { isOptional = false } = {}): Promise<JsonObject> {

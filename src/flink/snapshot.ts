@@ -16,6 +16,7 @@ import { TlsError } from "../net/tls/errors.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import { type Application, readApplication } from "./application.ts";
+import { type FailedJob, readFailedJobs } from "./failed_jobs.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import {
   type FlinkJob,
@@ -41,6 +42,8 @@ export interface FlinkSnapshot extends ClusterSnapshot {
   workerHosts: readonly string[];
   /** Absent if the leader could not be asked. */
   jobs?: readonly FlinkJob[];
+  /** As recorded in ZooKeeper. */
+  failedJobs?: readonly FailedJob[];
   /** Why the REST API of a leader that answers cannot be read. */
   restFailure?: string;
   /** What to do if that is a failure of TLS. */
@@ -78,6 +81,7 @@ interface FlinkElection {
   leader?: PublishedLeader;
   /** The sessions of the candidates, in the order in which they lead. */
   queue: readonly string[];
+  failedJobs?: readonly FailedJob[];
   reports: readonly SupervisorReport[];
   application?: FlinkSnapshot["application"];
   failure?: string;
@@ -140,6 +144,7 @@ export class FlinkCollector implements AsyncDisposable {
       leader: election.leader,
       application: election.application,
       candidates: election.queue.length,
+      failedJobs: election.failedJobs,
       jobManagers,
       taskManagers: matchTaskManagers(registered, election.reports),
       workerHosts,
@@ -152,6 +157,19 @@ export class FlinkCollector implements AsyncDisposable {
     const election = await this.#readElection();
     const published = await this.#locateLeader(election);
     return await this.#describe(address, { election, published });
+  }
+
+  /** The published leader, without a request to Flink. */
+  async leader(): Promise<HostPort & { sessionId: string } | undefined> {
+    const election = await this.#readElection();
+    const address = await this.#locateLeader(election);
+    return address && { ...address, sessionId: election.leader!.leaderSessionId };
+  }
+
+  /** Of all supervisors, also those that are no longer in `conf`; undefined without ZooKeeper. */
+  async reports(): Promise<readonly SupervisorReport[] | undefined> {
+    const { failure, reports } = await this.#readElection();
+    return failure ? undefined : reports;
   }
 
   /** Collects until a snapshot is accepted or the time is over, and returns the last one. */
@@ -318,7 +336,8 @@ async function readElection(
   options: { signal: AbortSignal },
 ): Promise<FlinkElection> {
   const { latch, connectionInfo } = electionLayout(namespace);
-  const [nodes, published, reports, record] = await Promise.all([
+  const [failedJobs, nodes, published, reports, record] = await Promise.all([
+    readFailedJobs(zk, namespace, options),
     readLatchNodes(zk, { latch }, options),
     orGone(zk.getData(connectionInfo, options)),
     readReports(zk, namespace, options),
@@ -330,6 +349,7 @@ async function readElection(
     : undefined;
   const application = record && { jobId: record.application.jobId, end: record.application.end };
   return {
+    failedJobs,
     queue,
     reports,
     application,

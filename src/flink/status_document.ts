@@ -1,9 +1,10 @@
 import type { Finding } from "../diagnosis/rules/finding.ts";
+import { openFailures } from "./failed_jobs.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 
 /** What `status --json`, `doctor --json` and the status port show. */
 export function statusDocument(
-  { clusterId, leader, jobManagers, taskManagers, jobs, application }: FlinkSnapshot,
+  { clusterId, leader, jobManagers, taskManagers, jobs, failedJobs, application }: FlinkSnapshot,
   findings: readonly Finding[],
 ) {
   return {
@@ -15,6 +16,7 @@ export function statusDocument(
     jobManagers,
     taskManagers,
     jobs: jobs ?? null,
+    failedJobs: openFailures({ jobs, failedJobs }),
     application: application ?? null,
   };
 }

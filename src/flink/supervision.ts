@@ -29,6 +29,7 @@ import { JobManagerLease } from "./jobmanager_lease.ts";
 import { watchJobManager } from "./jobmanager_watch.ts";
 import { Launch } from "./launch.ts";
 import { publishReport, type SupervisorReport } from "./supervisor_report.ts";
+import { killWhenDropped } from "./taskmanager_watch.ts";
 
 export interface SupervisionOptions {
   flink: FlinkInstallation;
@@ -77,13 +78,23 @@ export async function superviseFlink(
   );
   const deletions = new LatestValue(0);
   await options.onStarted();
+  const supervise = (signal: AbortSignal) =>
+    followApplication(
+      (run, signal) => process.run(run, signal),
+      { ...options, kind: daemon.kind, sessions: services.zookeeper! },
+      signal,
+    );
+  const watching = {
+    ...options,
+    services,
+    report: process.report,
+    kill: (reason: string) => process.kill(reason),
+  };
   await runTogether([
-    (signal) =>
-      followApplication(
-        (run, signal) => process.run(run, signal),
-        { ...options, kind: daemon.kind, sessions: services.zookeeper! },
-        signal,
-      ),
+    daemon.kind === "jobmanager" && configuration.notify
+      ? async (signal) =>
+        (await import("./notifications.ts")).notifyDuring(supervise, watching, signal)
+      : supervise,
     (signal) =>
       publishReport(process.report, {
         sessions: services.zookeeper!,
@@ -105,15 +116,12 @@ export async function superviseFlink(
           }, signal),
         (signal: AbortSignal) =>
           watchJobManager(daemon, {
-            ...options,
-            services,
-            report: process.report,
+            ...watching,
             deletions,
             isFrozen: () => process.isFrozen(),
-            kill: (reason) => process.kill(reason),
           }, signal),
       ]
-      : [],
+      : [(signal: AbortSignal) => killWhenDropped(watching, signal)],
   ], signal);
 }
 

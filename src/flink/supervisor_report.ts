@@ -45,6 +45,8 @@ const SupervisorReport = v.object({
   statusPort: orAbsent(v.number()),
   /** Why the configured status port is closed. */
   statusProblem: orAbsent(Printable),
+  /** Why the last run of masterd.notify failed. */
+  notifyProblem: orAbsent(Printable),
   /** The sessions that a JobManager has opened through the relay. */
   sessions: v.array(v.fallback(Printable, "")),
   /** The length of the lease that is published for them. */

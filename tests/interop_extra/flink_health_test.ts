@@ -61,10 +61,10 @@ Deno.test("status, doctor and the status port give the same findings", async (te
   const crashes = [
     [
       "jobmanagers",
-      "missing memory",
+      "too little memory",
       "size: 1600m",
-      "unknown: 1600m",
-      /IllegalConfigurationException: .*jobmanager.memory/,
+      "size: 16m",
+      /IllegalConfigurationException: .*[Mm]emory/,
     ],
     [
       "jobmanagers",
@@ -94,7 +94,7 @@ Deno.test("status, doctor and the status port give the same findings", async (te
       if (kind === "jobmanagers") await cluster.masterd("stop-cluster");
     });
   }
-  await test.step("after the fix, the same supervisors become healthy", async () => {
+  await test.step("after the fix, a start makes the cluster healthy", async () => {
     await cluster.masterd("start-cluster");
     await isWell();
     assert.deepEqual(await codes("/live"), [200, 200]);

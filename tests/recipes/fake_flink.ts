@@ -8,7 +8,7 @@ import { TestProcess } from "../support/process.ts";
 const FAKE = join(import.meta.dirname!, "fake_jobmanager.ts");
 
 /** A directory that looks like a Flink. */
-export async function fakeFlink(quorum: string, { jobManagers = 3 } = {}) {
+export async function fakeFlink(quorum: string, { jobManagers = 3, hasMemory = true } = {}) {
   const home = await Deno.makeTempDir({ prefix: "masterd flink " });
   const ports = freePorts(jobManagers);
   const write = async (name: string, ...lines: string[]) => {
@@ -42,6 +42,9 @@ export async function fakeFlink(quorum: string, { jobManagers = 3 } = {}) {
     `high-availability.zookeeper.quorum: ${quorum}`,
     "high-availability.storageDir: gs://only/for/flink",
     `env.java.home: ${home}`,
+    ...hasMemory
+      ? ["jobmanager", "taskmanager"].map((kind) => `${kind}.memory.process.size: 1g`)
+      : [],
   );
   const masterd = async (line: string, code = 0) => {
     const env = { PATH: `${home}/bin:${Deno.env.get("PATH")}` };

@@ -21,7 +21,10 @@ const job = {
 /** Each fake TaskManager has a file with its ID. */
 const taskManagers = () => existsSync("registered") ? readdirSync("registered") : [];
 const ROUTES: Record<string, unknown> = {
-  "/jobs/overview": { jobs: [job] },
+  get "/jobs/overview"() {
+    const failed = { jid: "2", name: "broken", state: "FAILED" };
+    return { jobs: [job, ...existsSync(`failed-${port}`) ? [failed] : []] };
+  },
   get "/taskmanagers"() {
     return { taskmanagers: taskManagers().map((id) => ({ id })) };
   },

@@ -12,11 +12,10 @@ import { fakeFlink } from "./fake_flink.ts";
 const TOKEN = "0123456789abcdef";
 
 Deno.test("check-config shows only what applies to Flink", async () => {
-  await using flink = await fakeFlink("localhost:2181");
-  assert.match(
-    await flink.masterd("check-config", 78),
-    /jobmanager.memory.process.size: is missing/,
-  );
+  await using flink = await fakeFlink("localhost:2181", { hasMemory: false });
+  for (const command of ["check-config", "start-cluster"]) {
+    assert.match(await flink.masterd(command, 78), /jobmanager.memory.process.size: is missing/);
+  }
   const text = await flink.masterd("check-config -D jobmanager.memory.process.size=1g");
   assert.match(
     text,
@@ -75,6 +74,21 @@ Deno.test("the status port of Flink's supervisors", async (test) => {
     assert.match(verdict.sentence, /BadException: no memory/);
     assert.doesNotMatch(await flink.masterd("doctor", 1), /firewall/);
     assert.deepEqual([await codes("/live"), await codes("/ready")], [[200, 200], [503, 503]]);
+  });
+  await test.step("the next start has its own options and its own cause", async () => {
+    await flink.write(
+      "bin/jobmanager.sh",
+      "#!/bin/sh",
+      `echo "Caused by: a.BadException: $(echo "$@" | grep -o try=2)"`,
+      "exit 1",
+    );
+    await until(
+      () => flink.masterd("status --json", 1),
+      (text) => text.match(/"crashLoop"/g)?.length === 2,
+    );
+    const text = await flink.masterd("start-cluster --wait=600 -D try=2", 75);
+    assert.match(text, /BadException: try=2/);
+    assert.doesNotMatch(text, /no memory/);
   });
   await test.step("after the fix, it shows the roles, and needs a token for the rest", async () => {
     await flink.write("bin/jobmanager.sh", script);

@@ -19,18 +19,17 @@ import { interruptible } from "../interruption.ts";
 const ALWAYS_SHOWN =
   /^(?:high-availability(?:\.type|\.cluster-id|\.zookeeper\.(?:quorum|path\.root|client\.session-timeout))?|env\.(?:log|pid)\.dir|masterd\.flink\..*)$/;
 const SHOWN_IF_SET =
-  /^(?:high-availability\.zookeeper\.client\.|rest\.(?:port|bind-)|env\.(?:ssh|log\.|java\.home)|zookeeper\.sasl\.|security\.(?:kerberos\.|ssl\.(?:enabled|verify-hostname|rest\.(?:enabled|auth|cert)))|masterd\.(?:zookeeper\.|rest\.tls\.|http\.|token-file|anonymous-read|drill\.))/;
+  /^(?:high-availability\.zookeeper\.client\.|rest\.(?:port|bind-)|env\.(?:ssh|log\.|java\.home)|zookeeper\.sasl\.|security\.(?:kerberos\.|ssl\.(?:enabled|verify-hostname|rest\.(?:enabled|auth|cert)))|masterd\.(?:zookeeper\.|rest\.tls\.|http\.|token-file|anonymous-read|notify|drill\.))/;
 
 /** Prints the settings that masterd uses or adds, and what would fail on this host. */
 export async function checkConfig(context: CommandContext): Promise<number> {
   const flink = context.flink!;
-  const access = checkZooKeeperAccess(flink, { needsLogin: false });
+  const { problems: found, warnings } = reviewSettings(flink);
   const java = await requireJava(flink, context.environment).then(
     () => [],
     (error): Problem[] => [{ message: describeError(error) }],
   );
-  const problems = [...problemsOf(flink), ...access.problems, ...java].toSorted(byPlace);
-  const warnings = [...warningsOf(flink), ...access.warnings].toSorted(byPlace);
+  const problems = [...found, ...java].toSorted(byPlace);
   const settings = settingsOf(flink);
   if (context.options.flag("json")) {
     const placed = (list: readonly Problem[]) =>
@@ -50,6 +49,17 @@ export async function checkConfig(context: CommandContext): Promise<number> {
   for (const problem of problems) context.printError(formatProblem(problem));
   if (problems.length > 0) return EXIT_CONFIGURATION;
   return context.options.flag("online") ? await checkOnline(context) : EXIT_OK;
+}
+
+/** The checks that need no Java, which the host of an operator may lack. */
+export function reviewSettings(
+  flink: FlinkInstallation,
+): { problems: Problem[]; warnings: Problem[] } {
+  const access = checkZooKeeperAccess(flink, { needsLogin: false });
+  return {
+    problems: [...problemsOf(flink), ...access.problems],
+    warnings: [...warningsOf(flink), ...access.warnings].toSorted(byPlace),
+  };
 }
 
 function settingsOf(flink: FlinkInstallation): Setting[] {

@@ -1,4 +1,4 @@
-import { formatProblem } from "../../base/config_error.ts";
+import { ConfigError, formatProblem } from "../../base/config_error.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { givenJobId } from "../../flink/application.ts";
 import { chooseMode } from "../../flink/application_start.ts";
@@ -8,7 +8,6 @@ import { provideMasterd, unitOperation } from "../../flink/host_control.ts";
 import type { FlinkInstallation } from "../../flink/installation.ts";
 import { hostSettings, installLocalUnits } from "../../flink/local_control.ts";
 import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
-import { warningsOf } from "../../flink/review.ts";
 import { addedSettings } from "../../flink/settings.ts";
 import { FlinkCollector } from "../../flink/snapshot.ts";
 import { numberVariable, OperationError } from "../../hosts/errors.ts";
@@ -31,6 +30,7 @@ import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../base/exit_codes.ts";
 import { runOperation } from "../host_operation.ts";
 import { interruptible } from "../interruption.ts";
+import { reviewSettings } from "./check_config.ts";
 import { showStatus } from "./views.ts";
 import {
   listedServers,
@@ -58,7 +58,9 @@ export async function startCluster(
   const waitMs = context.options.durationMs("wait") ??
     1000 * DEFAULT_TIMEOUT_SECONDS;
   const given = applicationArguments(context);
-  for (const warning of warningsOf(flink)) {
+  const { problems, warnings } = reviewSettings(flink);
+  if (problems.length > 0) throw new ConfigError(problems);
+  for (const warning of warnings) {
     context.printError(`masterd: warning: ${formatProblem(warning)}`);
   }
   // A majority of the servers is enough for Flink.

@@ -71,9 +71,10 @@ function crashDetector(): (snapshot: FlinkSnapshot) => boolean {
   return ({ jobManagers, taskManagers }) =>
     [...jobManagers, ...taskManagers].filter(({ name, supervisor }) => {
       if (supervisor === undefined) return false;
-      const { crashLoop = 0, restarts } = supervisor;
-      if (!first.has(name)) first.set(name, restarts);
-      return crashLoop > 0 && restarts > first.get(name)!;
+      // Unlike the number of restarts, this changes together with the cause.
+      const { crashLoop = 0 } = supervisor;
+      first.set(name, Math.min(crashLoop, first.get(name) ?? Infinity));
+      return crashLoop > first.get(name)!;
     }).length > 0;
 }
 

@@ -15,7 +15,7 @@ export const KEYS = {
   flinkTimeout: defineKey("masterd.flink.unresponsive-timeout", parsePositiveDuration, {
     default: "30 s",
     description:
-      "Time without an HTTP answer after which a JobManager of Apache Flink is killed and restarted.",
+      "Time after which a JobManager of Apache Flink that does not answer HTTP, or a TaskManager that it has dropped, is restarted.",
   }),
   flinkLease: defineKey("masterd.flink.lease", parseLease, {
     default: "8 s",

@@ -12,13 +12,15 @@ interface Answers {
   checkpoints?: string[];
   checkpointMs?: number;
   failuresMs?: number[];
+  intervalMs?: number;
   /** The type of a job of which one task waits. */
   waiting?: string;
 }
 
 /** The sentences about the jobs of a REST API, by finding. All jobs have one name. */
 async function findingsFor(
-  { states = ["RUNNING"], checkpoints = [], checkpointMs, failuresMs = [], waiting }: Answers,
+  { states = ["RUNNING"], checkpoints = [], checkpointMs, failuresMs = [], waiting, intervalMs }:
+    Answers,
 ): Promise<Record<string, string>> {
   const answers: Record<string, unknown> = {
     overview: {
@@ -34,9 +36,13 @@ async function findingsFor(
       )),
     },
     checkpoints: {
-      latest: { completed: checkpointMs && { trigger_timestamp: checkpointMs } },
+      latest: {
+        completed: checkpointMs &&
+          { trigger_timestamp: checkpointMs, latest_ack_timestamp: checkpointMs },
+      },
       history: checkpoints.map((status) => ({ status, failure_message: "Expired" })),
     },
+    config: { interval: intervalMs },
     plan: { plan: { type: waiting } },
     exceptions: {
       exceptionHistory: {
@@ -94,4 +100,28 @@ Deno.test("three restarts are a finding until a checkpoint or five minutes follo
 Deno.test("a waiting task is a finding, except in a batch job", async () => {
   assert.match((await findingsFor({ waiting: "STREAMING" }))["jobs-not-running"]!, /1 of 2 tasks/);
   assert.deepEqual(await findingsFor({ waiting: "BATCH" }), {});
+});
+
+Deno.test("a checkpoint that is much older than its interval is a finding", async () => {
+  const checkpointMs = NOW_MS - 40_000;
+  assert.match(
+    (await findingsFor({ checkpointMs, intervalMs: 1000 }))["checkpoints-stale"]!,
+    /count \(none for 40/,
+  );
+  assert.ok((await findingsFor({ intervalMs: 1000 }))["checkpoints-stale"]);
+  for (const intervalMs of [20_000, 2 ** 63, undefined]) {
+    assert.deepEqual(await findingsFor({ checkpointMs, intervalMs }), {});
+  }
+});
+
+Deno.test("a freeze is a finding only if a job has restarted then, and only for ten minutes", () => {
+  const interruption = { what: "frozen", fromMs: 100, toMs: 200 };
+  const findingFor = (changedMs: number, durationMs: number) =>
+    JOB_RULES.find(({ name }) => name === "jobs-interrupted")!.check({
+      jobManagers: [{ name: "a:1", supervisor: { interruption } }],
+      jobs: [{ name: "count", state: "RUNNING", startMs: 0, changedMs, durationMs }],
+    } as unknown as FlinkSnapshot);
+  assert.match(findingFor(300, 400)!.sentence, /job count after JobManager a:1 was frozen/);
+  assert.equal(findingFor(50, 400), undefined);
+  assert.equal(findingFor(300, NOW_MS), undefined);
 });

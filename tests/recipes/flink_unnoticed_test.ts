@@ -1,0 +1,76 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect } from "zookeeper";
+import { readFailedJobs } from "../../src/flink/failed_jobs.ts";
+import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
+import { readReports } from "../../src/flink/supervisor_report.ts";
+import { testTimeout } from "../support/test_timeout.ts";
+import { until } from "../support/until.ts";
+import { ZooKeeperServer } from "../support/zookeeper_server.ts";
+import { fakeFlink } from "./fake_flink.ts";
+
+const NAMESPACE = "/flink/default";
+
+Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
+  await using server = await ZooKeeperServer.start({
+    kind: "embedded",
+    maxSessionTimeoutMs: 600_000,
+  });
+  await using zk = await connect(server.address, {
+    sessionTimeoutMs: 600_000,
+    signal: testTimeout(),
+  });
+  await using flink = await fakeFlink(server.address, { jobManagers: 2 });
+  await using stack = new AsyncDisposableStack();
+  stack.defer(async () => void await flink.masterd("stop-cluster"));
+  const read = (name: string) => Deno.readTextFileSync(`${flink.home}/${name}`);
+  const remove = (name: string) => Deno.remove(`${flink.home}/${name}`);
+  const status = async (): Promise<FlinkSnapshot> =>
+    JSON.parse(await flink.masterd("status --json --wait 120"));
+  const taskManager = async () =>
+    (await readReports(zk, NAMESPACE, { signal: testTimeout() })).find(({ kind }) =>
+      kind === "taskmanager"
+    );
+  const notified = (event: RegExp) => until(() => read("notified"), (text) => event.test(text));
+  await flink.write("notified");
+  await flink.write("conf/workers", "localhost");
+  await flink.write("bin/notify", "#!/bin/sh", `cat >>'${flink.home}/notified'`);
+  await flink.write("conf/config.yaml", read("conf/config.yaml"), "masterd.notify: notify");
+  await flink.masterd("flink-daemon start taskmanager -D masterd.flink.unresponsive-timeout=1s");
+  await flink.masterd("start-cluster");
+
+  await test.step("a dropped TaskManager is replaced, but not while no leader answers", async () => {
+    const { pid, resourceId } = (await taskManager())!;
+    await until(
+      () => flink.masterd("logs"),
+      (text) => text.includes("the TaskManager has registered"),
+    );
+    await flink.write("deny");
+    await remove(`registered/${resourceId}`);
+    await sleep(3000);
+    assert.equal((await taskManager())!.pid, pid);
+    await remove("deny");
+    const after = await until(taskManager, (now) => now!.restarts > 0);
+    assert.match(after!.lastExit!, /^killed after 1 s without a registration/);
+  });
+  await test.step("a failed job is announced, and outlasts its leader until it is dismissed", async () => {
+    const leader = (await status()).jobManagers.find(({ role }) => role === "leader")!;
+    await flink.write(`failed-${leader.port}`);
+    await notified(/"event":"verdict".*Flink is degraded.*given up job broken/);
+    await until(
+      () => readFailedJobs(zk, NAMESPACE, { signal: testTimeout() }),
+      ({ length }) => length > 0,
+    );
+    Deno.kill(leader.supervisor!.pid!, "SIGKILL");
+    await notified(new RegExp(`"event":"leader".*"previousLeader":"${leader.name}"`));
+    const { jobs, failedJobs } = await status();
+    assert.deepEqual([jobs!.length, failedJobs!.map(({ name }) => name)], [1, ["broken"]]);
+  });
+  await test.step("stop-cluster finds a daemon that conf no longer lists", async () => {
+    const { pid } = (await taskManager())!;
+    await flink.write("conf/workers");
+    assert.match(await flink.masterd("stop-cluster"), /Also stopping localhost-0/);
+    assert.ok(!existsSync(`/proc/${pid}`));
+  });
+});
