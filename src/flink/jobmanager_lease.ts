@@ -9,7 +9,8 @@
  *    there is one. The data contain the constant T, and the sessions that the JobManager has opened through its relay.
  * 2. If a heartbeat that was sent at t succeeds, the JobManager may run until t + T - margin. At that deadline, the guard
  *    stops its process group and resets its connections, before it accepts a later deadline or passes on another byte
- *    (relay_lease.ts). The supervisor stops the group, too, in case the guard is frozen.
+ *    (relay_lease.ts). The supervisor stops the group, too, in case the guard is frozen. The guard's deadline is never
+ *    later, so it sees each such end, and continues the group at the next renewal.
  * 3. Only the guard continues the group, and only for a new deadline. An order to stop a frozen JobManager kills it.
  * 4. If the deadline has passed, and either node is missing, the supervisor kills the JobManager before any renewal. It
  *    takes a new lease node, with a new name, only after a write has shown that the previous one is gone.
@@ -45,6 +46,7 @@
  * - The guard or the supervisor runs during the margin, and nobody else sends SIGCONT. Otherwise the JobManager considers
  *   itself the leader until it is frozen or killed. It cannot reach ZooKeeper, so it completes no checkpoint, but it can
  *   make TaskManagers disconnect. Plain Flink has the same after a pause beyond the session timeout.
+ *   The death of the guard causes no SIGCONT: the group has its own session, so it was orphaned from the start.
  * - No request that was passed on before the deadline is executed after the eviction. The reset discards those that are
  *   still on this host, unless the guard is frozen.
  * - The rates of the clocks differ by less than 0.1 %, and nobody else writes a lease node.
