@@ -112,6 +112,8 @@ export class JobManagerLease {
   readonly #renewals = new Set<() => void>();
   #node: { path: string; isCreated: boolean };
   #latch: { path: string; session: string } | undefined;
+  /** The sessions when that of the latch node last had a connection. */
+  #knownSessions: readonly string[] = [];
   #deadline = -Infinity;
   #endTimer: ReturnType<typeof setTimeout> | undefined;
   /** Since the last quick reply. */
@@ -187,10 +189,23 @@ export class JobManagerLease {
           !this.connected.includes(session);
         if (isUnaware || this.hasEnded()) await killJobManager(signal);
       } else {
-        if (this.#latch === undefined && this.hasEnded()) await killJobManager(signal);
+        const isLost = this.#latch ? this.#isAbandoned(this.#latch.session) : this.hasEnded();
+        if (isLost) await killJobManager(signal);
         return this.#renew(outcome.sentAt + this.timing.validMs);
       }
     }
+  }
+
+  /**
+   * After an outage beyond the session timeout, Curator opens a new session, but stays with the latch node of the old one.
+   * Waiting until that expires would only delay the restart.
+   */
+  #isAbandoned(session: string): boolean {
+    if (!this.sessions.value.includes(session)) return false;
+    if (this.connected.includes(session)) {
+      this.#knownSessions = [...this.sessions.value, ...this.connected];
+    }
+    return this.connected.some((other) => !this.#knownSessions.includes(other));
   }
 
   async #write(

@@ -27,10 +27,13 @@ export class FlinkCluster implements AsyncDisposable {
   readonly #network: Network;
 
   /** Only the first host gets masterd. `MASTERD_FLINK_HOME` is the distribution. */
-  static async prepare({ hosts }: { hosts: number }): Promise<FlinkCluster> {
+  static async prepare(
+    { hosts, hasZooKeeper = true }: { hosts: number; hasZooKeeper?: boolean },
+  ): Promise<FlinkCluster> {
     const cluster = new FlinkCluster(await Network.start({ hosts }));
     await Promise.all(cluster.#network.hosts.map((host) => cluster.#unpack(host)));
     await success(["cp", required("MASTERD_BIN"), cluster.#network.host(1).path("/opt/masterd")]);
+    if (!hasZooKeeper) return cluster;
     await cluster.run("bin/zookeeper.sh start 1");
     await cluster.masterd("quorum-status --wait 120");
     return cluster;

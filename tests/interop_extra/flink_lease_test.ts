@@ -8,7 +8,9 @@ import { ENDLESS_RESTARTS, FlinkCluster, LIMITS, QUICK_JVMS } from "./flink_clus
 const ROUNDS = Number(Deno.env.get("MASTERD_TEST_ROUNDS") ?? 1);
 /** Whether the lost host also has the leader of ZooKeeper. */
 const LOSES_LEADER = Deno.env.has("MASTERD_TEST_LOSE_ZOOKEEPER_LEADER");
-const LEASE_MS = 8000;
+const SERVER = "org.apache.flink.runtime.zookeeper.FlinkZooKeeperQuorumPeer";
+/** Longer than syncLimit, so the servers drop all connections. */
+const OUTAGE_MS = 14_000;
 const PAUSE_MS = 20_000;
 /** An eviction after a stall would happen within this time. */
 const AFTER_STALL_MS = 5000;
@@ -29,8 +31,7 @@ function median(times: readonly number[]): number {
 
 // The lost host has the leading JobManager, a TaskManager, and one of three ZooKeeper servers.
 Deno.test("a lost host costs a third of plain Flink's time, and a stall no more restarts", async (test) => {
-  await using cluster = await FlinkCluster.prepare({ hosts: 3 });
-  await cluster.run("bin/zookeeper.sh stop");
+  await using cluster = await FlinkCluster.prepare({ hosts: 3, hasZooKeeper: false });
   await cluster.configure([...QUICK_JVMS, ...ENDLESS_RESTARTS]);
   await cluster.configure((text) => text.replace("host1:2181", "host1:2181,host2:2181,host3:2181"));
   // The server with the highest ID wins an election. That is either always the one on host1, or the one on the host that
@@ -44,15 +45,21 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
   );
   await cluster.configure(() => "host2:8081\nhost3:8081\n", "masters");
   await cluster.configure(() => "host2\nhost3\n", "workers");
-  await cluster.run("bin/start-zookeeper-quorum.sh");
-  await cluster.masterd("quorum-status --wait 120");
 
   const runOn = async (host: Host, command: string) => {
     const { code, lines, errors } = await host.run(`cd /opt/flink && ${command}`);
     assert.equal(code, 0, errors);
     return lines.join("\n");
   };
-  const startZooKeeper = (host: Host) => runOn(host, `bin/zookeeper.sh start ${idOf(host)}`);
+  // Flink's script would first run several other JVMs.
+  const startZooKeeper = (host: Host) =>
+    runOn(
+      host,
+      `setsid java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dzookeeper.jmx.log4j.disable=true -cp 'lib/*' ${SERVER} ` +
+        `--zkConfigFile conf/zoo.cfg --peerId ${idOf(host)} </dev/null &>>log/zookeeper.out &`,
+    );
+  await Promise.all(cluster.hosts.map(startZooKeeper));
+  await cluster.masterd("quorum-status --wait 120");
   /** Undefined without a quorum. */
   const modeOf = async (host: Host) => {
     const answer = await runOn(host, "exec 3<>/dev/tcp/localhost/2181 && echo srvr >&3 && cat <&3");
@@ -89,7 +96,7 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
   };
   const signalServers = (hosts: readonly Host[], signal: Deno.Signal) => {
     for (const [pid, words] of hosts.flatMap((host) => [...host.processes()])) {
-      if (words.includes("FlinkZooKeeperQuorumPeer")) Deno.kill(pid, signal);
+      if (words.includes(SERVER)) Deno.kill(pid, signal);
     }
   };
   const pauseServers = async (hosts: readonly Host[], ms: number) => {
@@ -97,11 +104,11 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
     await sleep(ms);
     signalServers(hosts, "SIGCONT");
   };
-  const restartServers = async (hosts: readonly Host[], downMs: number) => {
-    signalServers(hosts, "SIGKILL");
-    await sleep(downMs);
-    await Promise.all(hosts.map(startZooKeeper));
-    for (const host of hosts) await until(() => modeOf(host).catch(() => ""), Boolean, LIMITS);
+  const restartServer = async (host: Host) => {
+    signalServers([host], "SIGKILL");
+    await sleep(1000);
+    await startZooKeeper(host);
+    await until(() => modeOf(host).catch(() => ""), Boolean, LIMITS);
   };
   const stalls = {
     "all servers paused for 8 s": () => pauseServers(cluster.hosts, 8000),
@@ -115,7 +122,7 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
       await Promise.all(cluster.hosts.map((host) => host.root("nft", "delete table inet stall")));
     },
     "servers restarted one by one": async () => {
-      for (const host of cluster.hosts) await restartServers([host], 1000);
+      for (const host of cluster.hosts) await restartServer(host);
     },
   };
   const restartsBy = async (title: string, fault: () => Promise<void>) => {
@@ -162,9 +169,9 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
       .lastExit!;
   };
 
-  assert.match(await cluster.masterd("start-cluster"), /LEASE/);
+  assert.match(await cluster.masterd("start-cluster --wait=600"), /LEASE/);
   await cluster.submit();
-  const lostMs = await loseHosts("with masterd", () => cluster.masterd("start-cluster"));
+  const lostMs = await loseHosts("with masterd", () => cluster.masterd("start-cluster --wait=600"));
 
   await test.step("a paused JVM keeps its leadership", async () => {
     const [status, count] = [await cluster.settled(), runs()];
@@ -174,7 +181,7 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
     assert.deepEqual([(await cluster.settled()).leader, runs()], [status.leader, count]);
   });
   await test.step("an outage of ZooKeeper restarts no job", async () => {
-    const outage = () => restartServers(cluster.hosts.slice(1), LEASE_MS);
+    const outage = () => pauseServers(cluster.hosts.slice(1), OUTAGE_MS);
     assert.equal(await restartsBy("with masterd, no quorum", outage), 0);
     assert.match(await cluster.masterd("status --wait 300"), /LAST FREEZE/);
   });

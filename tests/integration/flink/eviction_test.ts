@@ -114,6 +114,7 @@ Deno.test("a JobManager without its latch node is killed, unless it has left the
     { hasEnded: true, isConnected: true, hasLatch: false, isKilled: true },
     { hasEnded: false, isConnected: false, hasLatch: false, isKilled: true },
     { hasEnded: false, isConnected: true, hasLatch: false, isKilled: false },
+    { hasEnded: false, isConnected: false, hasNewSession: true, hasLatch: true, isKilled: true },
   ];
   for (const one of cases) {
     const events: string[] = [];
@@ -136,7 +137,7 @@ Deno.test("a JobManager without its latch node is killed, unless it has left the
     const latch = await createEphemeral(zk, "leader/latch/a-latch-0000000000");
     lease.sessions.set([session]);
     assert.equal(await beat(), "renewed");
-    lease.connected = one.isConnected ? [session] : [];
+    lease.connected = one.isConnected ? [session] : one.hasNewSession ? ["0x1"] : [];
     lease.hasEnded = () => one.hasEnded;
     if (!one.hasLatch) await zk.delete(latch);
     assert.equal(await beat(), one.isKilled ? "killed" : "renewed", JSON.stringify(one));
