@@ -8,6 +8,7 @@ import { hidesProcesses } from "../os/processes.ts";
 import { ServiceWitness } from "./service_witness.ts";
 import { Standing } from "./standing.ts";
 import { statusLine } from "./status_line.ts";
+import { nameOf } from "../net/virtual_ip.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import {
   isHeld,
@@ -124,7 +125,7 @@ export class BoundMaster {
       workers: workers.list({ limit: maxWorkers }),
       command: command?.status,
       program: configuration.jobmanager.command?.argv[0],
-      virtualIps: configuration.service.virtualIps?.map(({ address }) => address),
+      virtualIps: configuration.service.virtualIps?.map(nameOf),
       commandMemory: this.#reporters?.commandMemory.of(command?.state.value),
       state: state?.status ?? null,
       stateAccess: state?.access,

@@ -8,6 +8,8 @@ export interface VirtualIp {
   readonly prefixLength: number;
   /** The network interface. By default, each host uses the one in the subnet of the address. */
   readonly device?: string;
+  /** Such as `fe80::1%eth0`, if the list has the address on several interfaces. */
+  readonly scopedName?: string;
 }
 
 export interface VirtualIpConflict {
@@ -19,7 +21,7 @@ export interface VirtualIpConflict {
 /** Who guarantees that the addresses are gone when a lease ends: their lifetime in the kernel, or the address guard. */
 export type AddressRemoval = "kernel" | "guard";
 
-const MAX_ADDRESSES = 8;
+export const MAX_ADDRESSES = 256;
 /** Unspecified, loopback, multicast and reserved addresses, as `normalHost()` writes them. */
 const NOT_UNICAST = /^(?:(?:0|127|22[4-9]|2[3-5]\d)\.|\[::|\[ff\w\w:)/;
 
@@ -29,10 +31,27 @@ export function parseVirtualIps(text: string): VirtualIp[] {
   if (ips.length > MAX_ADDRESSES) {
     throw invalidValue(text, `there are ${ips.length} addresses; write at most ${MAX_ADDRESSES}`);
   }
-  if (new Set(ips.map(({ address }) => normalHost(address))).size < ips.length) {
-    throw invalidValue(text, "an address occurs twice; write each only once");
-  }
-  return ips;
+  const byAddress = Map.groupBy(ips, ({ address }) => normalHost(address));
+  return ips.map((ip) => {
+    const same = byAddress.get(normalHost(ip.address))!;
+    if (same.length === 1) return ip;
+    const devices = new Set(same.flatMap(({ device }) => device ?? []));
+    if (isLinkLocal(ip) && devices.size === same.length) {
+      return { ...ip, scopedName: `${ip.address}%${ip.device}` };
+    }
+    const advice = isLinkLocal(ip) ? "name a different interface each time" : "write it only once";
+    throw invalidValue(text, `${ip.address} occurs twice; ${advice}`);
+  });
+}
+
+/** Identifies an address within its list. */
+export function nameOf({ address, scopedName }: VirtualIp): string {
+  return scopedName ?? address;
+}
+
+/** Such an IPv6 address has nothing to do with the same one on another interface. */
+export function isLinkLocal({ address }: VirtualIp): boolean {
+  return /^fe[89ab]\w:/i.test(address);
 }
 
 export function formatVirtualIp({ address, prefixLength, device }: VirtualIp): string {

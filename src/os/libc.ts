@@ -11,6 +11,7 @@ const SYMBOLS = {
   clock_gettime: { parameters: ["i32", "buffer"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
   connect: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  eventfd: { parameters: ["u32", "i32"], result: "i32" },
   // getdents64 needs glibc 2.30.
   getdirentries64: { parameters: ["i32", "buffer", "usize", "buffer"], result: "i32" },
   getpeername: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
@@ -22,6 +23,7 @@ const SYMBOLS = {
   ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
   kill: { parameters: ["i32", "i32"], result: "i32" },
   malloc_trim: { parameters: ["usize"], result: "i32" },
+  memset: { parameters: ["buffer", "i32", "usize"], result: "usize" },
   mkdir: { parameters: ["buffer", "u32"], result: "i32" },
   open: { parameters: ["buffer", "i32"], result: "i32" },
   prctl: { parameters: ["i32", "usize"], result: "i32" },
@@ -47,6 +49,7 @@ const SYMBOLS = {
   fsyncInBackground: inBackground("fsync", "i32"),
   ftruncateInBackground: inBackground("ftruncate", "i32", "i64"),
   openInBackground: inBackground("open", "buffer", "i32", "u32"),
+  pollInBackground: inBackground("poll", "buffer", "usize", "i32"),
   readInBackground: inBackground("read", "i32", "buffer", "usize"),
   statvfsInBackground: inBackground("statvfs", "buffer", "buffer"),
   statxInBackground: inBackground("syscall", "i64", "i32", "buffer", "i32", "u32", "buffer"),
@@ -92,6 +95,11 @@ const [encoder, decoder] = [new TextEncoder(), new TextDecoder()];
 
 export function cString(text: string): Uint8Array<ArrayBuffer> {
   return encoder.encode(`${text}\0`);
+}
+
+/** The address of the bytes, for a structure that points to them. The caller must keep them alive. */
+export function addressOf(bytes: ArrayBuffer): bigint {
+  return libc().memset(bytes, 0, 0n);
 }
 
 /** Reads a file of /proc or /sys; undefined if it is gone or hidden from this user. */

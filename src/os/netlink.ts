@@ -5,7 +5,7 @@
  */
 import { Buffer } from "node:buffer";
 import { getSystemErrorName } from "node:util";
-import { libc } from "./libc.ts";
+import { addressOf, libc } from "./libc.ts";
 
 /** A fixed header, whose layout depends on the type of the request, and attributes. */
 export interface Message {
@@ -14,6 +14,12 @@ export interface Message {
 }
 
 export type Attribute = readonly [type: number, value: Buffer];
+
+/** A message that the kernel has sent by itself, without the header of netlink. */
+export interface Notification {
+  type: number;
+  body: Buffer;
+}
 
 export class NetlinkError extends Error {
   override readonly name = "NetlinkError";
@@ -44,7 +50,7 @@ const RECEIVE_BYTES = 32 * 1024;
 const TYPE_MASK = 0x3fff;
 const DUMP_ATTEMPTS = 10;
 const MAX_NOTIFICATIONS = 1000;
-const EAGAIN = 11;
+const [EAGAIN, EFD_CLOEXEC, POLLIN, SOL_SOCKET, SO_ATTACH_FILTER] = [11, 0o2000000, 1, 1, 26];
 
 /** Returns when the kernel has made the change. Blocks while it changes something else. */
 export function change(type: number, message: Message, { isNew = false } = {}): void {
@@ -82,37 +88,37 @@ export async function request(
   throw new Error("The network configuration changes all the time");
 }
 
-/** The notifications of the kernel for a mask of groups. Reading them never waits, and needs no other thread. */
-export class Subscription implements Disposable {
-  readonly #socket = openSocket();
-  readonly #bytes = Buffer.allocUnsafe(RECEIVE_BYTES);
-
-  constructor(groups: number) {
-    const { bind, errno } = libc();
-    // A struct sockaddr_nl.
-    if (bind(this.#socket.fd, uint32(AF_NETLINK, 0, groups), 12) === 0) return;
-    const error = new NetlinkError(errno());
-    this.#socket[Symbol.dispose]();
-    throw error;
+/**
+ * Reports the notifications for a mask of groups that pass a classic BPF program, or undefined if some may be missing.
+ * Waiting occupies a thread, but no processor. Rejects with the signal's reason.
+ */
+export async function subscribe(
+  listener: (notifications: Notification[] | undefined) => void,
+  { groups, filter, signal }: { groups: number; filter: ArrayBuffer; signal: AbortSignal },
+): Promise<never> {
+  const { bind, close, errno, eventfd, pollInBackground, setsockopt, write } = libc();
+  const checked = (result: number): number => {
+    if (result < 0) throw new NetlinkError(errno());
+    return result;
+  };
+  using stack = new DisposableStack();
+  const { fd } = stack.use(openSocket());
+  // A struct sock_fprog, and a struct sockaddr_nl.
+  const program = BigUint64Array.of(BigInt(filter.byteLength / 8), addressOf(filter));
+  checked(setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, program, program.byteLength));
+  checked(bind(fd, uint32(AF_NETLINK, 0, groups), 12));
+  // Closing the socket would not end the wait.
+  const endFd = stack.adopt(checked(eventfd(0, EFD_CLOEXEC)), close);
+  const end = (): void => void write(endFd, BigUint64Array.of(1n), 8n);
+  signal.addEventListener("abort", end);
+  stack.defer(() => signal.removeEventListener("abort", end));
+  const awaited = uint32(fd, POLLIN, endFd, POLLIN);
+  while (!signal.aborted) {
+    await pollInBackground(awaited, 2n, -1);
+    const notifications = readNotifications(fd);
+    if (notifications?.length !== 0) listener(notifications);
   }
-
-  /** The notifications since the last call, without their headers; undefined if some may be missing. */
-  take(): { type: number; body: Buffer }[] | undefined {
-    const { read, errno } = libc();
-    const found: { type: number; body: Buffer }[] = [];
-    while (found.length < MAX_NOTIFICATIONS) {
-      const length = read(this.#socket.fd, this.#bytes, BigInt(RECEIVE_BYTES));
-      if (length <= 0) return length < 0 && errno() === EAGAIN ? found : undefined;
-      const bytes = Buffer.from(this.#bytes.subarray(0, length));
-      for (const one of split(bytes, (at) => bytes.readUInt32LE(at))) {
-        found.push({ type: one.readUInt16LE(4), body: one.subarray(HEADER_BYTES) });
-      }
-    }
-  }
-
-  [Symbol.dispose](): void {
-    this.#socket[Symbol.dispose]();
-  }
+  throw signal.reason;
 }
 
 export function decodeAttributes(bytes: Buffer): Attribute[] {
@@ -126,6 +132,20 @@ export function attributeOf({ attributes }: Message, type: number): Buffer | und
 
 export function uint32(...values: number[]): Buffer {
   return Buffer.from(Uint32Array.from(values).buffer);
+}
+
+function readNotifications(fd: number): Notification[] | undefined {
+  const { read, errno } = libc();
+  const buffer = Buffer.allocUnsafe(RECEIVE_BYTES);
+  const found: Notification[] = [];
+  while (found.length < MAX_NOTIFICATIONS) {
+    const length = read(fd, buffer, BigInt(RECEIVE_BYTES));
+    if (length <= 0) return length < 0 && errno() === EAGAIN ? found : undefined;
+    const bytes = Buffer.from(buffer.subarray(0, length));
+    for (const one of split(bytes, (at) => bytes.readUInt32LE(at))) {
+      found.push({ type: one.readUInt16LE(4), body: one.subarray(HEADER_BYTES) });
+    }
+  }
 }
 
 /** All replies, including the last one, which only ends them. */

@@ -187,7 +187,7 @@ Deno.test({
       assert.deepEqual(await heldBy(two), []);
     });
 
-    await test.step("after a flush, the host's own address becomes the first one and the source again", async () => {
+    await test.step("after a flush, the host's own address becomes the source again", async () => {
       await one.root(
         "sh",
         "-ec",
@@ -197,10 +197,6 @@ Deno.test({
         ip address add 10.77.0.1/24 dev eth0`,
       );
       assert.match(await ip(one, "route get 10.77.0.3"), /src 10.77.0.1 /);
-      await until(
-        () => ip(one, "-4 -brief address"),
-        (text) => text.includes(`10.77.0.1/24 ${IPS[0]}/32`),
-      );
     });
 
     await test.step("a master that stops removes them, and nothing else", async () => {

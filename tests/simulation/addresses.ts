@@ -1,4 +1,5 @@
 /** The real `VirtualIps` of a master, over models of the kernel and the address guard. */
+import { aborted } from "../../src/base/async/abortable.ts";
 import type { Logger } from "../../src/base/log/logger.ts";
 import { longestStopGrace } from "../../src/diagnosis/preflight/lease_check.ts";
 import type { VirtualIp } from "../../src/net/virtual_ip.ts";
@@ -31,6 +32,8 @@ export const LINK_FAULTS: Readonly<Record<string, Fault>> = {
 
 /** The links and virtual addresses of a host. An address stays while its link is down. */
 export class Kernel {
+  /** Tells the running master that a link may have changed. */
+  onChange = (): void => {};
   readonly #downUntil = new Map<string, number>();
   readonly #expiresAt = new Map<string, number>();
 
@@ -39,6 +42,8 @@ export class Kernel {
   /** Replaces an earlier cut, so 0 repairs the link. */
   cutLink({ address }: VirtualIp, ms: number): void {
     this.#downUntil.set(address, this.world.now + ms);
+    this.onChange();
+    if (ms < Infinity) this.world.actor.after(ms + 1, () => this.onChange());
   }
 
   hasLink({ address }: VirtualIp): boolean {
@@ -77,11 +82,11 @@ export function openVirtualIps(master: Master, logger: Logger): VirtualIps | und
     new Promise<void>((resolve) => actor.after(1, resolve)).then(act);
   return new VirtualIps({ ips, removal, guard: [], logger }, {
     startGuard: () => new AddressGuard(master),
-    watchChanges() {
-      const readLinks = () => ips.map((ip) => kernel.hasLink(ip)).join();
-      let links = readLinks();
-      return { take: () => links !== (links = readLinks()), [Symbol.dispose]() {} };
+    async watchChanges(listener, signal) {
+      kernel.onChange = () => void actor.after(1, () => listener({ disturbs: () => true }));
+      await aborted(signal);
     },
+    findSettingProblem: () => undefined,
     placeAddresses: (ips) => request(() => kernel.place(ips)),
     removeAddresses: (ips) => request(() => kernel.remove(ips)),
     missingCapabilities: () => [],

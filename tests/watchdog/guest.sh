@@ -17,7 +17,8 @@ create_guest() {
 connect() { ip link set port master switch up; }
 disconnect() { ip link set port nomaster; }
 
-boot() {
+# shellcheck disable=SC2120 # Most callers need no options.
+boot() { # [OPTION OF QEMU]...
   rm -f "${work}/reset"
   connect
   {
@@ -26,7 +27,7 @@ boot() {
       -kernel "${IMAGE}/vmlinuz" -initrd "${IMAGE}/initrd" -drive "file=${work}/disk,format=raw,if=virtio" \
       -append 'console=ttyS0 quiet norandmaps nokaslr mitigations=off cryptomgr.notests tsc=reliable' \
       -netdev tap,id=net,ifname=port,script=no,downscript=no -device virtio-net-pci,netdev=net,romfile= \
-      -device i6300esb -action watchdog=reset -no-reboot -serial "file:${work}/console" -pidfile "${work}/pid" &&
+      -device i6300esb -action watchdog=reset -no-reboot -serial "file:${work}/console" -pidfile "${work}/pid" "$@" &&
       date +%s%3N >"${work}/reset"
   } &
   wait_for 600 in_guest true 2>/dev/null

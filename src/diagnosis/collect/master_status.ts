@@ -3,6 +3,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { WebClient, type WebPort } from "../../api/client/web_client.ts";
 import { fields } from "../../base/json_document.ts";
+import { MAX_ADDRESSES } from "../../net/virtual_ip.ts";
 import type { NodeStatus, Role, WorkerStatus } from "../../api/status.ts";
 import { HOST_CONDITIONS, HOST_RESOURCES } from "../../api/status.ts";
 import { STANDBY_FILES_KINDS } from "../../state/status.ts";
@@ -173,8 +174,8 @@ const Status = v.object({
   workers: List,
   command: v.optional(v.unknown()),
   program: orAbsent(Printable),
-  virtualIps: orAbsent(validItems(OrMark, MAX_DETAILS)),
-  missingVirtualIps: orAbsent(validItems(OrMark, MAX_DETAILS)),
+  virtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
+  missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),
   hidesProcesses: orAbsent(v.boolean()),
   state: orNull(State),

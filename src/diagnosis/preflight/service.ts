@@ -4,7 +4,13 @@ import { KEYS } from "../../config/keys.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../net/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
-import { AddressTakenError, placeProblem } from "../../supervisor/virtual_ip/placement.ts";
+import { findSettingProblem } from "../../supervisor/virtual_ip/kernel_settings.ts";
+import {
+  AddressTakenError,
+  isPlaced,
+  type Place,
+  placeProblem,
+} from "../../supervisor/virtual_ip/placement.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, problemAt } from "./installation.ts";
 
@@ -91,7 +97,8 @@ async function checkVirtualIps(
       ),
   );
   if (virtualIps.length === 0 || !hosts.some(isLocal)) return { problems, warnings: [] };
-  for (const place of await placeAddresses(virtualIps).catch((error: Error) => [error])) {
+  const places: Place[] = await placeAddresses(virtualIps).catch((error: Error) => [error]);
+  for (const place of places) {
     const problem = placeProblem(place);
     if (problem && !(acceptsTakenAddress && place instanceof AddressTakenError)) {
       problems.add(problem);
@@ -104,5 +111,9 @@ async function checkVirtualIps(
       missing.join(" and ")
     }, which masters need to add and announce the address; ` +
     "run `masterd install-units`, or start masters as root";
-  return { problems, warnings: missing.length > 0 ? [warning] : [] };
+  const setting = findSettingProblem(places.filter(isPlaced));
+  return {
+    problems,
+    warnings: [...missing.length > 0 ? [warning] : [], ...setting ? [setting] : []],
+  };
 }

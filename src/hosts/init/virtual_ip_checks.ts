@@ -3,7 +3,7 @@ import { MAX_LIFETIME_S } from "../../supervisor/virtual_ip/placement.ts";
 import type { InspectedHost } from "./host_checks.ts";
 
 /** A line of `ip -statistics neighbour`. The second number is the age of the last reply in seconds. */
-const NEIGHBOR = /^(\S+) dev \S+ lladdr (\S+) .*used \d+\/(\d+)\//gm;
+const NEIGHBOR = /^(\S+) (?:dev \S+ )?lladdr (\S+) .*used \d+\/(\d+)\//gm;
 /** A line of `ip -oneline address`, with the address and its lifetime. */
 const ADDRESS = /^\d+: \S+ +inet6? ([^\s/]+).* valid_lft (\w+)/gm;
 const MAC = /(?<= link\/\w+ )[\da-f:]+/g;

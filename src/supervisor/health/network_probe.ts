@@ -30,6 +30,8 @@ export interface NetworkProbeOptions {
   signal: AbortSignal;
 }
 
+/** A program that listens on all addresses must not get a connection for each of hundreds. */
+const MAX_ATTEMPTS_AT_ONCE = 10;
 const HEADERS = { "user-agent": "masterd", "accept": "*/*" };
 
 /**
@@ -92,7 +94,7 @@ async function open<Socket extends { close(): void }>(
   const addresses = [...await abortable(resolve(host), signal), ...virtualIps];
   const listeners = foreignListeners.length > 0 ? listListeners(port) : [];
   const isForeign = ({ inode }: Listener) => foreignListeners.some((old) => old.inode === inode);
-  return await connectFirst(addresses, async (address, signal) => {
+  const attempt = async (address: string, signal: AbortSignal): Promise<Socket> => {
     if (listeners.length > 0 && listenersOf(address, listeners).some(isForeign)) {
       throw new Error(
         `Port ${port} belongs to a process that had it before the command started; ` +
@@ -100,5 +102,15 @@ async function open<Socket extends { close(): void }>(
       );
     }
     return await connect(address, signal);
-  }, { signal });
+  };
+  const errors: unknown[] = [];
+  do {
+    try {
+      return await connectFirst(addresses.splice(0, MAX_ATTEMPTS_AT_ONCE), attempt, { signal });
+    } catch (error) {
+      signal.throwIfAborted();
+      errors.push(error);
+    }
+  } while (addresses.length > 0);
+  throw errors[0];
 }

@@ -138,7 +138,8 @@ function parseAccess(value: unknown): AccessSettings {
 
 function virtualIpsOf(value: unknown): VirtualIp[] {
   try {
-    return parseVirtualIps(String(value));
+    // One by one, because two link-local addresses can have moved to the same bridge.
+    return String(value).split(",").flatMap(parseVirtualIps);
   } catch (cause) {
     throw new SyntaxError("it has an invalid virtual IP address", { cause });
   }

@@ -7,7 +7,7 @@
 import { sleep } from "../../base/async/delay.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { type LineWriter, readLines } from "../../base/text/lines.ts";
-import type { AddressRemoval } from "../../net/virtual_ip.ts";
+import { type AddressRemoval, nameOf } from "../../net/virtual_ip.ts";
 import { Alarm } from "../../os/alarm.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { sinceBootMs } from "../../os/boot_clock.ts";
@@ -111,7 +111,7 @@ class AddressGuard implements Disposable {
         addAddress(ip, lifetimeS);
       } catch (cause) {
         error ??= describeError(cause);
-        refused.push(ip.address);
+        refused.push(nameOf(ip));
       } finally {
         this.#goneAt = Math.max(this.#goneAt, sinceBootMs() + lifetimeS * 1000 + EXPIRY_SLACK_MS);
       }

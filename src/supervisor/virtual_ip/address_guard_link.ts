@@ -1,5 +1,6 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { readLines } from "../../base/text/lines.ts";
+import { nameOf } from "../../net/virtual_ip.ts";
 import { signalChild } from "../../os/processes.ts";
 import { type GuardProcess, HOST } from "../guard/guard_system.ts";
 import { StartLimit } from "../guard/start_limit.ts";
@@ -66,7 +67,7 @@ export class AddressGuardLink implements AsyncDisposable {
     if ("error" in reply) {
       throw new AddressRefusedError(
         reply.error,
-        reply.refused ?? order.ips.map(({ address }) => address),
+        reply.refused ?? order.ips.map(nameOf),
       );
     }
     return reply.lifetimeS;

@@ -1,15 +1,18 @@
 import { sinceBootMs } from "../../os/boot_clock.ts";
 import { AddressGuardLink } from "./address_guard_link.ts";
-import { HostChanges, missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
+import { missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
 import { announceAddress, requireAnnouncer } from "./announcement.ts";
 import { findConflicts } from "./conflicts.ts";
+import { findSettingProblem } from "./kernel_settings.ts";
+import { watchChanges } from "./network_changes.ts";
 
 export type AddressGuardHandle = Pick<AddressGuardLink, keyof AddressGuardLink>;
 
 /** What `VirtualIps` needs from the host. The simulation replaces it with a model. */
 export interface AddressSystem {
   startGuard(argv: readonly string[]): AddressGuardHandle;
-  watchChanges(): Pick<HostChanges, keyof HostChanges>;
+  watchChanges: typeof watchChanges;
+  findSettingProblem: typeof findSettingProblem;
   placeAddresses: typeof placeAddresses;
   removeAddresses: typeof removeAddresses;
   missingCapabilities: typeof missingCapabilities;
@@ -21,7 +24,8 @@ export interface AddressSystem {
 
 export const LINUX: AddressSystem = {
   startGuard: (argv) => new AddressGuardLink(argv),
-  watchChanges: () => new HostChanges(),
+  watchChanges,
+  findSettingProblem,
   placeAddresses,
   removeAddresses,
   missingCapabilities,

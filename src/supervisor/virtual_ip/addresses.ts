@@ -5,9 +5,10 @@
 import { Buffer } from "node:buffer";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
-import type { VirtualIp } from "../../net/virtual_ip.ts";
+import { isLinkLocal, type VirtualIp } from "../../net/virtual_ip.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
+import { normalHost } from "../../net/locality.ts";
 import { readKernelFile } from "../../os/libc.ts";
 import {
   type Attribute,
@@ -17,15 +18,14 @@ import {
   type Message,
   NetlinkError,
   request,
-  Subscription,
   uint32,
 } from "../../os/netlink.ts";
 import { listProcesses, readLockLimit, readProcess } from "../../os/processes.ts";
 import {
   asAdded,
   type HostAddress,
-  isSameAddress,
   type Link,
+  linkNamed,
   MAX_LIFETIME_S,
   type Place,
   placeAddress,
@@ -33,20 +33,38 @@ import {
 } from "./placement.ts";
 
 /** The constants of the kernel's headers for rtnetlink. */
-const RTM = { getLink: 18, newAddress: 20, deleteAddress: 21, getAddress: 22, newRoute: 24 };
-const RTMGRP = { link: 1, ipv4Address: 0x10, ipv6Address: 0x100 };
-const IFLA = { address: 1, name: 3, extMask: 29, properties: 52 };
-const IFA = { address: 1, local: 2, cacheInfo: 6, flags: 8 };
-const IFA_F = { secondary: 1, noDad: 2, noPrefixRoute: 0x200 };
+export const RTM = {
+  newLink: 16,
+  getLink: 18,
+  newAddress: 20,
+  deleteAddress: 21,
+  getAddress: 22,
+  newRoute: 24,
+};
+export const IFLA = {
+  address: 1,
+  name: 3,
+  parent: 5,
+  master: 10,
+  info: 18,
+  extMask: 29,
+  properties: 52,
+};
+const IFLA_INFO = { kind: 1, masterKind: 4 };
+export const IFA = { address: 1, local: 2, cacheInfo: 6, flags: 8 };
+const IFA_F = { noDad: 2, noPrefixRoute: 0x200 };
 const IFF = { loopback: 8, noArp: 0x80, lowerUp: 0x10000 };
 const RTA = { destination: 1, device: 4, metric: 6, source: 7, expires: 23 };
 const RT = { mainTable: 254, boot: 3, globalScope: 0, linkScope: 253, unicast: 1 };
 const [AF_INET, AF_INET6, ARPHRD_ETHER, SKIP_STATISTICS] = [2, 10, 1, 8];
-const ADDRESS_HEADER_BYTES = 8;
+export const ADDRESS_HEADER_BYTES = 8;
+export const LINK_HEADER_BYTES = 16;
 
 /** How long the addresses of a dead daemon stay for the last packets of its command. */
 export const KILL_WAIT_MS = 50;
 const LIMIT_MS = 5000;
+/** Each request occupies a thread. */
+const MAX_LINK_REQUESTS = 4;
 /** The RLIMIT_LOCKS of a script with which a daemon of an earlier release adds addresses. */
 const ADDING_MARK = 1009;
 const LOWEST_ROUTE_METRIC = 2 ** 30;
@@ -56,15 +74,13 @@ const CAPABILITIES = { CAP_NET_ADMIN: 12n, CAP_NET_RAW: 13n };
 export function addAddress(ip: PlacedIp, lifetimeS: number): void {
   const added = { ...asAdded(ip), index: ip.link.index };
   // Without `noDad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
-  // its own connections. Without `noPrefixRoute`, the route to the host's network could expire with it.
+  // its own connections. Without `noPrefixRoute`, it would get a needless route.
   const attributes: Attribute[] = isIPv6(ip.address)
     ? [[IFA.cacheInfo, uint32(0, lifetimeS, 0, 0)], [
       IFA.flags,
       uint32(IFA_F.noDad | IFA_F.noPrefixRoute),
     ]]
     : [[IFA.cacheInfo, uint32(lifetimeS, lifetimeS, 0, 0)]];
-  // This moves it to the end of the list. Connections stay open.
-  if (ip.isAhead) removeAddress(ip);
   try {
     change(RTM.newAddress, addressMessage(added, attributes), { isNew: true });
     if (ip.needsRoute) change(RTM.newRoute, routeMessage(ip, lifetimeS), { isNew: true });
@@ -82,10 +98,17 @@ export function removeAddress(ip: PlacedIp): void {
   }
 }
 
-/** Removes those of the addresses that masterd has added; rejects if one may still exist. */
-export async function removeAddresses(ips: readonly VirtualIp[]): Promise<void> {
+/**
+ * Removes those of the addresses that masterd has added; rejects if one may still exist. One without a link is
+ * removed from all interfaces.
+ */
+export async function removeAddresses(
+  ips: readonly (VirtualIp & { link?: Link })[],
+): Promise<void> {
+  const byAddress = Map.groupBy(ips, ({ address }) => normalHost(address));
   for (const found of await limited(readAddresses)) {
-    if (!found.isVirtual || !ips.some((ip) => isSameAddress(ip, found))) continue;
+    const same = found.isVirtual ? byAddress.get(normalHost(found.address)) : undefined;
+    if (!same?.some(({ link }) => link === undefined || link.index === found.index)) continue;
     await limited(() => request(RTM.deleteAddress, addressMessage(found)))
       .catch((error) => throwUnlessGone(found, error));
   }
@@ -98,46 +121,26 @@ export async function removeOrphanedAddresses(ips: readonly VirtualIp[]): Promis
   await abandonAfter(async (signal) => {
     while (scripts.some((pid) => readProcess(pid)?.isAlive)) await delay(1, { signal });
   }, { act: "The last renewal", timeoutMs: LIMIT_MS });
-  await removeAddresses(ips);
+  // Another service may have the same link-local address on another interface.
+  const links = ips.some(isLinkLocal) ? await limited(() => readLinks()) : [];
+  await removeAddresses(
+    ips.map((ip) => isLinkLocal(ip) ? { ...ip, link: linkNamed(ip.device, links) } : ip),
+  );
 }
 
-/** Finds the interface of each address. */
-export async function placeAddresses(ips: readonly VirtualIp[]): Promise<Place[]> {
-  // A host with containers has thousands of interfaces.
-  const names = ips.some(({ device }) => device === undefined)
-    ? [undefined]
-    : [...new Set(ips.map(({ device }) => device))];
-  const [addresses, ...links] = await limited(() =>
-    Promise.all([readAddresses(), ...names.map(readLinks)])
-  );
-  return ips.map((ip) => {
+/** Finds the interface of each address. `held` are their last places during this leadership, in the same order. */
+export async function placeAddresses(
+  ips: readonly VirtualIp[],
+  held: readonly (PlacedIp | undefined)[] = [],
+): Promise<Place[]> {
+  const [addresses, links] = await limited(() => Promise.all([readAddresses(), readLinksFor(ips)]));
+  return ips.map((ip, index) => {
     try {
-      return placeAddress(ip, { addresses, links: links.flat() });
+      return placeAddress(ip, { addresses, links, held: held[index] });
     } catch (error) {
       return error as Error;
     }
   });
-}
-
-/** Tells when `placeAddresses` may have another result. That costs far less than calling it. */
-export class HostChanges implements Disposable {
-  readonly #subscription = new Subscription(RTMGRP.link | RTMGRP.ipv4Address | RTMGRP.ipv6Address);
-
-  /** Whether an interface or address has changed since the last call, apart from renewals of these addresses. */
-  take(ips: readonly VirtualIp[]): boolean {
-    const isRenewal = ({ type, body }: { type: number; body: Buffer }): boolean =>
-      type === RTM.newAddress &&
-      decodeAddress({
-        header: body,
-        attributes: decodeAttributes(body.subarray(ADDRESS_HEADER_BYTES)),
-      })
-        .some((found) => found.isVirtual && ips.some((ip) => isSameAddress(ip, found)));
-    return !this.#subscription.take()?.every(isRenewal);
-  }
-
-  [Symbol.dispose](): void {
-    this.#subscription[Symbol.dispose]();
-  }
 }
 
 /** The hardware addresses of all interfaces. */
@@ -201,7 +204,7 @@ async function readAddresses(): Promise<HostAddress[]> {
 
 /** Nothing for other families than IPv4 and IPv6. */
 function decodeAddress(message: Message): HostAddress[] {
-  const [family, prefixLength, flags, scope] = message.header;
+  const [family, prefixLength] = message.header;
   const bytes = attributeOf(message, IFA.local) ?? attributeOf(message, IFA.address);
   if (bytes === undefined || family !== AF_INET && family !== AF_INET6) return [];
   return [{
@@ -209,31 +212,56 @@ function decodeAddress(message: Message): HostAddress[] {
     prefixLength: prefixLength!,
     index: message.header.readUInt32LE(4),
     isVirtual: (attributeOf(message, IFA.cacheInfo)?.readUInt32LE(4) ?? Infinity) <= MAX_LIFETIME_S,
-    isPrimary: family === AF_INET && scope === RT.globalScope && !(flags! & IFA_F.secondary),
   }];
+}
+
+/** Only the named interfaces if they suffice, because a host with containers has thousands. */
+async function readLinksFor(ips: readonly VirtualIp[]): Promise<Link[]> {
+  const names = [...new Set(ips.map(({ device }) => device))];
+  if (names.includes(undefined) || names.length > MAX_LINK_REQUESTS) return await readLinks();
+  const named = (await Promise.all(names.map(readLinks))).flat();
+  const isComplete = named.length === names.length &&
+    named.every(({ portOf }) => portOf === undefined);
+  return isComplete ? named : await readLinks();
 }
 
 /** All interfaces, or the one with this name. */
 async function readLinks(name?: string): Promise<Link[]> {
   const attributes: Attribute[] = [[IFLA.extMask, uint32(SKIP_STATISTICS)]];
   if (name !== undefined) attributes.push([IFLA.name, Buffer.from(`${name}\0`)]);
-  const found = await request(RTM.getLink, { header: Buffer.alloc(16), attributes }, {
-    isDump: name === undefined,
-  }).catch((error) => isError(error, "ENODEV") ? [] : Promise.reject(error));
-  return found.map((message) => {
-    const flags = message.header.readUInt32LE(8);
-    const others = decodeAttributes(attributeOf(message, IFLA.properties) ?? Buffer.alloc(0));
-    const names = [attributeOf(message, IFLA.name)!, ...others.map(([, value]) => value)];
-    const mac = message.header.readUInt16LE(2) === ARPHRD_ETHER &&
-      attributeOf(message, IFLA.address);
-    return {
-      index: message.header.readUInt32LE(4),
-      names: names.map((name) => name.toString().replace(/\0.*/s, "")),
-      isUp: (flags & IFF.lowerUp) !== 0,
-      hasNeighbors: (flags & (IFF.noArp | IFF.loopback)) === 0,
-      mac: mac ? mac.toString("hex").match(/../g)!.join(":") : undefined,
-    };
-  });
+  const found = await request(
+    RTM.getLink,
+    { header: Buffer.alloc(LINK_HEADER_BYTES), attributes },
+    {
+      isDump: name === undefined,
+    },
+  ).catch((error) => isError(error, "ENODEV") ? [] : Promise.reject(error));
+  return found.map(decodeLink);
+}
+
+function decodeLink(message: Message): Link {
+  const nested = (type: number): Attribute[] =>
+    decodeAttributes(attributeOf(message, type) ?? Buffer.alloc(0));
+  const text = (bytes: Buffer): string => bytes.toString().replace(/\0.*/s, "");
+  const flags = message.header.readUInt32LE(8);
+  const names = [
+    attributeOf(message, IFLA.name)!,
+    ...nested(IFLA.properties).map(([, name]) => name),
+  ];
+  const info = new Map(nested(IFLA.info).map(([type, value]) => [type, text(value)]));
+  const mac = message.header.readUInt16LE(2) === ARPHRD_ETHER && attributeOf(message, IFLA.address);
+  // The members of a VRF keep their addresses.
+  const isInVrf = info.get(IFLA_INFO.masterKind) === "vrf";
+  return {
+    index: message.header.readUInt32LE(4),
+    names: names.map(text),
+    kind: info.get(IFLA_INFO.kind),
+    parent: attributeOf(message, IFLA.parent)?.readUInt32LE(),
+    portOf: isInVrf ? undefined : attributeOf(message, IFLA.master)?.readUInt32LE(),
+    isUp: (flags & IFF.lowerUp) !== 0,
+    hasNeighbors: (flags & (IFF.noArp | IFF.loopback)) === 0,
+    mac: mac ? mac.toString("hex").match(/../g)!.join(":") : undefined,
+  };
 }
 
 function limited<T>(read: () => Promise<T>): Promise<T> {

@@ -5,7 +5,7 @@
  * @module
  */
 import { delay } from "../../base/async/delay.ts";
-import type { VirtualIpConflict } from "../../net/virtual_ip.ts";
+import { nameOf, type VirtualIpConflict } from "../../net/virtual_ip.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { libc } from "../../os/libc.ts";
@@ -57,7 +57,7 @@ export async function findConflicts(
     // Linux answers on each of its interfaces that is in the same network.
     const own = holders.size > 0 ? await ownMacs() : new Set();
     const others = [...holders.difference(own)].sort().slice(0, MAX_HOLDERS);
-    conflicts.push(...others.map((mac) => ({ address: ip.address, mac })));
+    conflicts.push(...others.map((mac) => ({ address: nameOf(ip), mac })));
   }
   return conflicts;
 }

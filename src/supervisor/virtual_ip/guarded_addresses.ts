@@ -4,14 +4,13 @@ import { delay, sleep } from "../../base/async/delay.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import type { Leadership } from "../../election/leadership.ts";
-import type { AddressRemoval, VirtualIp } from "../../net/virtual_ip.ts";
+import { type AddressRemoval, nameOf, type VirtualIp } from "../../net/virtual_ip.ts";
 import { EXPIRY_SLACK_MS, lifetimeFor, RENEWAL_INTERVAL_MS } from "./address_guard.ts";
-import { AddressGuardGoneError } from "./address_guard_link.ts";
+import { AddressGuardGoneError, AddressRefusedError } from "./address_guard_link.ts";
 import type { AddressGuardHandle, AddressSystem } from "./address_system.ts";
 import type { PlacedIp } from "./placement.ts";
 
 export interface GuardedAddressesOptions {
-  ips: readonly VirtualIp[];
   removal: AddressRemoval;
   /** The command line of the address guard. */
   guard: readonly string[];
@@ -46,9 +45,9 @@ export class GuardedAddresses implements AsyncDisposable {
   }
 
   /** Whether the host still has the address from an earlier renewal. */
-  has({ address }: VirtualIp): boolean {
+  has(ip: VirtualIp): boolean {
     const { ips = [], until = -Infinity } = this.#confirmed ?? {};
-    return monotonicNow() < until && ips.some((ip) => ip.address === address);
+    return monotonicNow() < until && ips.some((one) => nameOf(one) === nameOf(ip));
   }
 
   /** Starts a guard if there is none, and rejects if it does not work. No address may be held. */
@@ -66,12 +65,22 @@ export class GuardedAddresses implements AsyncDisposable {
 
   /** Adds or renews these addresses, and removes the others. Returns their lifetime. */
   async set(ips: readonly PlacedIp[], lease: Lease, signal: AbortSignal): Promise<number> {
-    const dropped = this.#added.filter((old) =>
+    const left = this.#added.filter((old) =>
       !ips.some(({ address, link }) => address === old.address && link.index === old.link.index)
     );
-    if (dropped.length > 0) {
+    const moved = left.filter((old) => ips.some((ip) => nameOf(ip) === nameOf(old)));
+    if (left.length > moved.length) {
       this.#confirmed = undefined;
-      await this.#system.removeAddresses(dropped);
+      await this.#system.removeAddresses(left.filter((old) => !moved.includes(old)));
+    }
+    if (moved.length > 0) {
+      // The kernel deletes the routes with this source as soon as no interface has the address.
+      this.#added = [...ips, ...moved];
+      await this.#renew(lease, signal).catch((error) => {
+        // The old interface may be gone. The next order finds any other refusal again.
+        if (!(error instanceof AddressRefusedError)) throw error;
+      });
+      await this.#system.removeAddresses(moved);
     }
     const isFirst = this.#added.length === 0;
     this.#added = ips;
@@ -82,10 +91,13 @@ export class GuardedAddresses implements AsyncDisposable {
   }
 
   /** Waits, unless the guard is gone. The host must then not keep addresses that could outlast the lease. */
-  async untilRenewal(ms: number, signal: AbortSignal): Promise<void> {
+  async untilRenewal(
+    ms: number,
+    { wake, signal }: { wake: AbortSignal; signal: AbortSignal },
+  ): Promise<void> {
     const { removal, logger } = this.#options;
     const gone = this.#added.length > 0 ? this.#guard?.gone : undefined;
-    using either = new AnySignal(gone ? [signal, gone] : [signal]);
+    using either = new AnySignal(gone ? [signal, wake, gone] : [signal, wake]);
     await sleep(ms, either.signal);
     signal.throwIfAborted();
     if (!gone?.aborted) return;
@@ -106,7 +118,7 @@ export class GuardedAddresses implements AsyncDisposable {
         timeoutMs: EXIT_LIMIT_MS,
       });
     }
-    await this.#system.removeAddresses(this.#options.ips);
+    await this.#system.removeAddresses(this.#added);
     guard.send({ kind: "forget" });
     return true;
   }

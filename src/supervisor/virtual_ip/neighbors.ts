@@ -1,5 +1,5 @@
 import { delay } from "../../base/async/delay.ts";
-import type { LatestValue } from "../../base/async/latest_value.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { isHeld, type Leadership } from "../../election/leadership.ts";
@@ -18,6 +18,8 @@ export interface NeighborsOptions {
 /** Announcements can be lost, so they are repeated: twice soon, then at the long interval. */
 const ANNOUNCEMENT_PAUSES_MS = [200, 1000];
 const ANNOUNCEMENT_INTERVAL_MS = 5000;
+/** More at once could overflow the buffer of the socket, or start hundreds of programs. */
+const BURST = { size: 32, pauseMs: 5 };
 /** Switches that answer ARP for their hosts must first learn of the new leader from its announcements. */
 const FIRST_CONFLICT_CHECK_MS = 2000;
 const CONFLICT_CHECK_INTERVAL_MS = 5000;
@@ -28,6 +30,7 @@ export class Neighbors {
   problem: string | undefined;
   conflicts: readonly VirtualIpConflict[] = [];
   readonly #options: NeighborsOptions;
+  readonly #disturbances = new LatestValue(0);
 
   constructor(options: NeighborsOptions) {
     this.#options = options;
@@ -46,13 +49,33 @@ export class Neighbors {
     }
   }
 
-  async #announce(ips: readonly PlacedIp[], signal: AbortSignal): Promise<never> {
+  /** Starts the announcements again. The search for conflicts goes on, so that frequent calls cannot prevent it. */
+  announceAgain(): void {
+    this.#disturbances.set(this.#disturbances.value + 1);
+  }
+
+  async #announce(ips: readonly PlacedIp[], signal: AbortSignal): Promise<void> {
+    for await (const count of this.#disturbances.changes({ signal })) {
+      await runTogether([
+        (signal) => this.#repeatAnnouncements(ips, signal),
+        (signal) => this.#disturbances.until((now) => now !== count, { signal }),
+      ], signal);
+    }
+  }
+
+  async #repeatAnnouncements(ips: readonly PlacedIp[], signal: AbortSignal): Promise<never> {
     const { system, logger } = this.#options;
     for (let round = 0;; round++) {
-      const results = await Promise.allSettled(ips.map((ip) => system.announceAddress(ip, signal)));
+      let problem: string | undefined;
+      for (let at = 0; at < ips.length; at += BURST.size) {
+        if (at > 0) await delay(BURST.pauseMs, { signal });
+        await Promise.all(
+          ips.slice(at, at + BURST.size).map((ip) =>
+            system.announceAddress(ip, signal).catch((error) => problem ??= describeError(error))
+          ),
+        );
+      }
       signal.throwIfAborted();
-      const failure = results.find((result) => result.status === "rejected");
-      const problem = failure && describeError(failure.reason);
       if (problem && problem !== this.problem) {
         logger.warn("cannot announce the virtual IP address", { error: problem });
       }

@@ -3,20 +3,36 @@ import { abortable, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, untilTickMs } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether } from "../../base/async/run_together.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { asError, describeError } from "../../base/log/logger.ts";
 import type { Defect } from "../../election/fitness.ts";
-import { formatVirtualIp, type VirtualIp, type VirtualIpConflict } from "../../net/virtual_ip.ts";
+import {
+  formatVirtualIp,
+  isLinkLocal,
+  nameOf,
+  type VirtualIp,
+  type VirtualIpConflict,
+} from "../../net/virtual_ip.ts";
 import { RENEWAL_INTERVAL_MS } from "./address_guard.ts";
 import { AddressGuardGoneError, AddressRefusedError } from "./address_guard_link.ts";
 import { type AddressSystem, LINUX } from "./address_system.ts";
 import { GuardedAddresses, type GuardedAddressesOptions, type Lease } from "./guarded_addresses.ts";
 import { Neighbors } from "./neighbors.ts";
-import { asAdded, isPlaced, type Place, type PlacedIp, placeProblem } from "./placement.ts";
+import type { NetworkChange } from "./network_changes.ts";
+import {
+  asAdded,
+  isPlaced,
+  onePerNetwork,
+  type Place,
+  type PlacedIp,
+  placeProblem,
+} from "./placement.ts";
 import { ServiceEvidence } from "../health/service_evidence.ts";
 
 export interface VirtualIpsOptions extends GuardedAddressesOptions {
-  /** Called before the addresses are added, and without any when they are gone; rejects if they must not be added. */
+  ips: readonly VirtualIp[];
+  /** Called before the addresses are added or moved, and without any when they are gone; rejects if they must not be added. */
   onHeld?: (ips: readonly VirtualIp[]) => void | Promise<void>;
 }
 
@@ -28,15 +44,20 @@ export interface HeldIps extends AsyncDisposable {
 
 interface Holding {
   lease: Lease;
-  /** An address stays on its interface, even if the host loses its own addresses there. */
-  ips: readonly VirtualIp[];
+  /** The last place of each address that has had one. */
+  held: readonly (PlacedIp | undefined)[];
   reachable: LatestValue<readonly PlacedIp[]>;
   neighbors: Neighbors;
-  isRecorded: boolean;
+  /** What `onHeld` was told. */
+  recorded?: readonly VirtualIp[];
+  /** Ends the pause before the next renewal. */
+  wake: AbortController;
+  /** Whether the addresses must be announced after the next renewal, although their places may be the same. */
+  isDisturbed?: boolean;
   /** Why the last renewal has failed. */
   error?: Error;
   allMissingSince?: Date;
-  /** How many more renewals may miss an address before that counts. */
+  /** How many more regular renewals may miss an address before that counts. */
   tolerated: number;
   /** The most addresses that were reachable at once. A network that was dead all along is no outage of this leader. */
   mostReachable?: number;
@@ -44,7 +65,10 @@ interface Holding {
 
 const MAX_FAILURES = 3;
 const SHORTEST_LIFETIME_MS = 1000;
+/** The kernel has no events for its ARP settings, nor for a frozen guard. */
 const CHECK_INTERVAL_MS = 10_000;
+/** Changes come in bursts. The wait for the end of one doubles while they go on, as on a host with containers. */
+const SETTLING = { initialMs: 50, maxMs: 1000 };
 
 /** The addresses that this host has while its master leads. It holds those that it can, and retries the others. */
 export class VirtualIps implements AsyncDisposable {
@@ -54,6 +78,11 @@ export class VirtualIps implements AsyncDisposable {
   readonly #addresses: GuardedAddresses;
   /** In the order of the configuration; empty before the first check. */
   #places: readonly Place[] = [];
+  /** The number of changes of the network, and how many of them `#places` reflects. */
+  readonly #changes = new LatestValue(0);
+  #placedChanges = 0;
+  #isWatching = false;
+  #settingProblem: string | undefined;
   #holding: Holding | undefined;
   /** What the last check of a standby has found. */
   #checked: { addError?: Error; announcerProblem?: string } = {};
@@ -78,7 +107,7 @@ export class VirtualIps implements AsyncDisposable {
 
   /** Why this host cannot use or announce an address. Without announcements, a master can still lead. */
   get problem(): string | undefined {
-    return this.defect?.reason ??
+    return this.defect?.reason ?? this.#settingProblem ??
       (this.#holding ? this.#holding.neighbors.problem : this.#checked.announcerProblem);
   }
 
@@ -88,7 +117,7 @@ export class VirtualIps implements AsyncDisposable {
     return this.#options.ips.filter((ip, index) => {
       const place = this.#places[index];
       return problems[index] && (place && placeProblem(place) || !this.#addresses.has(ip));
-    }).map(({ address }) => address);
+    }).map(nameOf);
   }
 
   /** Since when clients reach this leader at none of the addresses; for display only. */
@@ -101,32 +130,37 @@ export class VirtualIps implements AsyncDisposable {
     return this.#holding?.neighbors.conflicts ?? [];
   }
 
-  /** Checks a standby regularly and after each change of a link, so that a problem is known before a failover. */
+  /** Follows the network, so that a leader adapts, and a standby knows its problems before a failover. */
   async watch(signal: AbortSignal): Promise<void> {
-    using changes = this.#system.watchChanges();
-    let dueAt = -Infinity;
-    while (true) {
-      if (this.#holding === undefined && (changes.take([]) || monotonicNow() >= dueAt)) {
-        await abortable(this.#check(signal), signal);
-        dueAt = monotonicNow() + CHECK_INTERVAL_MS;
-      }
-      await delay(untilTickMs(RENEWAL_INTERVAL_MS), { signal });
-    }
+    this.#isWatching = true;
+    await runTogether([
+      (signal) => this.#system.watchChanges((change) => this.#onChange(change), signal),
+      (signal) => this.#follow(signal),
+    ], signal).finally(() => this.#isWatching = false);
   }
 
   /** Reads the interfaces and their links now. */
   async retest(): Promise<void> {
-    this.#places = await this.#system.placeAddresses(this.#holding?.ips ?? this.#options.ips);
+    const changes = this.#changes.value;
+    const places = await this.#system.placeAddresses(this.#options.ips, this.#holding?.held);
+    if (changes >= this.#placedChanges) [this.#places, this.#placedChanges] = [places, changes];
   }
 
   /** Adds and renews the addresses. The signal only ends `ready`: a stopping command still needs them. */
   hold(lease: Lease, signal: AbortSignal): HeldIps {
-    const { ips, onHeld, logger } = this.#options;
+    const { onHeld, logger } = this.#options;
     const disposed = new AbortController();
     const held = new AnySignal([lease.lost, disposed.signal]);
     const reachable = new LatestValue<readonly PlacedIp[]>([]);
     const neighbors = new Neighbors({ reachable, lease, system: this.#system, logger });
-    this.#holding = { lease, ips, reachable, neighbors, isRecorded: false, tolerated: 1 };
+    this.#holding = {
+      lease,
+      held: [],
+      reachable,
+      neighbors,
+      wake: new AbortController(),
+      tolerated: 1,
+    };
     const unsubscribe = lease.onRenewal(() => this.#addresses.extend(lease));
     const running = Promise.all([
       this.#keep(this.#holding, held.signal),
@@ -156,12 +190,50 @@ export class VirtualIps implements AsyncDisposable {
   /** For each address, why clients do not or would not reach it here. */
   get #problems(): (string | undefined)[] {
     const error = this.#holding ? this.#holding.error : this.#checked.addError;
-    return this.#options.ips.map(({ address }, index) => {
+    return this.#options.ips.map((ip, index) => {
       const place = this.#places[index];
-      const isAdded = error instanceof AddressRefusedError && !error.addresses.includes(address);
-      return (place && placeProblem(place)) ??
-        (error && !isAdded ? describeError(error) : undefined);
+      const isAdded = error instanceof AddressRefusedError && !error.addresses.includes(nameOf(ip));
+      const failure = error && !isAdded
+        ? [describeError(error), this.#settingProblem].filter(Boolean).join(". ")
+        : undefined;
+      return (place && placeProblem(place)) ?? failure;
     });
+  }
+
+  /** A command that stops during a shutdown keeps the addresses for longer than `watch` runs. */
+  get #isStale(): boolean {
+    return !this.#isWatching || this.#placedChanges < this.#changes.value;
+  }
+
+  #onChange(change: NetworkChange): void {
+    const holding = this.#holding;
+    if (holding?.reachable.value.some(({ link }) => change.disturbs(link))) {
+      holding.isDisturbed = true;
+    }
+    this.#changes.set(this.#changes.value + 1);
+  }
+
+  async #follow(signal: AbortSignal): Promise<never> {
+    let settlingMs = SETTLING.initialMs;
+    while (true) {
+      const seen = this.#changes.value;
+      if (this.#holding === undefined) await abortable(this.#check(signal), signal);
+      else if (this.#isStale) {
+        // The renewal repeats a failed read, and reports it.
+        await abortable(this.retest().catch(() => {}), signal);
+        this.#holding?.wake.abort();
+      }
+      this.#settingProblem = this.#system.findSettingProblem(this.#places.filter(isPlaced));
+      const quietSince = monotonicNow();
+      await runTogether([
+        (signal) => this.#changes.until((count) => count !== seen, { signal }),
+        (signal) => delay(untilTickMs(CHECK_INTERVAL_MS), { signal }),
+      ], signal);
+      signal.throwIfAborted();
+      const wasQuiet = monotonicNow() - quietSince > SETTLING.maxMs;
+      settlingMs = wasQuiet ? SETTLING.initialMs : Math.min(2 * settlingMs, SETTLING.maxMs);
+      if (this.#changes.value !== seen) await delay(settlingMs, { signal });
+    }
   }
 
   async #check(signal: AbortSignal): Promise<void> {
@@ -175,7 +247,7 @@ export class VirtualIps implements AsyncDisposable {
       return;
     }
     try {
-      for (const ip of this.#places.filter(isPlaced)) {
+      for (const ip of onePerNetwork(this.#places.filter(isPlaced))) {
         await this.#system.requireAnnouncer(ip, signal);
       }
       this.#checked = {};
@@ -186,21 +258,22 @@ export class VirtualIps implements AsyncDisposable {
 
   /** Returns when the signal aborts, and never rejects. */
   async #keep(holding: Holding, signal: AbortSignal): Promise<void> {
-    using stack = new DisposableStack();
-    let changes: ReturnType<AddressSystem["watchChanges"]> | undefined;
-    let pauseMs = 0;
+    let dueAt: number | undefined;
     while (true) {
       let lifetimeMs = SHORTEST_LIFETIME_MS;
+      let isEarly = false;
       try {
-        if (pauseMs > 0) await this.#addresses.untilRenewal(pauseMs, signal);
+        if (dueAt !== undefined) {
+          const wake = holding.wake.signal;
+          await this.#addresses.untilRenewal(Math.max(0, dueAt - monotonicNow()), { wake, signal });
+          isEarly = wake.aborted && monotonicNow() < dueAt;
+          if (wake.aborted) holding.wake = new AbortController();
+        }
         // A guard that exits at each start ends each pause immediately.
         if (holding.error instanceof AddressGuardGoneError && holding.tolerated <= 0) {
           await delay(RENEWAL_INTERVAL_MS, { signal });
         }
-        const isStale = changes?.take(holding.ips) !== false || holding.error !== undefined;
-        // Clients wait for the first round.
-        if (pauseMs > 0) changes ??= stack.use(this.#system.watchChanges());
-        if (isStale) await this.retest();
+        if (dueAt === undefined || this.#isStale || holding.error) await this.retest();
         lifetimeMs = await this.#renew(holding, signal);
         holding.error = undefined;
       } catch (error) {
@@ -208,42 +281,58 @@ export class VirtualIps implements AsyncDisposable {
         holding.error = asError(error);
       }
       this.#report(holding);
-      pauseMs = Math.min(untilTickMs(RENEWAL_INTERVAL_MS), RENEWAL_INTERVAL_MS, lifetimeMs / 3);
+      // A burst of changes must neither use up the tolerance, nor postpone the renewal that counts.
+      this.#tolerate(holding, { isEarly });
+      const pauseMs = Math.min(
+        untilTickMs(RENEWAL_INTERVAL_MS),
+        RENEWAL_INTERVAL_MS,
+        lifetimeMs / 3,
+      );
+      dueAt = Math.min(monotonicNow() + pauseMs, isEarly ? dueAt! : Infinity);
     }
   }
 
   /** An address is also kept without a link, so that the command can bind to it, and serve the other networks. */
   async #renew(holding: Holding, signal: AbortSignal): Promise<number> {
     const places = this.#places;
-    const orConfigured = (convert: (ip: PlacedIp) => VirtualIp): VirtualIp[] =>
-      places.map((place, index) => isPlaced(place) ? convert(place) : this.#options.ips[index]!);
-    holding.ips = orConfigured((ip) => ip);
-    if (!holding.isRecorded) await this.#options.onHeld?.(orConfigured(asAdded));
-    holding.isRecorded = true;
-    this.#places = places.map((place) => isPlaced(place) ? { ...place, isAhead: false } : place);
+    holding.held = places.map((place, index) => isPlaced(place) ? place : holding.held[index]);
+    const record = holding.held.map((ip, index) => ip ? asAdded(ip) : this.#options.ips[index]!);
+    // Only link-local addresses are removed by their interface. The others must be able to move without a disk.
+    const isRecorded = holding.recorded?.every((ip, index) =>
+      !isLinkLocal(ip) || ip.device === record[index]!.device
+    );
+    if (!isRecorded) await this.#options.onHeld?.(record);
+    holding.recorded = record;
     return await this.#addresses.set(places.filter(isPlaced), holding.lease, signal);
+  }
+
+  #tolerate(holding: Holding, { isEarly }: { isEarly: boolean }): void {
+    const problem = this.#problems.find(Boolean);
+    if (problem === undefined) holding.tolerated = MAX_FAILURES;
+    else if (!isEarly && --holding.tolerated === 0) {
+      this.#options.logger.error("cannot hold a virtual IP address", { problem });
+    }
   }
 
   #report(holding: Holding): void {
     const { logger } = this.#options;
     const problems = this.#problems;
-    const problem = problems.find(Boolean);
-    const reachable = this.#places.filter((_, index) => !problems[index]).filter(isPlaced);
+    // `#places` can be newer than the last renewal.
+    const reachable = holding.held.flatMap((ip, index) => ip && !problems[index] ? [ip] : []);
     holding.mostReachable = Math.max(holding.mostReachable ?? 0, reachable.length);
     this.evidence.record({
       hasPassed: reachable.length === holding.mostReachable,
       at: monotonicNow(),
     });
-    holding.tolerated = problem === undefined ? MAX_FAILURES : holding.tolerated - 1;
-    if (holding.tolerated === 0) logger.error("cannot hold a virtual IP address", { problem });
     if (reachable.length > 0) holding.allMissingSince = undefined;
     else holding.allMissingSince ??= new Date();
-    if (isDeepStrictEqual(reachable, holding.reachable.value)) return;
-    if (reachable.length > holding.reachable.value.length) {
-      logger.info("virtual IP address added", {
-        addresses: reachable.map(formatVirtualIp).join(", "),
-      });
-    }
+    const isSame = isDeepStrictEqual(reachable, holding.reachable.value);
+    if (isSame && holding.isDisturbed) holding.neighbors.announceAgain();
+    holding.isDisturbed = false;
+    if (isSame) return;
+    const before = new Set(holding.reachable.value.map(formatVirtualIp));
+    const added = reachable.map(formatVirtualIp).filter((text) => !before.has(text));
+    if (added.length > 0) logger.info("virtual IP address added", { addresses: added.join(", ") });
     holding.reachable.set(reachable);
   }
 }

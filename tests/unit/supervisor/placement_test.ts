@@ -7,18 +7,17 @@ const LINKS = [["eth0", "ens3"], ["eth0.7"]]
   .map((names, at) => ({ index: at + 2, names, isUp: true, hasNeighbors: true }));
 const ADDRESSES = ([
   [2, "10.0.0.8/32", "virtual"],
-  [2, "10.0.0.1/16", "primary"],
+  [2, "10.0.0.1/16"],
   [2, "10.0.0.9/32", "virtual"],
   [2, "10.0.0.2/16"],
   [2, "fe80::1/64"],
-  [3, "10.0.7.1/24", "primary"],
+  [3, "10.0.7.1/24"],
   [3, "fd00::1/128"],
   [3, "fe80::1/64"],
 ] as [number, string, string?][]).map(([index, text, kind]) => ({
   ...parseVirtualIps(text)[0]!,
   index,
   isVirtual: kind === "virtual",
-  isPrimary: kind !== undefined,
 }));
 
 const place = (text: string) =>
@@ -44,17 +43,36 @@ Deno.test("placeAddress() tells whether a taken address would have an interface 
   );
 });
 
-Deno.test("placeAddress() leaves the routes and the first place to the host", () => {
+Deno.test("placeAddress() leaves the routes to the host", () => {
   assert.equal(place("10.0.0.9/24").needsRoute, false);
   assert.equal(place("10.1.0.9/24 on eth0").needsRoute, true);
   assert.equal(place("fd01::9/64 on eth0").needsRoute, true);
   assert.equal(place("fd01::9/128 on eth0").needsRoute, false);
   assert.equal(place("fe80::9/64 on eth0").needsRoute, false);
-  assert.deepEqual([7, 8, 9].map((last) => place(`10.0.0.${last}/16`).isAhead), [
-    false,
-    true,
-    false,
-  ]);
+});
+
+Deno.test("placeAddress() moves an address in service only with its subnet", () => {
+  const ip = parseVirtualIps("10.0.7.9/24")[0]!;
+  const held = place("10.0.7.9/24");
+  const deviceWith = (...indexes: number[]) => {
+    const addresses = ADDRESSES.flatMap((one) =>
+      one.address === "10.0.7.1" ? indexes.map((index) => ({ ...one, index })) : [one]
+    );
+    return placeAddress(ip, { addresses, links: LINKS, held }).device;
+  };
+  assert.equal(deviceWith(), "eth0.7", "a wider subnet attracts it");
+  assert.equal(deviceWith(2, 3), "eth0.7");
+  assert.equal(deviceWith(2), "eth0");
+});
+
+Deno.test("placeAddress() follows a renamed interface, and leaves the port of a bond in a bridge", () => {
+  const links = ["renamed", "bond0", "br0"].map((name, at) => (
+    { ...LINKS[0]!, index: at + 2, names: [name], portOf: at < 2 ? at + 3 : undefined }
+  ));
+  for (const text of ["10.0.0.9/24", "10.0.0.9/24 on eth0"]) {
+    const network = { addresses: ADDRESSES, links, held: place(text) };
+    assert.equal(placeAddress(parseVirtualIps(text)[0]!, network).device, "br0");
+  }
 });
 
 Deno.test("the kernel's lifetime ends before the lease, and a backstop soon after it", () => {

@@ -24,7 +24,8 @@ function withFailingRenewals(lifetimeS: number, link = { isUp: true }): VirtualI
       kill() {},
       [Symbol.asyncDispose]: done,
     }),
-    watchChanges: () => ({ take: () => true, [Symbol.dispose]() {} }),
+    watchChanges: done,
+    findSettingProblem: () => undefined,
     placeAddresses() {
       const links = [{ index: 1, names: [IP.device], hasNeighbors: true, ...link }];
       return Promise.resolve([placeAddress(IP, { addresses: [], links })]);

@@ -30,7 +30,7 @@ import {
 } from "../../../base/text/table.ts";
 import { PLAIN, type Style } from "../../../base/text/style.ts";
 import { shortText } from "../../../base/text/printable.ts";
-import { counted } from "../../../base/text/phrases.ts";
+import { counted, listed } from "../../../base/text/phrases.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
 import { judgeService } from "../../../diagnosis/service.ts";
 import type { Finding } from "../../../diagnosis/rules/finding.ts";
@@ -190,7 +190,7 @@ function programLine(snapshot: ClusterSnapshot): string[] {
   const pid = command?.pid === undefined ? "" : ` (PID ${command.pid})`;
   const parts = [
     program && `program: ${program}${pid}`,
-    virtualIps && `virtual IP: ${virtualIps.join(", ")}`,
+    virtualIps && `virtual IP: ${listed(virtualIps)}`,
   ].filter(Boolean);
   return parts.length === 0 ? [] : [parts.join("; ")];
 }

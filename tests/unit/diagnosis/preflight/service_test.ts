@@ -67,6 +67,10 @@ Deno.test("parseVirtualIps() rejects what cannot be a virtual IP address", () =>
   }
   assert.throws(() => parseVirtualIps("10.0.0.9/24 on -all"), /write for example/);
   assert.throws(() => parseVirtualIps("fd00::9/64 on a, fd00:0::9/64 on b"), /twice/);
+  assert.throws(() => parseVirtualIps("fe80::1/64 on a, fe80::1/64 on a"), /different interface/);
+  assert.throws(() => parseVirtualIps("fe80::1/64 on a, fe80::1/64"), /different interface/);
+  const tooMany = Array.from({ length: 257 }, (_, at) => `fd00::${at}/64`);
+  assert.throws(() => parseVirtualIps(tooMany.join()), /at most 256/);
 });
 
 Deno.test("a virtual IP address must be unused, and needs a long enough lease", async () => {

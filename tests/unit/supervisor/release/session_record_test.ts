@@ -141,6 +141,13 @@ Deno.test("a record with virtual IP addresses keeps its format", () => {
   assert.throws(() => decodeRecord(changed((fields) => fields.virtualIps = "all")), SyntaxError);
 });
 
+Deno.test("a record can have a link-local address several times", () => {
+  const stored = bytesOf(
+    '{"format":1,"quorum":"a:1","workloads":[],"virtualIps":"fe80::1/64 on eth0,fe80::1/64 on br0,fe80::1/64 on br0"}\n',
+  );
+  assert.deepEqual(encodeRecord(decodeRecord(stored)!), stored);
+});
+
 Deno.test("a stored record with access settings is read and written unchanged", () => {
   const stored = new TextEncoder().encode(
     '{"format":1,"quorum":"zk:2281","workloads":[],"access":{"tls":{"caFile":"/ca.pem"},' +
