@@ -180,7 +180,9 @@ rest.bind-address: localhost
 # masterd.jobmanager.check: https://localhost/health
 # masterd.jobmanager.check-ca-file: conf/app-ca.pem
 # masterd.jobmanager.check-interval: 1 s
+# masterd.jobmanager.check-timeout: 1 s
 # masterd.jobmanager.check-failures: 3
+# masterd.jobmanager.check-successes: 1
 
 # With hot, the command starts on every master, and must wait for its activation: see docs/program.md.
 # masterd.jobmanager.standby: cold

@@ -57,8 +57,8 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
   const isFailing = status.hostCheck?.kind === "failing";
-  // Without a command, the check is the only evidence. It may test the program, or only a gateway.
-  if (isFailing && !status.command) {
+  // Without a command, also with hooks, the check is the only evidence. It may test the program, or only a gateway.
+  if (isFailing && status.program === undefined) {
     return unknownService(`${name} leads, but fails its host check`);
   }
   const published = status.leader?.serviceAddress;

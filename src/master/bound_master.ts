@@ -8,6 +8,7 @@ import { hidesProcesses } from "../os/processes.ts";
 import { ServiceWitness } from "./service_witness.ts";
 import { Standing } from "./standing.ts";
 import { statusLine } from "./status_line.ts";
+import { programOf } from "../config/sections/leader_command.ts";
 import { nameOf } from "../net/virtual_ip.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import {
@@ -92,8 +93,9 @@ export class BoundMaster {
     this.#moves = openMoves(options, {
       role: this.role,
       standing: this.standing,
-      isCommandReady: jobmanager.command &&
-        (() => isCommandReady(this.#components?.command?.state.value)),
+      isCommandReady: programOf(jobmanager.command) === undefined
+        ? undefined
+        : () => isCommandReady(this.#components?.command?.state.value),
       retest: (signal) =>
         Promise.all([this.#check.retest(signal), this.#components?.virtualIps?.retest()]),
       logger,
@@ -124,7 +126,7 @@ export class BoundMaster {
       connection: services?.connection.value ?? { kind: "connecting" },
       workers: workers.list({ limit: maxWorkers }),
       command: command?.status,
-      program: configuration.jobmanager.command?.argv[0],
+      program: programOf(configuration.jobmanager.command),
       virtualIps: configuration.service.virtualIps?.map(nameOf),
       commandMemory: this.#reporters?.commandMemory.of(command?.state.value),
       state: state?.status ?? null,

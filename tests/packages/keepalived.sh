@@ -9,9 +9,11 @@ source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"' ERR
 trap remove_hosts EXIT
 readonly packages="$1" ADDRESS=10.77.0.9
+# The default of init.
+readonly FAILOVER_MS=3300
 
 in_home() { on 1 "set -e; cd /opt/masterd; $1"; }
-is_served_by() { [[ "$(curl --noproxy '*' -fs -m 1 "http://${ADDRESS}")" == "host$1" ]]; }
+is_served_by() { [[ "$(curl --noproxy '*' -fs -m "${2:-1}" "http://${ADDRESS}")" == "host$1" ]]; } # N [TIMEOUT]
 
 # Prints a code block of the page, with an address in the network of these hosts.
 block() { # NUMBER
@@ -32,8 +34,40 @@ add_keepalived() { # N PRIORITY
   chroot "${root}" systemctl --quiet enable keepalived nginx
 }
 
+now_ms() { echo "$((${EPOCHREALTIME/./} / 1000))"; }
+reports() { [[ "$(in_home './masterd status 2>&1' || true)" == *"$1"* ]]; }
+
+# Prints the longest time without an answer from host1, when the file `measuring` is gone.
+longest_gap_ms() {
+  local last now gap=0 served
+  last="$(now_ms)"
+  while [[ -e "${hosts_dir}/measuring" ]]; do
+    sleep 0.05
+    is_served_by 1 0.2 && served=true || served=false
+    now="$(now_ms)"
+    ((now - last <= gap)) || gap=$((now - last))
+    ! "${served}" || last="${now}"
+  done
+  echo "${gap}"
+}
+
+migrate() {
+  local client gap_ms
+  touch "${hosts_dir}/measuring"
+  longest_gap_ms >"${hosts_dir}/gap" &
+  client=$!
+  on 1 "set -e; $(block 2)"
+  wait_for 120 reports "This host already has ${ADDRESS}"
+  in_home "$(block 3)"
+  wait_for 60 is_served_by 1
+  rm "${hosts_dir}/measuring"
+  wait "${client}"
+  gap_ms="$(<"${hosts_dir}/gap")"
+  echo "the longest time between two answers was ${gap_ms} ms; the failover time is ${FAILOVER_MS} ms"
+  ((gap_ms <= FAILOVER_MS))
+}
+
 main() {
-  local started
   create_network
   add_keepalived 1 150
   add_keepalived 2 100
@@ -41,12 +75,7 @@ main() {
   wait_for 180 is_served_by 1
   cat "${packages}"/masterd-*-linux-x86_64.tar.gz | on 1 "cat >masterd-0.tar.gz"
 
-  on 1 "set -e; $(block 2)"
-  wait_for 10 is_served_by 1
-  started="${SECONDS}"
-  in_home "$(block 3)"
-  echo "the interruption lasted at most $((SECONDS - started)) s"
-  wait_for 180 is_served_by 1
+  migrate
   on 1 systemctl stop nginx
   wait_for 60 is_served_by 2
   on 1 systemctl start nginx

@@ -11,7 +11,9 @@ import { RECOVERY_LIMIT } from "./recovery.ts";
 export const CHECK = {
   target: { kind: "tcp", host: "gateway", port: 1 },
   intervalMs: 1000,
+  timeoutMs: 1000,
   failures: 3,
+  successes: 1,
 } as const;
 /** Until a check that hangs has failed, and its master has taken its new place. */
 export const DETECTION_MS = (CHECK.failures + 3) * CHECK.intervalMs;

@@ -10,6 +10,7 @@ import {
   type JobmanagerCommand,
   KEYS as LEADER_KEYS,
   resolveJobmanager,
+  runsOnLeader,
 } from "./leader_command.ts";
 import {
   KEYS as WORKER_KEYS,
@@ -81,7 +82,7 @@ export function resolveCommands(
 }
 
 function warnOfUnusedKeys(resolver: SettingResolver): void {
-  const hasJobmanager = resolver.isSet(LEADER_KEYS.jobmanagerCommand);
+  const hasJobmanager = runsOnLeader(resolver);
   const hasTaskmanager = resolver.isSet(WORKER_KEYS.taskmanagerCommand);
   if (!hasJobmanager) {
     // init writes these as a part of the timing, for a command that may be added later.

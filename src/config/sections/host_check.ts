@@ -26,11 +26,21 @@ export const KEYS = {
   hostCheckInterval: defineKey(
     "masterd.jobmanager.check-interval",
     (text) => parseDuration(text, INTERVAL_RANGE),
-    { default: "1 s", description: "Interval between host checks, and the timeout of each." },
+    { default: "1 s", description: "Interval between host checks." },
+  ),
+  hostCheckTimeout: defineKey(
+    "masterd.jobmanager.check-timeout",
+    (text) => parseDuration(text, INTERVAL_RANGE),
+    { description: "Timeout of each host check. Default: the interval." },
   ),
   hostCheckFailures: defineKey("masterd.jobmanager.check-failures", integerIn(1, 10_000), {
     default: "3",
     description: "Number of consecutive failed host checks after which a host should not lead.",
+  }),
+  hostCheckSuccesses: defineKey("masterd.jobmanager.check-successes", integerIn(1, 10_000), {
+    default: "1",
+    description:
+      "Number of consecutive passed host checks after which a host is no longer failing.",
   }),
 };
 
@@ -47,18 +57,31 @@ export function resolveHostCheck(
   const caFile = resolver.get(KEYS.hostCheckCaFile);
   const intervalMs = resolver.get(KEYS.hostCheckInterval);
   const failures = resolver.get(KEYS.hostCheckFailures);
+  const successes = resolver.get(KEYS.hostCheckSuccesses);
+  const timeoutMs = resolver.get(KEYS.hostCheckTimeout) ?? intervalMs;
   const isHttps = target?.kind === "http" && target.url.startsWith("https:");
   if (!isHttps) {
     resolver.warnOfUnused([KEYS.hostCheckCaFile], `an https URL in ${KEYS.hostCheck.name}`);
   }
   if (!resolver.isSet(KEYS.hostCheck)) {
-    resolver.warnOfUnused([KEYS.hostCheckInterval, KEYS.hostCheckFailures], KEYS.hostCheck.name);
+    resolver.warnOfUnused([
+      KEYS.hostCheckInterval,
+      KEYS.hostCheckTimeout,
+      KEYS.hostCheckFailures,
+      KEYS.hostCheckSuccesses,
+    ], KEYS.hostCheck.name);
   }
   if (target === undefined) return undefined;
   if (target.kind === "command") warnOfArguments(resolver, KEYS.hostCheck, target.argv);
   const mistake = findMistake(target, service);
   if (mistake !== undefined) resolver.warn(KEYS.hostCheck, mistake);
-  return { target: isHttps ? { ...target, caFile } : target, intervalMs, failures };
+  return {
+    target: isHttps ? { ...target, caFile } : target,
+    intervalMs,
+    timeoutMs,
+    failures,
+    successes,
+  };
 }
 
 /** A check of what only the leader has says nothing about a standby. */

@@ -78,7 +78,7 @@ export const KEYS = {
   }),
   jobmanagerBeforeStart: defineKey("masterd.jobmanager.before-start", ARGV, {
     description:
-      "Hook that runs before each start or activation of the leader's command. If it fails, the command is not started.",
+      "Hook that runs before each start or activation of the leader's command, or without one when a master becomes the leader. If it fails, the command is not started.",
   }),
   jobmanagerBeforeStartTimeout: defineKey(
     "masterd.jobmanager.before-start-timeout",
@@ -90,7 +90,7 @@ export const KEYS = {
   ),
   jobmanagerAfterStop: defineKey("masterd.jobmanager.after-stop", ARGV, {
     description:
-      "Hook that runs after each end of the leader's command, also after a crash, and before leadership is released.",
+      "Hook that runs after each end of the leader's command, also after a crash, and before leadership is released. It needs no command.",
   }),
   jobmanagerAfterStopTimeout: defineKey(
     "masterd.jobmanager.after-stop-timeout",
@@ -143,6 +143,8 @@ export const KEYS = {
 
 /** The command that a master runs only while it is the leader. */
 export interface JobmanagerCommand extends CommandConfiguration {
+  /** Only hooks are configured. They run around a process that does nothing, so that a guard enforces `after-stop`. */
+  readonly isPlaceholder?: true;
   /** That of the daemon by default. */
   readonly user?: string;
   /** With `hot`, it is started in advance and activated by the leader. */
@@ -156,6 +158,26 @@ export interface JobmanagerCommand extends CommandConfiguration {
   readonly coolDownMs: number;
   /** The port of its ZooKeeper relay; 0 for a free one, undefined for no relay. */
   readonly zookeeperPort?: number;
+}
+
+/** It cannot wait for an activation, and a reload must not end it. */
+const PLACEHOLDER = {
+  isPlaceholder: true,
+  argv: ["sleep", "infinity"],
+  standby: "cold",
+  stopSignal: "SIGTERM",
+  reloadSignal: "SIGCONT",
+} as const;
+
+/** Whether a leader runs a command or a hook. */
+export function runsOnLeader(resolver: SettingResolver): boolean {
+  const keys = [KEYS.jobmanagerCommand, KEYS.jobmanagerBeforeStart, KEYS.jobmanagerAfterStop];
+  return keys.some((key) => resolver.isSet(key));
+}
+
+/** The name of the user's program, if masterd runs one. */
+export function programOf(command: JobmanagerCommand | undefined): string | undefined {
+  return command?.isPlaceholder ? undefined : command?.argv[0];
 }
 
 export function resolveJobmanager(
@@ -195,7 +217,13 @@ export function resolveJobmanager(
     coolDownMs: resolver.get(KEYS.jobmanagerCoolDown),
     zookeeperPort: resolver.get(KEYS.jobmanagerZookeeperPort),
   };
-  return argv && { argv, ...command };
+  if (argv !== undefined) return { argv, ...command };
+  if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
+  resolver.warnOfUnused(
+    [KEYS.jobmanagerStandby, KEYS.jobmanagerStopSignal, KEYS.jobmanagerReloadSignal],
+    KEYS.jobmanagerCommand.name,
+  );
+  return { ...command, ...PLACEHOLDER };
 }
 
 function resolveHealthCheck(resolver: SettingResolver): ProbeTarget | undefined {
@@ -216,7 +244,7 @@ function resolveHook(
 ): Hook | undefined {
   const [argv, timeoutMs] = [resolver.get(key), resolver.get(timeout)];
   warnOfArguments(resolver, key, argv);
-  if (!resolver.isSet(key) && resolver.isSet(KEYS.jobmanagerCommand)) {
+  if (!resolver.isSet(key) && runsOnLeader(resolver)) {
     resolver.warnOfUnused([timeout], key.name);
   }
   return argv && { argv, timeoutMs };

@@ -9,10 +9,13 @@ import { ServiceEvidence } from "./service_evidence.ts";
 
 export interface HostCheckSettings {
   readonly target: ProbeTarget;
-  /** From the start of one check to that of the next, and also its timeout. */
+  /** From the start of one check to that of the next, unless it takes longer. */
   readonly intervalMs: number;
+  readonly timeoutMs: number;
   /** The host fails after this many failed checks in a row. */
   readonly failures: number;
+  /** It then keeps failing until this many have passed in a row. */
+  readonly successes: number;
 }
 
 /** `recovering`: it passes again, but not yet for long enough. */
@@ -20,7 +23,7 @@ export const HOST_CHECK_KINDS = ["passing", "recovering", "failing"] as const;
 
 export interface HostCheckStatus {
   kind: typeof HOST_CHECK_KINDS[number];
-  /** Why the latest check has failed; absent if it has passed. */
+  /** Why the latest check has failed, or why its success is not enough. */
   error?: string;
 }
 
@@ -47,6 +50,7 @@ export class HostCheck {
   readonly #options: HostCheckOptions;
   readonly #damping = new CoolDown(RECOVERY_MS);
   #failures = 0;
+  #successes = 0;
   #failedAt = -Infinity;
   #recoveryMs = 0;
   #hurry = new AbortController();
@@ -85,7 +89,7 @@ export class HostCheck {
   }
 
   async #findError(
-    { target, intervalMs: timeoutMs }: HostCheckSettings,
+    { target, timeoutMs }: HostCheckSettings,
     signal: AbortSignal,
   ): Promise<string | undefined> {
     // Otherwise a dead disk would collect one more process with each check.
@@ -110,17 +114,24 @@ export class HostCheck {
     }
   }
 
-  #judge(error: string | undefined, { failures }: HostCheckSettings): HostCheckStatus {
+  #judge(error: string | undefined, { failures, successes }: HostCheckSettings): HostCheckStatus {
     const before = this.status.value;
     const { kind = "passing" } = before ?? {};
     const passedMs = monotonicNow() - this.#failedAt;
     if (error !== undefined) {
+      this.#successes = 0;
       this.#failedAt = monotonicNow();
       return { kind: ++this.#failures >= failures ? "failing" : kind, error };
     }
     this.#failures = 0;
     if (passedMs >= STABLE_MS) this.#damping.reset();
     if (kind === "passing" || before === UNCHECKED) return { kind: "passing" };
+    if (kind === "failing" && ++this.#successes < successes) {
+      return {
+        kind,
+        error: `It has passed only ${this.#successes} of ${successes} times in a row`,
+      };
+    }
     if (kind === "failing") this.#recoveryMs = this.#damping.giveUp();
     return { kind: passedMs >= this.#recoveryMs ? "passing" : "recovering" };
   }

@@ -3,16 +3,19 @@ import { until } from "../../support/until.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** Each master writes what it does to one file. A file NAME-fails in its directory lets that hook fail. */
-async function clusterWithHooks({ settings = "", wait = "", sessionTimeout = "10 s" } = {}) {
+async function clusterWithHooks(
+  { settings = "", wait = "", sessionTimeout = "10 s", hasCommand = true } = {},
+) {
   const cluster = await twoMasters({ sessionTimeout });
   const notes = `${cluster.shared}/notes`;
   for (const [index, master] of cluster.masters.entries()) {
     const note = (word: string) => `test -n "$MASTERD_EPOCH" && echo ${word}${index} >>${notes}`;
     const sh = (script: string) => JSON.stringify(["sh", "-c", script]);
     const hook = (name: string) => sh(`test ! -e ${name}-fails && ${note(name)}`);
+    const command = sh(`${wait}${note("run")}; exec sleep 1000`);
     await master.configure(`
 masterd.jobmanager.before-start: ${hook("before")}
-masterd.jobmanager.command: ${sh(`${wait}${note("run")}; exec sleep 1000`)}
+${hasCommand ? `masterd.jobmanager.command: ${command}` : ""}
 masterd.jobmanager.after-stop: ${hook("after")}
 ${settings}`);
   }
@@ -52,6 +55,20 @@ Deno.test("after-stop runs before the next master starts, however the command en
   await bothQueued();
   a.process.signal("SIGSTOP");
   await expect("after0 before1 run1");
+  await b.process.stop();
+  await expect("after1");
+});
+
+Deno.test("hooks need no command", async () => {
+  await using cluster = await clusterWithHooks({ hasCommand: false });
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0");
+  b.start();
+  await bothQueued();
+  assert.doesNotMatch(a.process.text, /no effect/);
+  a.process.signal("SIGKILL");
+  await expect("after0 before1");
   await b.process.stop();
   await expect("after1");
 });

@@ -1,3 +1,4 @@
+import { programOf } from "../../../config/sections/leader_command.ts";
 import { table } from "../../../base/text/table.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { NOT_FOUND, reloadCluster, type ReloadRow, reloadThisHost } from "../../../hosts/reload.ts";
@@ -14,7 +15,7 @@ export async function reload(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
-  const hasCommand = configuration.jobmanager.command !== undefined;
+  const hasCommand = programOf(configuration.jobmanager.command) !== undefined;
   return await runOperation(context, configuration, async (operation) => {
     if (pid === undefined && !context.options.flag("local")) {
       return report(

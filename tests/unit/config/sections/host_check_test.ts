@@ -6,7 +6,13 @@ const keys = (...lines: string[]) => lines.map((line) => `masterd.jobmanager.${l
 Deno.test("a host check needs no command, and has its own defaults", async () => {
   const loaded = await load(keys('check: "80"'));
   const target = { kind: "tcp", host: "localhost", port: 80 };
-  assert.deepEqual(loaded.configuration.hostCheck, { target, intervalMs: 1000, failures: 3 });
+  assert.deepEqual(loaded.configuration.hostCheck, {
+    target,
+    intervalMs: 1000,
+    timeoutMs: 1000,
+    failures: 3,
+    successes: 1,
+  });
   assert.deepEqual(warningsOf(loaded), []);
 });
 
