@@ -912,7 +912,7 @@ components:
       description: The file name of the program of the leader's command
     VirtualIps:
       type: array
-      description: The addresses that a master holds while it leads
+      description: The addresses that a master holds while it leads; like `fe80::1%eth0` if one is on several interfaces
       items: { type: string }
     CannotLead:
       type: string

@@ -82,7 +82,11 @@ Deno.test({
         ip address delete 10.77.0.1/24 dev eth0; ip address delete fd77::1/64 dev eth0
         ip address add 10.77.0.1/24 dev br0; ip address add fd77::1/64 dev br0 nodad`);
       for (const address of ["10.77.0.99", "fd77::99", "fe80::1%eth0"]) {
-        await shows(`timeout 5 bash -c ': </dev/tcp/${address}/22' && echo reached`, /reached/, client);
+        await shows(
+          `timeout 5 bash -c ': </dev/tcp/${address}/22' && echo reached`,
+          /reached/,
+          client,
+        );
       }
       await shows("ip address show dev eth0 | grep -c dynamic", /^0$/m);
       assert.match(await shell(host, "ip route show 10.80.0.0/16"), /src 10.77.0.99/);
