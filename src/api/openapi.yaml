@@ -231,6 +231,32 @@ paths:
         "409": { $ref: "#/components/responses/Error" }
         "413": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Error" }
+  /api/v1/takeover:
+    post:
+      tags: [status]
+      operationId: takeover
+      summary: Lets this master lead without ZooKeeper
+      description: Only for `masterd takeover --force`, which proves with a file that it runs on this host.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [secret, by]
+              properties:
+                secret: { type: string }
+                by: { type: string, description: The user for the audit log }
+      responses:
+        "200":
+          description: The master starts the service
+          content:
+            application/json:
+              schema: { type: object, additionalProperties: false }
+        "400": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
+        "409": { $ref: "#/components/responses/Error" }
+        "413": { $ref: "#/components/responses/Error" }
   /leader:
     get:
       tags: [role]
@@ -661,8 +687,8 @@ components:
           additionalProperties: false
           properties:
             kind:
-              enum: [ready, active, "off"]
-              description: Whether it could continue without ZooKeeper, does so now, or could not
+              enum: [ready, active, "off", forced]
+              description: Whether it could continue without ZooKeeper, does so now, could not, or has taken over without it
             members: { type: array, items: { type: string } }
             problem: { type: string }
         unconfirmedLeader:

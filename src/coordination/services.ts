@@ -1,6 +1,7 @@
 import type { ClientOptions, SessionCredentials, ZooKeeper } from "zookeeper";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import type { CampaignOptions } from "../election/campaign.ts";
+import type { ForcedTakeover } from "../election/failsafe/forced_takeover.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import type { HeartbeatObserver } from "../election/heartbeat.ts";
 import type { LeaderInformation, Leadership } from "../election/leadership.ts";
@@ -36,6 +37,8 @@ export interface HighAvailabilityServices extends AsyncDisposable {
   readonly connection: LatestValue<ConnectionState>;
   /** The current session, for other data in ZooKeeper; absent if ZooKeeper is not used. */
   readonly zookeeper?: SessionSource;
+  /** Absent unless this is a master in failsafe mode. */
+  readonly takeover?: ForcedTakeover;
   /** Why the heartbeats give no lease. */
   readonly leaseProblem?: string;
   /** Waits until this candidate is elected. `participant` is its public name, `host:port`. */

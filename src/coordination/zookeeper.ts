@@ -14,6 +14,7 @@ import { campaign } from "../election/campaign.ts";
 import { evictWhenSilent, masterEviction } from "../election/eviction.ts";
 import { attestWhenNeeded } from "../election/failsafe/attestation.ts";
 import { FailsafeLeadership } from "../election/failsafe/failsafe_leadership.ts";
+import { ForcedTakeover } from "../election/failsafe/forced_takeover.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import { Heartbeat, type HeartbeatObserver } from "../election/heartbeat.ts";
 import type { LatchLeadership } from "../election/latch_leadership.ts";
@@ -50,6 +51,7 @@ export function openZooKeeperServices(
 class ZooKeeperServices implements HighAvailabilityServices {
   readonly connection = new LatestValue<ConnectionState>({ kind: "connecting" });
   readonly zookeeper: SessionSource = { connected: (signal) => this.#connected(signal) };
+  readonly takeover?: ForcedTakeover;
   readonly #member: FailsafeMember | undefined;
   readonly #configuration: Configuration["zookeeper"];
   readonly #logger: Logger;
@@ -73,6 +75,13 @@ class ZooKeeperServices implements HighAvailabilityServices {
     this.#outage = new OutageLog(this.#logger, this.#configuration.quorum);
     this.#options = options;
     this.#member = options.master?.member;
+    if (this.#member && this.#configuration.isFailsafe) {
+      this.takeover = new ForcedTakeover({
+        member: this.#member,
+        terms: this.#configuration,
+        isConnected: () => this.connection.value.kind === "connected",
+      });
+    }
     // deno-lint-ignore masterd/wall-clock -- only shown to operators
     const { startedAt = new Date(), controlsProgram, bootId } = options;
     this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString(), controlsProgram, bootId };
@@ -89,6 +98,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   async campaign(options: Candidacy): Promise<Leadership> {
     const latch = await this.#winLatch(options);
     if (this.#member === undefined) return latch;
+    if (this.#member.forced.aborted) await this.takeover?.end();
     return new FailsafeLeadership(latch, {
       layout: electionLayout(this.#configuration.namespace),
       acl: nodeAcl(this.#configuration),

@@ -56,9 +56,12 @@ export interface LeadershipFence {
   path: string;
 }
 
-/** Whether a leader could continue without ZooKeeper (`ready`), does so (`active`), or could not (`off`). */
+/**
+ * Whether a leader could continue without ZooKeeper (`ready`), does so (`active`), could not (`off`), or has taken over
+ * without it (`forced`).
+ */
 export interface FailsafeStatus {
-  kind: "ready" | "active" | "off";
+  kind: "ready" | "active" | "off" | "forced";
   /** The leader and the masters whose promises it needs. */
   members: string[];
   problem?: string;
@@ -75,6 +78,8 @@ export interface Leadership extends AsyncDisposable {
   readonly epoch: bigint;
   /** Absent if ZooKeeper is not used. It is replaced if the leadership outlasts its session. */
   readonly fence?: LeadershipFence;
+  /** An operator has granted it instead of ZooKeeper, so it has an old epoch and no fence. */
+  readonly isForced?: boolean;
   /** Absent unless failsafe mode is configured. */
   readonly failsafe?: FailsafeStatus;
   /** Aborts when only promises of other masters keep this leadership; replaced when ZooKeeper is back. */

@@ -206,6 +206,7 @@ export class BoundMaster {
           services,
           describe: () => statusLine(this.status()),
           isHealthy: () => this.#isHealthy(),
+          serving: this.#options.member?.forced,
         }, signal),
     ], signal);
   }

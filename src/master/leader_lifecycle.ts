@@ -20,7 +20,7 @@ import type { Standing } from "./standing.ts";
 
 /** What a master needs to take part in elections. */
 export interface Candidate {
-  services: Pick<HighAvailabilityServices, "campaign" | "connection">;
+  services: Pick<HighAvailabilityServices, "campaign" | "connection" | "takeover">;
   /** The address of this master; published while it leads. */
   address: LeaderAddress;
   role: Pick<MasterRole, "enter" | "phase">;
@@ -28,7 +28,7 @@ export interface Candidate {
   moves: Pick<AutomaticMoves, "review">;
   workers: Pick<WorkerRegistry, "open" | "close">;
   /** Absent where no state is kept. */
-  state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare">>;
+  state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare" | "openUnavailable">>;
   /** Absent where no command is configured. */
   command?:
     & Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start">
@@ -77,11 +77,32 @@ export async function takePartInElections(
 
 /** Waits until this master is elected, leads, and then releases leadership. */
 async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<void> {
-  const { role, standing, workers, observer, logger } = candidate;
+  const { command, logger } = candidate;
   signal.throwIfAborted();
-  const leadership = await standBy(candidate, signal);
-  const { leaderSessionId, epoch } = leadership;
-  logger.info("leadership acquired", { leaderSessionId, epoch });
+  await command?.untilClean(signal);
+  const elected = campaign(candidate, signal);
+  while (true) {
+    const leadership = await standBy(elected, candidate, signal);
+    if (!leadership.isForced) return await hold(leadership, candidate, signal);
+    // The campaign continues meanwhile, so no error and no cleanup may keep its result waiting.
+    await hold(leadership, candidate, signal).catch((error) => {
+      if (!signal.aborted) logger.warn("the forced takeover has failed", { error });
+    });
+    const decided = new AbortController();
+    elected.then(() => decided.abort(), () => decided.abort());
+    await command?.untilClean(decided.signal).catch(() => {});
+  }
+}
+
+/** Leads until the term ends, and then releases leadership. */
+async function hold(
+  leadership: Leadership,
+  candidate: Candidate,
+  signal: AbortSignal,
+): Promise<void> {
+  const { role, standing, workers, observer, logger } = candidate;
+  const { leaderSessionId, epoch, isForced } = leadership;
+  logger.info("leadership acquired", { leaderSessionId, epoch, ...isForced && { isForced } });
   let gaveUp: { reason: string; coolDownMs: number } | undefined;
   try {
     standing.onElected();
@@ -141,13 +162,20 @@ async function serveTerm(
   }
 }
 
-/** Waits for the election. A hot standby initializes itself meanwhile. */
+/** Waits for the election, or for an operator who forces a takeover. A hot standby initializes itself meanwhile. */
 async function standBy(
-  { services, address, state, command, standing }: Candidate,
+  elected: Promise<Leadership>,
+  { services, address, command }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
-  await command?.untilClean(signal);
   await using _ = command?.standBy(address, signal);
+  return await (services.takeover?.race(elected) ?? elected);
+}
+
+async function campaign(
+  { services, address, state, command, standing, role }: Candidate,
+  signal: AbortSignal,
+): Promise<Leadership> {
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
   const onQueued = () => standing.onError(undefined);
   // Only ZooKeeper has a queue, out of which the campaign keeps a barred master.
@@ -157,6 +185,7 @@ async function standBy(
   }
   // These steps overlap with the write that confirms the leadership.
   const onTurn = (): void => {
+    if ("term" in role.phase) return;
     command?.prepare();
     state?.prepare?.();
   };
@@ -179,7 +208,9 @@ async function lead(
 ): Promise<{ wasKilled?: boolean } | void> {
   const { leadership, ended: signal } = term;
   const { services, address, role, observer } = candidate;
-  await using state = isFenced(leadership) ? candidate.state?.open(leadership) : undefined;
+  await using state = isFenced(leadership)
+    ? candidate.state?.open(leadership)
+    : candidate.state?.openUnavailable?.(leadership);
   const recovery = await state?.recover({ address, signal });
   if (recovery?.kind === "refused") return term.giveUp(recovery.defect);
   if (recovery?.kind === "interrupted") return;

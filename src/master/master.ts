@@ -127,6 +127,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
       switchovers,
       program: switchovers && { configuration: () => applied.value.configuration, logger, signal },
       member: () => member,
+      takeover: { configuration, master, audit: watch.audit, signal },
       access,
     }),
     rpc: rpcAnswer({ configuration, workers, state, access }),

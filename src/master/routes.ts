@@ -19,6 +19,7 @@ import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
 import { failsafeRoutes } from "./failsafe_calls.ts";
 import { type ProgramCalls, programRoutes } from "./program/routes.ts";
+import { type TakeoverCalls, takeoverRoutes } from "./takeover_calls.ts";
 import type { StateService } from "./state/state_service.ts";
 import type { SwitchoverService } from "../switchover/switchover_service.ts";
 import type { ConfigurationReport } from "../api/configuration_report.ts";
@@ -40,6 +41,7 @@ export interface WebCalls {
   program?: ProgramCalls;
   /** Undefined if ZooKeeper is not used. */
   member?: () => FailsafeMember | undefined;
+  takeover?: TakeoverCalls;
   access: AccessControl;
 }
 
@@ -49,9 +51,8 @@ export function webAnswer(calls: WebCalls): Answer {
 }
 
 /** All routes of the web UI port. */
-export function webRoutes(
-  { status, configuration, link, cluster, metrics, switchovers, program, member, access }: WebCalls,
-): Route[] {
+export function webRoutes(calls: WebCalls): Route[] {
+  const { status, configuration, link, cluster, metrics, switchovers, program, access } = calls;
   // Load balancers poll the page, so it asks no other master.
   const pageStatus = () => {
     const own = status();
@@ -70,7 +71,8 @@ export function webRoutes(
       },
     ),
     ...programRoutes(program, (request) => access.actorOf(request)),
-    ...failsafeRoutes(member),
+    ...failsafeRoutes(calls.member),
+    ...takeoverRoutes(calls.takeover),
     ...flinkRoutes(),
   ];
 }

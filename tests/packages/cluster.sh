@@ -15,7 +15,7 @@ tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/ke
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip alerts keepalived removal unfit_hosts
+  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip alerts keepalived survivor removal unfit_hosts
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"

@@ -30,6 +30,7 @@ export * from "./script_env/command.ts";
 export * from "./state/command.ts";
 export * from "./status/command.ts";
 export * from "./switchover/command.ts";
+export * from "./takeover/command.ts";
 export * from "./taskmanager/command.ts";
 export * from "./units/command.ts";
 export * from "./upgrade/command.ts";

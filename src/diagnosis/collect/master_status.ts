@@ -154,7 +154,7 @@ const StateAccess = v.object({
   files: orAbsent(v.object({ kind: v.picklist(STANDBY_FILES_KINDS), problem: Problem })),
 });
 const Failsafe = v.object({
-  kind: v.picklist(["ready", "active", "off"]),
+  kind: v.picklist(["ready", "active", "off", "forced"]),
   members: v.fallback(validItems(Printable, MAX_DETAILS), () => []),
   problem: orAbsent(Problem),
 });

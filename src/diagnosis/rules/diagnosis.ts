@@ -3,7 +3,12 @@ import { CLOCK_RULES } from "./clock_rules.ts";
 import { DRIFT_RULES } from "./drift_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
-import { FAILSAFE_ACTIVE, FAILSAFE_OFF, FAILSAFE_UNCONFIRMED } from "./failsafe_rules.ts";
+import {
+  FAILSAFE_ACTIVE,
+  FAILSAFE_FORCED,
+  FAILSAFE_OFF,
+  FAILSAFE_UNCONFIRMED,
+} from "./failsafe_rules.ts";
 import { type Finding, type Rule, type Severity, withConsequences } from "./finding.ts";
 import { HOST_CHECK_FAILING } from "./host_check_rules.ts";
 import { HOST_PROBLEM_RULES, NAME_SERVICE, ZOOKEEPER_DISK } from "./host_problem_rules.ts";
@@ -29,6 +34,7 @@ export const RULES: readonly Rule[] = [
   ...PROTECTION_RULES,
   ZOOKEEPER_DISK,
   NAME_SERVICE,
+  FAILSAFE_FORCED,
   FAILSAFE_ACTIVE,
   ...ZOOKEEPER_RULES,
   HOST_DOWN,

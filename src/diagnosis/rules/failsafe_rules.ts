@@ -26,6 +26,25 @@ export const FAILSAFE_ACTIVE: Rule = rule({
   explains: ["masters-disconnected", "paused-without-leader", "remarks"],
 });
 
+export const FAILSAFE_FORCED: Rule = rule({
+  name: "failsafe-forced",
+  severity: "critical",
+  when: (snapshot) => failsafeLeader(snapshot, "forced"),
+  sentence: ({ name }) =>
+    `${name} leads without ZooKeeper after \`masterd takeover --force\`: there is no failover and ` +
+    "no state, and a returning master that cannot reach it runs a second copy",
+  advice: ({ name }) =>
+    `Make sure that the other hosts will reach ${name}, and start them; the takeover then ends by ` +
+    "itself. Until then, do not restart this master",
+  explains: [
+    "masters-disconnected",
+    "no-leader",
+    "paused-without-leader",
+    "leader-silent",
+    "remarks",
+  ],
+});
+
 export const FAILSAFE_UNCONFIRMED: Rule = rule({
   name: "failsafe-unconfirmed",
   kind: "no-leader",

@@ -106,7 +106,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       (reportedLeaders(snapshot).some(({ status }) => (status.failsafe?.kind ?? "off") === "off")
         ? "The leader keeps running until its lease ends, and then no master can be elected"
         : "No master can be elected without a majority of the servers") +
-      `. ${KEEP_DATA}`,
+      `. ${KEEP_DATA}${lastResort(snapshot)}`,
     explains: WITHOUT_ZOOKEEPER,
   }),
   rule({
@@ -215,6 +215,13 @@ function unreachableAdvice(subject: string, snapshot: ClusterSnapshot): string {
   const start =
     `Start ${subject} (\`masterd start-zookeeper-quorum\`), or check firewalls if they are running`;
   return [...new Set(away.map(({ state }) => isSilent(state) ? CHECK_HOST : start))].join(". ");
+}
+
+function lastResort(snapshot: ClusterSnapshot): string {
+  const [survivor] = answering(snapshot);
+  if (survivor === undefined || reportedLeaders(snapshot).length > 0) return "";
+  return ". The last resort, if all other masters are stopped, is `masterd takeover --force` " +
+    `on ${survivor.host}; read its --help`;
 }
 
 function withoutQuorum({ election, servers = [] }: ClusterSnapshot) {

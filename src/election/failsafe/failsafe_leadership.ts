@@ -156,8 +156,10 @@ export class FailsafeLeadership implements Leadership {
     this.#lose(new LeadershipLostError("Leadership ended: it was released"));
     this.#options.own.standBy();
     const done = new AbortController();
+    // After a forced takeover, a late write would keep returning masters from looking for it.
+    using needless = new AnySignal([done.signal, this.#options.own.forced]);
     // ZooKeeper processes the requests of a session in order, so the release need not wait.
-    this.#own(this.#keeper.clear(this.fence, { note: this.#leftNote, signal: done.signal }));
+    this.#own(this.#keeper.clear(this.fence, { note: this.#leftNote, signal: needless.signal }));
     try {
       await this.#latch.release();
     } finally {

@@ -46,6 +46,11 @@ export class LeaderSearch {
   /** Call this before the first request on each connection. */
   connected(): void {
     if (monotonicNow() - this.#lastWriteAt < this.#options.sessionTimeoutMs) return;
+    this.forget();
+  }
+
+  /** The record counts as current again only after the next write of a leader. */
+  forget(): void {
     this.#knowledge = { kind: "unread" };
   }
 
@@ -64,22 +69,34 @@ export class LeaderSearch {
     record: FailsafeRecord | undefined,
     signal: AbortSignal,
   ): Promise<string | undefined> {
-    const { participant: own, isEnabled, peers } = this.#options;
+    const { isEnabled } = this.#options;
     const known = this.#knowledge;
     if (!isEnabled || known.kind === "current" || known.kind === "read" && known.isSearched) {
       return undefined;
     }
+    const leader = await this.find("leading", record, signal);
+    if (known.kind === "read") known.isSearched = leader === undefined;
+    return leader;
+  }
+
+  /** Asks the other masters of conf/masters and of the record, and returns the first in this state. */
+  async find(
+    state: "leading" | "running",
+    record: FailsafeRecord | undefined,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const { participant: own, peers } = this.#options;
     const members = record?.members.map(({ participant }) => participant) ?? [];
     const others = [...new Set([...peers.configured(), ...members])].filter((one) => one !== own);
     const limit = { act: "The request", timeoutMs: ANSWER_LIMIT_MS, signal };
     const ask = async (other: string): Promise<string> => {
-      if (await abandonAfter((signal) => peers.isLeading(other, signal), limit)) return other;
+      const isLeading = await abandonAfter((signal) => peers.isLeading(other, signal), limit);
+      if (isLeading || state === "running") return other;
       throw new Error(`${other} does not lead`);
     };
     // This master gives no promises meanwhile, so a dead host must not delay the answer of the leader.
-    const leader = await Promise.any(others.map(ask)).catch(() => undefined);
+    const found = await Promise.any(others.map(ask)).catch(() => undefined);
     signal.throwIfAborted();
-    if (known.kind === "read") known.isSearched = leader === undefined;
-    return leader;
+    return found;
   }
 }

@@ -72,6 +72,8 @@ export class FailsafeMember implements Member {
   /** The latest end of all promises. A later serial of that leadership cancels them. */
   #promise: PromiseTerms & { until: number } | undefined;
   #state: MemberState = { kind: "standby" };
+  #forced = new AbortController();
+  #lastRecord: FailsafeRecord | undefined;
   #recordedNote: string | undefined;
   #hasStoreFailed = false;
 
@@ -100,7 +102,17 @@ export class FailsafeMember implements Member {
 
   /** Whether a command of this master may be running. */
   get isLeading(): boolean {
-    return this.#state.kind === "leading";
+    return this.#state.kind === "leading" || this.forced.aborted;
+  }
+
+  /** Aborts when a forced takeover begins, and is replaced at its end. The candidacy continues meanwhile. */
+  get forced(): AbortSignal {
+    return this.#forced.signal;
+  }
+
+  /** The last one that this process has read. */
+  get lastRecord(): FailsafeRecord | undefined {
+    return this.#lastRecord;
   }
 
   /** What the last leader has left for its successor. */
@@ -125,6 +137,7 @@ export class FailsafeMember implements Member {
   /** Forgets what this record makes obsolete. Returns when to call this again at the latest. */
   observe(record: FailsafeRecord | undefined): number | undefined {
     this.search.observe(record);
+    this.#lastRecord = record ?? this.#lastRecord;
     const [promise, { promised, note }] = [this.#promise, this.#memory];
     if (promise && (monotonicNow() >= promise.until || record && cancels(record, promise))) {
       this.#promise = undefined;
@@ -146,7 +159,10 @@ export class FailsafeMember implements Member {
     record: FailsafeRecord | undefined,
     { masters, signal }: { masters?: readonly RegisteredMaster[]; signal: AbortSignal },
   ): Promise<Obstacle | undefined> {
-    invariant(!this.isLeading, "a master is elected only after it has released leadership");
+    invariant(
+      this.#state.kind !== "leading",
+      "a master is elected only after it has released leadership",
+    );
     this.observe(record);
     this.#recordedNote = record?.note;
     if (record?.members.length && !record.members.some((one) => isSameMember(one, this))) {
@@ -195,6 +211,17 @@ export class FailsafeMember implements Member {
   /** This master runs no command, and starts none before the next `elect()`. */
   standBy(): void {
     this.#state = { kind: "standby" };
+  }
+
+  /** Gives no more promises. Returns when all have ended, also those of an earlier process. */
+  force(): number {
+    this.#forced.abort();
+    const promiseMs = this.#lastRecord?.promiseMs ?? this.#options.sessionTimeoutMs;
+    return Math.max(this.#promise?.until ?? -Infinity, this.#startedAt + promiseMs);
+  }
+
+  endForce(): void {
+    this.#forced = new AbortController();
   }
 
   #exclude(record: FailsafeRecord, masters: readonly RegisteredMaster[] | undefined): Obstacle {

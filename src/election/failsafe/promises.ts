@@ -1,7 +1,7 @@
 /**
  * Failsafe mode: a leader whose heartbeats are not acknowledged continues while every master that
  * could succeed it promises not to lead for a time D. Promises only delay a master that ZooKeeper
- * has elected; they never elect one.
+ * has elected; they never elect one. Only an operator can: forced_takeover.ts.
  *
  * A member is an address together with the stored identity of its host. Another host at that address, and
  * the same identity at another address, are other masters.

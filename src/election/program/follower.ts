@@ -59,7 +59,12 @@ export class ProgramFollower {
    * Returns when each stop from before the election has been reported, or the signal aborts. That normally takes no request: ZooKeeper
    * sends the event of a watch before any later reply, such as the one that has confirmed the leadership.
    */
-  async untilCurrent(leadership: Pick<Leadership, "fence">, signal: AbortSignal): Promise<void> {
+  async untilCurrent(
+    leadership: Pick<Leadership, "fence" | "isForced">,
+    signal: AbortSignal,
+  ): Promise<void> {
+    // Without ZooKeeper, what this process has last read must do.
+    if (leadership.isForced) return this.#options.onWanted(this.#isStopped ? "stopped" : "running");
     // Polled, because the fence changes, too, if the leadership outlasts its session.
     while (!signal.aborted && this.#current.value !== leadership.fence?.zk) {
       await sleep(CURRENT_INTERVAL_MS, signal);

@@ -42,6 +42,8 @@ export interface HistoryWriterOptions {
 interface PublishedLeadership {
   leadership: FencedLeadership;
   publishedAt: string;
+  /** A forced leadership is not recorded, but has served for a part of the gap. */
+  followsForced: boolean;
 }
 
 /** Timeout for writing the end of a leadership. Its release does not wait for this write. */
@@ -61,6 +63,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   /** Changes whenever `isDown` in the history may be out of date. */
   readonly #markRequests = new LatestValue(0);
   #isMarking = false;
+  #wasForced = false;
   #lastEnding: Promise<void> = Promise.resolve();
 
   constructor(options: HistoryWriterOptions) {
@@ -68,10 +71,12 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   }
 
   published(leadership: Leadership): void {
+    const followsForced = this.#wasForced;
+    this.#wasForced = leadership.isForced ?? false;
     if (leadership.fence === undefined) return;
     this.#downtime.published();
     const publishedAt = new Date().toISOString();
-    this.#published.set({ leadership: leadership as FencedLeadership, publishedAt });
+    this.#published.set({ leadership: leadership as FencedLeadership, publishedAt, followsForced });
   }
 
   /**
@@ -205,7 +210,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       const isEndUnknown = isNewest && !this.#failoverTimer.sawSilence &&
         ["unknown", "zookeeper unavailable"].includes(await cause);
       const endedAt = isNewest && !isEndUnknown ? leaderChange.endedAt : null;
-      const gapMs = isEndUnknown ? null : gapAfter(newest, leaderChange);
+      const gapMs = isEndUnknown || published.followsForced ? null : gapAfter(newest, leaderChange);
       return withBegun(leaderships, this.#begun(published, gapMs, await cause), { endedAt });
     };
     const written = await changeHistory(this.#keeper(fence), add, signal);

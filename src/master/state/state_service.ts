@@ -11,6 +11,7 @@ import type { LeaderPlace, StateCalls } from "../../api/state_calls.ts";
 import type { StandbyFiles, StateAccess, StateStatus } from "../../state/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { CommandUser } from "../../supervisor/launch/command_user.ts";
+import { StateError } from "../../state/errors.ts";
 import { StateReader } from "../../state/state_reader.ts";
 import { StateStore } from "../../state/state_store.ts";
 import { fencedStorage } from "../../state/zookeeper_storage.ts";
@@ -100,6 +101,7 @@ export class StateService implements AsyncDisposable {
   #access: StateAccess | undefined;
   #token: LeadershipToken | undefined;
   #nextToken: LeadershipToken;
+  #isUnavailable = false;
 
   constructor(options: StateServiceOptions) {
     const { configuration: { state: { files } }, commandUser: owner, hostId, logger } = options;
@@ -148,6 +150,9 @@ export class StateService implements AsyncDisposable {
    * @throws {StateError} `not-leading` for the command of a former leadership
    */
   callsFor(token: string): StateCalls {
+    if (this.#isUnavailable) {
+      throw new StateError("unavailable", "This master leads without ZooKeeper");
+    }
     if (this.#leaderState !== undefined || !this.isCommandToken(token)) return this.#api;
     throw notLeading(placeOf(this.#options));
   }
@@ -171,14 +176,13 @@ export class StateService implements AsyncDisposable {
       this.#standbyFiles = undefined;
       leaderState.startHousekeeping();
     };
-    const { configuration: { jobmanager, state: { required } }, commandPort } = this.#options;
+    const { configuration: { jobmanager, state: { required } } } = this.#options;
     return {
       recover: async ({ address, signal }) => {
         const either = new AnySignal([signal, closed.signal]);
         const checking = leaderState.recover(either.signal).finally(() => either[Symbol.dispose]());
         await this.#writeToken(token);
-        const server = commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address;
-        const environment = stateEnvironment(leadership, rpcOrigin(server), token);
+        const environment = stateEnvironment(leadership, this.#rpcUrl(address), token);
         if (jobmanager.command && !files && required.length === 0 && !signal.aborted) {
           checked = checking.then(({ kind }) => kind === "recovered" ? becomeReady() : undefined);
           return { kind: "recovered", environment, checked };
@@ -209,6 +213,25 @@ export class StateService implements AsyncDisposable {
         await leaderState[Symbol.asyncDispose]();
         this.#files = undefined;
         this.#leaderState = undefined;
+      },
+    };
+  }
+
+  /** For a forced leadership. Its command gets the usual variables, and the errors of any outage of ZooKeeper. */
+  openUnavailable(leadership: Leadership): OpenedState {
+    const token = this.#nextToken;
+    this.#isUnavailable = true;
+    return {
+      recover: async ({ address }) => {
+        await this.#writeToken(token);
+        const environment = stateEnvironment(leadership, this.#rpcUrl(address), token);
+        return { kind: "recovered", environment };
+      },
+      refresh: () => this.#writeToken(token).then(() => undefined),
+      [Symbol.asyncDispose]: async () => {
+        this.#isUnavailable = false;
+        this.#nextToken = token.next();
+        await token[Symbol.asyncDispose]();
       },
     };
   }
@@ -248,6 +271,11 @@ export class StateService implements AsyncDisposable {
     if (this.#nextToken.isPrepared) await this.#nextToken[Symbol.asyncDispose]();
     await writeRecords(this.#paths);
     this.#disks[Symbol.dispose]();
+  }
+
+  #rpcUrl(address: LeaderAddress): string {
+    const { commandPort } = this.#options;
+    return rpcOrigin(commandPort ? { host: "127.0.0.1", rpcPort: commandPort } : address);
   }
 
   #openAccessors(leadership: FencedLeadership): StateAccessors {

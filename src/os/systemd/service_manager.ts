@@ -1,4 +1,5 @@
 import { abortable, aborted } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
 import { delay, untilTickMs } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
@@ -185,12 +186,14 @@ export interface ReportedDaemon {
   /** The status in one line. */
   describe: () => string;
   isHealthy?: () => boolean;
+  /** Aborts when it serves without a connection. A unit that is still starting has no watchdog, and times out. */
+  serving?: AbortSignal;
 }
 
 /** Reports readiness, status and health to the service manager. The daemon is ready when it is connected. */
 export async function reportToServiceManager(
   manager: ServiceManager | undefined,
-  { services, describe, isHealthy }: ReportedDaemon,
+  { services, describe, isHealthy, serving }: ReportedDaemon,
   signal: AbortSignal,
 ): Promise<void> {
   if (manager === undefined) return await aborted(signal);
@@ -199,7 +202,8 @@ export async function reportToServiceManager(
     (signal) => manager.watchdog(signal, { isHealthy }),
     async (signal) => {
       const isConnected = ({ kind }: { kind: string }) => kind === "connected" || kind === "none";
-      await services.connection.until(isConnected, { signal });
+      using either = new AnySignal(serving ? [signal, serving] : [signal]);
+      await services.connection.until(isConnected, either).catch(() => signal.throwIfAborted());
       await manager.ready();
       await manager.backUpWatchdog(signal);
     },

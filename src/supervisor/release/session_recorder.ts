@@ -142,13 +142,13 @@ export class SessionRecorder implements AsyncDisposable {
     this.#logger.error(`cannot write the session file: ${consequence}`, { error: error as Error });
   }
 
+  /** A forced takeover starts the service without a session. */
   async #write(): Promise<void> {
-    if (this.#credentials === undefined) return;
     await this.#file.write({
       quorum: this.#quorum,
       access: this.#access,
       place: this.#place,
-      sessions: [this.#credentials, ...this.#commandSessions],
+      sessions: [this.#credentials, ...this.#commandSessions].filter((one) => one !== undefined),
       workloads: [this.#workload, this.#kept].filter((workload) => workload !== undefined),
       virtualIps: this.#virtualIps,
       watchdog: this.#watchdog,

@@ -55,8 +55,9 @@ function allowedOn({ method, path }: Route, setup: Setup): readonly string[] {
     "GET /metrics": setup.status,
     "POST /api/v1/switchover": named(),
     "POST /api/v1/program/:action": named(),
-    // No token replaces the signature.
+    // No token replaces the signature, or the file on the host.
     "POST /api/v1/failsafe": [],
+    "POST /api/v1/takeover": [],
     "POST /rpc/v1/workers": setup.workers,
     "PUT /rpc/v1/workers/:id/heartbeat": setup.workers,
     "DELETE /rpc/v1/workers/:id": setup.workers,

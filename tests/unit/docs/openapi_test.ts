@@ -13,6 +13,7 @@ import { type NodeStatus, statusRoutes } from "../../../src/api/status.ts";
 import { switchoverRoutes } from "../../../src/switchover/switchover_routes.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
+import { takeoverRoutes } from "../../../src/master/takeover_calls.ts";
 import { programRoutes } from "../../../src/master/program/routes.ts";
 import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
 import project from "../../../deno.json" with { type: "json" };
@@ -120,6 +121,7 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   }),
   metricsRoutes: metricsRoutes(() => Promise.resolve({ contentType: "text/plain", text: "" })),
   failsafeRoutes: failsafeRoutes(),
+  takeoverRoutes: takeoverRoutes(),
   openapiRoutes: openapiRoutes(),
   programRoutes: programRoutes(
     { configuration: () => assert.fail(), logger: SILENT_LOGGER, signal: AbortSignal.abort() },

@@ -547,6 +547,11 @@ export const SITUATIONS: readonly [
     /^a:8081 leads in failsafe mode, because ZooKeeper does not acknowledge/,
   ],
   [
+    "failsafe-forced",
+    { masters: [inFailsafe({ kind: "forced", members: [] }), master("b:8081", reports({}))] },
+    /^a:8081 leads without ZooKeeper after `masterd takeover --force`.*a second copy$/,
+  ],
+  [
     "failsafe-unconfirmed",
     {
       election: election({ leader: undefined, queue: [] }),

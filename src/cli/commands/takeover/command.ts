@@ -1,0 +1,33 @@
+import type { Declaration } from "../../command.ts";
+import { flag, REPORTING, text } from "../../common_options.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+export const TAKEOVER: Declaration = {
+  name: "takeover",
+  task: "operate",
+  summary: "Lets the master of this host lead without ZooKeeper, as a last resort",
+  notes: [
+    "For the only host that is left. First make sure that all other masters are stopped or powered off. Two copies",
+    "run if one is only cut off, or if one returns and gets no answer from this master within a second.",
+    "",
+    "It needs failsafe mode, and refuses if ZooKeeper has a quorum, if another master answers, or if saved files or",
+    "required entries are configured. There is no new epoch. The takeover ends with the daemon, or when ZooKeeper is",
+    "back: the master then restarts the command as an ordinary leader, or stops it.",
+    "",
+    "Exit codes:",
+    "   0  this master leads, possibly before the command",
+    "   1  refused, or --force is missing; nothing was changed",
+    "  69  no master of this host answers",
+    "  75  the service is not up yet, or the outcome is unknown",
+    "  77  you are neither the user of the master nor root",
+    "  78  invalid configuration",
+  ],
+  options: {
+    "force": flag("Confirms that all other masters are stopped"),
+    "timeout": text("SECONDS", "Time to wait for the service (default: 120)"),
+    ...REPORTING,
+  },
+  examples: [["takeover --force", "Serve on this host while all others are powered off"]],
+  permissions: HOST_ACCESS,
+  load: async () => (await import("./takeover.ts")).takeover,
+};

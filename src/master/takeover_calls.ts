@@ -1,0 +1,100 @@
+/**
+ * The request of `masterd takeover --force`. It must come from the master's host, which neither a token nor an address
+ * behind a proxy shows. So the caller creates a file beside the identity of the host, named after a secret.
+ * @module
+ */
+import { join } from "node:path";
+import * as v from "valibot";
+import { digestOf } from "../auth/tokens.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
+import { poll } from "../base/async/delay.ts";
+import { tryParse } from "../base/schema.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { readJson } from "../net/http/server/request_body.ts";
+import { jsonResponse, RequestError } from "../net/http/server/responses.ts";
+import type { Route } from "../net/http/server/router.ts";
+import { isLoopback } from "../net/locality.ts";
+import { identityDirectories } from "../config/sections/env.ts";
+import type { AuditLog } from "./access/audit_log.ts";
+import type { BoundMaster } from "./bound_master.ts";
+
+export interface TakeoverCalls {
+  configuration: Configuration;
+  master: Pick<BoundMaster, "address" | "components" | "standing">;
+  audit: Pick<AuditLog, "record">;
+  /** Aborts when this master stops. */
+  signal: AbortSignal;
+}
+
+export const TAKEOVER_PATH = "/api/v1/takeover";
+const LIMITS = { maxBytes: 4096, timeoutMs: 10_000 };
+/** After a crash, a master first tries to close the old session. */
+const START_WAIT = { timeoutMs: 15_000, intervalMs: 100 };
+const FORGET = "without ZooKeeper, only a restart of this master ends that";
+const Body = v.object({ secret: v.string(), by: v.string() });
+
+/** The file that authorizes one request. Its name does not reveal the secret. */
+export function proofPath(directory: string, secret: string): string {
+  return join(directory, `masterd-takeover-${digestOf(secret)}`);
+}
+
+export function takeoverRoutes(calls?: TakeoverCalls): Route[] {
+  const answer = async (request: Request): Promise<Response> => {
+    const body = tryParse(Body, await readJson(request, LIMITS));
+    if (calls === undefined || body === undefined || !await useProof(body.secret, calls)) {
+      throw new RequestError(403, "Run the command on this master's host, as its user or as root");
+    }
+    const { master, audit, signal } = calls;
+    const actor = { by: body.by, from: master.address.host };
+    audit.record("takeover requested", actor);
+    await poll(() => Promise.resolve(master.components), Boolean, { ...START_WAIT, signal });
+    const reason = refusalOfSettings(calls) ?? await takeOver(calls);
+    audit.record(reason === undefined ? "takeover forced" : "takeover refused", {
+      ...actor,
+      reason,
+    });
+    if (reason !== undefined) throw new RequestError(409, reason);
+    return jsonResponse(200, {});
+  };
+  return [{ method: "POST", path: TAKEOVER_PATH, access: "public", answer }];
+}
+
+async function useProof(
+  secret: string,
+  { configuration, signal }: TakeoverCalls,
+): Promise<boolean> {
+  const use = async (directory: string): Promise<void> => {
+    const path = proofPath(directory, secret);
+    const { uid, nlink } = await Deno.lstat(path);
+    // Other users may be able to write to the directory.
+    if (uid !== 0 && uid !== Deno.uid() || nlink !== 1) throw new Error(`${path} is foreign`);
+    await Deno.remove(path);
+  };
+  const useAny = () => Promise.any(identityDirectories(configuration.env).map(use));
+  const limit = { act: "Reading the proof", timeoutMs: LIMITS.timeoutMs, signal };
+  return await abandonAfter(useAny, limit).then(() => true, () => false);
+}
+
+function refusalOfSettings({ configuration, master }: TakeoverCalls): string | undefined {
+  const { zookeeper, state, rest, http } = configuration;
+  if (!zookeeper.isFailsafe) {
+    return "without masterd.failsafe on all hosts, returning masters would not look for it";
+  }
+  if (state.files !== undefined || state.required.length > 0) {
+    const data = state.files ? "saved files" : "required entries";
+    return `${data} are configured, and this host cannot know that it has the latest`;
+  }
+  const isHidden = isLoopback(rest.bindAddress ?? "") && !isLoopback(master.address.host) &&
+    !http.publicUrl?.includes("{");
+  return isHidden ? `returning masters could not reach it at ${rest.bindAddress}` : undefined;
+}
+
+async function takeOver({ master, signal }: TakeoverCalls): Promise<string | undefined> {
+  const { standing } = master;
+  const { services, command } = master.components ?? {};
+  if (services?.takeover === undefined) return "it is still starting";
+  if (standing.status.maintenance) return `it is in maintenance; ${FORGET}`;
+  if (command?.switch.isStopped) return `an operator has stopped the program; ${FORGET}`;
+  if (standing.worst?.level === "barred") return standing.worst.reason;
+  return await services.takeover.request(signal);
+}
