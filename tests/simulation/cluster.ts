@@ -219,6 +219,8 @@ export class Cluster {
     if (rival) {
       world.violate(`two commands are active, on ${rival.host.node} and ${master.host.node}`);
     }
+    // It has no new epoch, and cannot read what operators have ordered.
+    if (master.leadership?.isForced) return;
     this.program.check(master);
     if (isRestart) return;
     if (this.lostDataAt === undefined && command!.epoch <= this.#epoch) {

@@ -278,7 +278,9 @@ export class Master {
       signal.removeEventListener("abort", stop);
     });
     if (signal.aborted) stop();
-    if (!isRestart) this.#useState(leadership).catch((error) => this.#failed(error));
+    if (!isRestart && !leadership.isForced) {
+      this.#useState(leadership).catch((error) => this.#failed(error));
+    }
     return {
       ready: Promise.resolve(command.isActive),
       end,

@@ -6,6 +6,7 @@ import { SERVERS } from "./ensemble.ts";
 import { FILES_FAULTS } from "./files_faults.ts";
 import { FAILING_COMMANDS, tryLastingDefects } from "./failing_commands.ts";
 import { expectPassingChecks, FAILING_CHECKS } from "./host_checks.ts";
+import { tryLoneSurvivor } from "./lone_survivor.ts";
 import { expectRecovery, RECOVERY_LIMIT, tidyUp } from "./recovery.ts";
 import { PROGRAM_FAULTS } from "./stopped_program.ts";
 import { STORAGE_FAULTS } from "./storage.ts";
@@ -164,6 +165,7 @@ export async function simulate(seed: number): Promise<Run> {
       await tidyUp(cluster);
       await tryLastingDefects(cluster);
     }
+    await tryLoneSurvivor(cluster);
   } catch (error) {
     violation = (error as Error).message;
   }

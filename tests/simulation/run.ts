@@ -52,6 +52,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     evictions: 0,
     dataLosses: 0,
     resets: 0,
+    takeovers: 0,
     outsideGuarantee: 0,
   };
   const hoursBySessionMs: Record<number, number> = {};
@@ -75,6 +76,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     totals.evictions += count("evicted a leader");
     totals.dataLosses += count("recovery from the loss of data");
     totals.resets += count("reset-failsafe: reset");
+    totals.takeovers += count("takeover: forced");
     totals.outsideGuarantee += count("outside the guarantee");
     hoursBySessionMs[sessionTimeoutMs] = (hoursBySessionMs[sessionTimeoutMs] ?? 0) +
       run.simulatedMs / HOUR_MS;

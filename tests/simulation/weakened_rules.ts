@@ -57,6 +57,11 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["options.store.read()", "{}"],
     scenario: "a promise outlasts ZooKeeper's data",
   },
+  "a forced takeover ends a promise": {
+    file: "failsafe/forced_takeover.ts",
+    replace: ["monotonicNow() < boundUntil", "false"],
+    scenario: "a takeover waits for the promises",
+  },
   "ZooKeeper knows every leader": {
     file: "failsafe/leader_search.ts",
     replace: ["!isEnabled ||", "true ||"],

@@ -48,7 +48,7 @@ Deno.test("SessionRecorder records the newest session and its command", async ()
 Deno.test("SessionRecorder records a command that started before the session", async () => {
   await using opened = await openRecorder();
   await opened.recorder.workloadChanged({ id: "one" });
-  assert.equal(opened.record(), undefined);
+  assert.deepEqual([opened.record()?.sessions, opened.record()?.workloads.length], [[], 1]);
   await opened.recorder.sessionOpened(CREDENTIALS);
   assert.deepEqual(opened.record()?.workloads.map(({ id }) => id), ["one"]);
 });

@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import {
+  proofPath,
+  TAKEOVER_PATH,
+  type TakeoverCalls,
+  takeoverRoutes,
+} from "../../../src/master/takeover_calls.ts";
+import { answerBy } from "../../../src/net/http/server/router.ts";
+
+const CASES: [settings: object, standing: object, answer: RegExp][] = [
+  [{}, {}, /^200/],
+  [{ zookeeper: {} }, {}, /^409.*without masterd.failsafe/s],
+  [{ state: { files: {}, required: [] } }, {}, /^409.*saved files/s],
+  [{ state: { required: ["jobs"] } }, {}, /^409.*required entries/s],
+  [{ rest: { bindAddress: "127.0.0.1" } }, {}, /^409.*could not reach it/s],
+  [{}, { status: { maintenance: {} } }, /^409.*in maintenance/s],
+  [{}, { worst: { level: "barred", reason: "no watchdog" } }, /^409.*no watchdog/s],
+];
+
+for (const [settings, standing, expected] of CASES) {
+  Deno.test(`takeoverRoutes() accepts a proof once, and answers ${expected.source}`, async () => {
+    await using stack = new AsyncDisposableStack();
+    const directory = await Deno.makeTempDir();
+    stack.defer(() => Deno.remove(directory, { recursive: true }));
+    const events: string[] = [];
+    const answer = answerBy(takeoverRoutes({
+      configuration: {
+        env: { identityDir: `${directory}/missing`, logDir: directory },
+        zookeeper: { isFailsafe: true },
+        state: { required: [] },
+        rest: {},
+        http: {},
+        ...settings,
+      },
+      master: {
+        address: { host: "a" },
+        standing: { status: {}, ...standing },
+        components: { services: { takeover: { request: () => undefined } } },
+      },
+      audit: { record: (event: string) => events.push(event) },
+      signal: new AbortController().signal,
+    } as unknown as TakeoverCalls));
+    const send = async (secret: string): Promise<string> => {
+      const init = { method: "POST", body: JSON.stringify({ secret, by: "ann" }) };
+      const response = await answer(new Request(`http://a${TAKEOVER_PATH}`, init));
+      return `${response.status} ${await response.text()}`;
+    };
+    await Deno.writeTextFile(proofPath(directory, "right"), "");
+    assert.match(await send("wrong"), /^403/);
+    assert.match(await send("right"), expected);
+    assert.match(await send("right"), /^403/);
+    const result = expected.test("200") ? "takeover forced" : "takeover refused";
+    assert.deepEqual(events, ["takeover requested", result]);
+  });
+}
