@@ -4,7 +4,7 @@ import { type Cluster, within } from "./cluster.ts";
 import { isLeader } from "./observers.ts";
 import { switchOver } from "./operations.ts";
 import { serverMode } from "./server_mode.ts";
-import { canServe, FAULTS, has, hostsUp } from "./situation.ts";
+import { BARS, canServe, FAULTS, has, hostsUp } from "./situation.ts";
 
 /** Waits until a leader serves the client, if that is possible and safe. */
 export async function expectService(cluster: Cluster): Promise<void> {
@@ -14,7 +14,7 @@ export async function expectService(cluster: Cluster): Promise<void> {
   const isServed = async (): Promise<boolean> => {
     const { host = 0, at = 0 } = cluster.record.last("answer") ?? {};
     return cluster.isServedSince(since) && Date.now() - at < 1000 &&
-      !has(cluster, ["maintenance"], host) &&
+      !has(cluster, BARS, host) &&
       (has(cluster, ["stall_disk", "slow_link"], host) || await isLeader(host));
   };
   await cluster.expect(
@@ -32,9 +32,7 @@ export async function tryPromise(cluster: Cluster, changedAt: number): Promise<v
   const leader = record.last("answer")?.host ?? 0;
   const seemsWell = (): boolean =>
     record.all("status").findLast(({ host }) => host === leader)?.severity === "ok";
-  const standbys = setup.masters.filter((host) =>
-    host !== leader && !has(cluster, ["maintenance"], host)
-  );
+  const standbys = setup.masters.filter((host) => host !== leader && !has(cluster, BARS, host));
   if (standbys.length === 0 || !canServe(cluster)) return;
   if (!has(cluster, FAULTS)) await within(limits.failoverMs, seemsWell);
   if (await within(changedAt + limits.noticeMs - Date.now(), () => !seemsWell())) return;

@@ -82,7 +82,7 @@ export const FAULT_STEPS: Record<FaultName, StepKind> = {
   },
   replace: {
     isPossible: (now, host) =>
-      !has(now, ["downgrade", "clone", "edit", "change"]) &&
+      !has(now, ["downgrade", "clone", "edit", "change", "remove_host"]) &&
       [1, 2, 3].every((other) => other === host || !has(now, HOST_FAULTS, other)),
     aimsAtLeader: true,
     ends: [...HOST_FAULTS, "maintenance"],

@@ -181,7 +181,9 @@ function* falseNotifications(record: RunRecord, timeline: Timeline): Breaches {
     const span = [at - noticeMs - NOTIFY_INTERVAL_MS, at + effectMs] as const;
     if (timeline.hadEarlierRelease([last.at, at])) continue;
     const server = timeline.steadyServer(span);
-    const canReport = timeline.setup.masters.some((host) => !timeline.had(OUTAGES, span, host));
+    const canReport = timeline.setup.masters.some((host) =>
+      !timeline.had([...OUTAGES, "remove_host"], span, host)
+    );
     const isFalse = server === "none"
       ? ["ok", "info"].includes(last.severity)
       : server !== undefined && (last.event === "no-leader" || (last.leader ?? server) !== server);

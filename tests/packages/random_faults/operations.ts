@@ -2,7 +2,9 @@
 import { statSync } from "node:fs";
 import type { Cluster } from "./cluster.ts";
 import { upgradeCommand } from "./installation.ts";
+import { REMOVE_HOST, TAKEOVER } from "./membership.ts";
 import {
+  BARS,
   canServe,
   FAULTS,
   has,
@@ -17,7 +19,7 @@ import type { StepKind } from "./step_kind.ts";
 export const OPERATION_STEPS: Record<OperationName, StepKind> = {
   switchover: { isPossible: canOperateOn, take: switchOver, canOverlap: true, cards: 2 },
   maintenance: {
-    isPossible: hasQuorum,
+    isPossible: (now, host) => hasQuorum(now) && !has(now, ["remove_host"], host),
     aimsAtLeader: true,
     async take(cluster, host) {
       const command = `./masterd maintenance on host${host} ${cluster.timeoutOption}`;
@@ -71,6 +73,8 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     canRepair: canRestartAll,
     repair: (cluster) => upgrade(cluster, "current"),
   },
+  takeover: TAKEOVER,
+  remove_host: REMOVE_HOST,
 };
 
 /** `isPromised`: status has just reported no finding. */
@@ -91,7 +95,7 @@ function canOperateOn(now: Situation, host: number): boolean {
 
 function canEdit(now: Situation, host: number): boolean {
   return now.setup.hasCommand && canOperateOn(now, host) &&
-    !has(now, ["edit", "change", "downgrade"]);
+    !has(now, ["edit", "change", "downgrade", "remove_host"]);
 }
 
 function canControlProgram(now: Situation, host: number): boolean {
@@ -99,7 +103,7 @@ function canControlProgram(now: Situation, host: number): boolean {
 }
 
 function canRestartAll(now: Situation): boolean {
-  return !has(now, [...FAULTS, "maintenance", "program_stop"]);
+  return !has(now, [...FAULTS, ...BARS, "program_stop"]);
 }
 
 /** Returns a check that the present leader does not have the shared disk together with another host. */

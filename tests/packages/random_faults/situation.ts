@@ -32,6 +32,8 @@ export const HOST_FAULTS = [
   "failing_hook",
 ] as const;
 export const FAULTS = [...HOST_FAULTS, "crash", "wipe", "replace", "clone"] as const;
+/** Operations after which a host must not lead. */
+export const BARS = ["maintenance", "remove_host"] as const;
 
 export type FaultName = typeof FAULTS[number] | "receiver_down";
 export type OperationName =
@@ -42,7 +44,9 @@ export type OperationName =
   | "deploy"
   | "program_restart"
   | "program_stop"
-  | "downgrade";
+  | "downgrade"
+  | "takeover"
+  | "remove_host";
 export type StepName = FaultName | OperationName;
 
 /** A step whose effect lasts until it is repaired. */
@@ -70,12 +74,13 @@ export function hasQuorum(situation: Situation): boolean {
 }
 
 export function isMasterUp(situation: Situation, host: number): boolean {
-  return situation.setup.masters.includes(host) && !has(situation, OUTAGES, host);
+  return situation.setup.masters.includes(host) &&
+    !has(situation, [...OUTAGES, "remove_host"], host);
 }
 
 export function canServe(situation: Situation): boolean {
   return hasQuorum(situation) &&
-    situation.setup.masters.some((host) => !has(situation, [...HOST_FAULTS, "maintenance"], host));
+    situation.setup.masters.some((host) => !has(situation, [...HOST_FAULTS, ...BARS], host));
 }
 
 export function conditionsAfter(
