@@ -10,6 +10,7 @@ import { abandonAfter } from "../base/async/abortable.ts";
 import { poll } from "../base/async/delay.ts";
 import { tryParse } from "../base/schema.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { isRemoval } from "../election/maintenance.ts";
 import { readJson } from "../net/http/server/request_body.ts";
 import { jsonResponse, RequestError } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
@@ -93,7 +94,11 @@ async function takeOver({ master, signal }: TakeoverCalls): Promise<string | und
   const { standing } = master;
   const { services, command } = master.components ?? {};
   if (services?.takeover === undefined) return "it is still starting";
-  if (standing.status.maintenance) return `it is in maintenance; ${FORGET}`;
+  const { maintenance } = standing.status;
+  if (maintenance && isRemoval(maintenance)) {
+    return "its host was removed, so returning masters would not look for it";
+  }
+  if (maintenance) return `it is in maintenance; ${FORGET}`;
   if (command?.switch.isStopped) return `an operator has stopped the program; ${FORGET}`;
   if (standing.worst?.level === "barred") return standing.worst.reason;
   return await services.takeover.request(signal);

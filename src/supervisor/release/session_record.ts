@@ -15,7 +15,7 @@ export interface SessionRecord {
   quorum: string;
   /** How to connect to them, if they are secured. */
   access?: AccessSettings;
-  /** The daemon's own session is the first. */
+  /** The daemon's own session is the first, if it has had one. */
   sessions: readonly SessionCredentials[];
   /** The commands that may still be running. */
   workloads: readonly Workload[];
