@@ -6,24 +6,55 @@
  */
 import * as v from "valibot";
 import { joinPath, orGone, type Stat, type ZooKeeper } from "zookeeper";
-import { parseJson } from "../base/json_document.ts";
-import { Printable, tryParse } from "../base/schema.ts";
+import { encodeJson, parseJson } from "../base/json_document.ts";
+import { orAbsent, Printable, tryParse } from "../base/schema.ts";
 import { applicationPath } from "../election/layout.ts";
 import { OperationError } from "../hosts/errors.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { optionValues } from "./job/arguments.ts";
 
 const Id = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/));
+
+/** Checksums by path. The paths in `lib` and `usrlib` are relative to Flink's directory. */
+export type Jars = v.InferOutput<typeof Jars>;
+export const Jars = v.record(
+  v.pipe(v.string(), v.regex(/^(?:lib|usrlib|)\/.*\.jar$/)),
+  v.pipe(v.string(), v.regex(/^[0-9a-f]{16}$/)),
+);
+
+/** What the operator has started. */
+export type Program = v.InferOutput<typeof Program>;
+const Program = v.object({ arguments: v.array(v.string()), jars: orAbsent(Jars) });
+
+/** A savepoint or a retained checkpoint. Flink numbers both in one series. */
+export type RestorePoint = v.InferOutput<typeof RestorePoint>;
+const RestorePoint = v.object({ path: v.string(), number: v.number() });
+
+/** An unfinished `masterd job upgrade`. */
+export type Upgrade = v.InferOutput<typeof Upgrade>;
+const Upgrade = v.object({
+  step: v.picklist(["stopping", "installing", "starting", "reverting", "restarting"]),
+  /** Flink recognizes a repeated request for the savepoint by it. */
+  id: Id,
+  from: Program,
+  to: Program,
+  savepoint: v.optional(v.string()),
+  /** Why the new job has failed. */
+  cause: orAbsent(Printable),
+});
 
 export type ApplicationEnd = v.InferOutput<typeof ApplicationEnd>;
 const ApplicationEnd = v.object({
   /** `ended` if the result cannot be read. The exit code is 0 also for a cancelled job, and on a standby for a failed one. */
   outcome: v.fallback(v.picklist(["finished", "cancelled", "failed", "ended"]), "ended"),
   time: v.fallback(Printable, ""),
+  exception: orAbsent(Printable),
+  restorePoint: orAbsent(RestorePoint),
 });
 
 /** One start of an application. */
 export interface Application extends v.InferOutput<typeof ApplicationRecord> {
-  /** The operator's arguments of standalone-job.sh. Absent if Flink has deleted the cluster's nodes, so the job has ended. */
+  /** What supervisors pass to standalone-job.sh. Absent if Flink has deleted the cluster's nodes, so the job has ended. */
   arguments?: readonly string[];
 }
 
@@ -33,6 +64,11 @@ const ApplicationRecord = v.object({
   id: Id,
   jobId: Id,
   end: v.optional(ApplicationEnd),
+  /** It outlives the job. Only a command of an operator turns it into arguments that supervisors run. */
+  program: orAbsent(Program),
+  /** The savepoint or checkpoint from which it was started. */
+  origin: orAbsent(v.string()),
+  upgrade: orAbsent(Upgrade),
 });
 const ArgumentsRecord = v.object({ id: Id, arguments: v.array(v.string()) });
 
@@ -61,11 +97,60 @@ export async function readApplication(
   }
   const inner = await orGone(zk.getData(argumentsPath(namespace), { signal }));
   const given = inner && tryParse(ArgumentsRecord, parseJson(inner.data));
-  const application = {
-    ...record,
-    arguments: given?.id === record.id ? given.arguments : undefined,
+  const args = given?.id === record.id ? given.arguments : undefined;
+  const program = record.program ?? (args && { arguments: args });
+  return {
+    application: { ...record, arguments: args, ...program && { program } },
+    stat: node.stat,
   };
-  return { application, stat: node.stat };
+}
+
+export function encodeApplication(application: Application): Uint8Array {
+  return encodeJson({ ...application, arguments: undefined });
+}
+
+/** With an `origin`, the start ignores a savepoint and a job ID among the arguments: Flink takes the first value. */
+export function newApplication(program: Program, origin?: string): Application {
+  const id = randomId();
+  const { arguments: given } = program;
+  const common = { format: 1, id, program } as const;
+  // With this option, Flink does not claim the savepoint, whatever the configuration says.
+  if (origin) {
+    return { ...common, jobId: id, origin, arguments: ["--fromSavepoint", origin, ...given] };
+  }
+  const [savepoint] = optionValues(given, "fromSavepoint");
+  return { ...common, jobId: givenJobId(given) ?? id, origin: savepoint, arguments: given };
+}
+
+export function randomId(): string {
+  return crypto.randomUUID().replaceAll("-", "");
+}
+
+export function hasEnded(application: Application | undefined): boolean {
+  return application !== undefined &&
+    (application.end !== undefined || application.arguments === undefined);
+}
+
+export function endedNow(outcome: ApplicationEnd["outcome"]): ApplicationEnd {
+  return { outcome, time: new Date().toISOString().replace(/\.\d+/, "") };
+}
+
+/** Only the last leader knows how the job has ended and what it has left, and a standby may have been faster. */
+export function mergedEnd(first: ApplicationEnd | undefined, next: ApplicationEnd): ApplicationEnd {
+  if (first === undefined) return next;
+  if (first.outcome === "finished") return first;
+  if (first.outcome === "ended" && next.outcome === "finished") return next;
+  const isNewer = (next.restorePoint?.number ?? 0) > (first.restorePoint?.number ?? 0);
+  return {
+    outcome: first.outcome === "ended" || next.outcome === "failed" ? next.outcome : first.outcome,
+    time: first.time,
+    exception: first.exception ?? next.exception,
+    restorePoint: (isNewer ? next : first).restorePoint,
+  };
+}
+
+export function isSameList(one: readonly string[], other: readonly string[] | undefined): boolean {
+  return JSON.stringify(one) === JSON.stringify(other);
 }
 
 /** The arguments choose the code that runs, so they have the protection of Flink's own nodes, which do the same. */

@@ -1,9 +1,8 @@
-import { abandonAfter, abortable, aborted } from "../base/async/abortable.ts";
+import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
-import { encodeJson, fields, parseObject } from "../base/json_document.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { applicationPath } from "../election/layout.ts";
 import type { SessionSource } from "../coordination/services.ts";
@@ -11,11 +10,15 @@ import type { RunEnd } from "../supervisor/command_state.ts";
 import {
   type Application,
   type ApplicationEnd,
+  encodeApplication,
+  endedNow,
+  type Jars,
+  mergedEnd,
   readApplication,
-  resultDirectory,
 } from "./application.ts";
 import type { FlinkKind } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { describeEnd, followJars } from "./job/local_facts.ts";
 
 /** How to run a daemon until its signal aborts. */
 export interface FlinkRun {
@@ -31,6 +34,8 @@ export interface FollowOptions {
   sessions: SessionSource;
   /** Whether to return when the job has ended. A service manager would only start the supervisor again. */
   exitsWithJob?: boolean;
+  /** Gets the jars of this host while there is an application. */
+  onJars: (jars: Jars | undefined) => void;
   logger: Logger;
 }
 
@@ -40,11 +45,6 @@ const INTERVAL_MS = 1000;
 const TIMEOUT_MS = 10_000;
 /** Flink's 1443, modulo 256. Crashes and signals give other codes. */
 const EXIT_JOB_FAILED = 163;
-const OUTCOMES = new Map<unknown, ApplicationEnd["outcome"]>([
-  ["SUCCEEDED", "finished"],
-  ["CANCELED", "cancelled"],
-  ["FAILED", "failed"],
-]);
 
 /** Runs a daemon as the record of the application says, and records the end of the job. */
 export async function followApplication(
@@ -54,7 +54,11 @@ export async function followApplication(
 ): Promise<void> {
   const follower = new Follower(options);
   await runTogether(
-    [(signal) => follower.read(signal), (signal) => follower.obey(run, signal)],
+    [
+      (signal) => follower.read(signal),
+      (signal) => follower.obey(run, signal),
+      (signal) => follower.reportJars(signal),
+    ],
     signal,
   );
 }
@@ -80,6 +84,20 @@ class Follower {
     }
   }
 
+  async reportJars(signal: AbortSignal): Promise<void> {
+    const running = (record: Application | undefined | "unknown") =>
+      record === "unknown" || record?.end ? undefined : record;
+    while (!signal.aborted) {
+      const application = running(this.#record.value);
+      await runTogether([
+        (signal) => this.#record.until((now) => running(now)?.id !== application?.id, { signal }),
+        (signal) =>
+          application ? followJars(application, { ...this.#options, signal }) : aborted(signal),
+      ], signal);
+      this.#options.onJars(undefined);
+    }
+  }
+
   async obey(run: Run, signal: AbortSignal): Promise<void> {
     const { kind, exitsWithJob, logger } = this.#options;
     const task = (record: Application | undefined | "unknown") =>
@@ -102,7 +120,9 @@ class Follower {
           signal,
         );
       } else {
-        logger.info("the job of the application has ended", { job: record.jobId, ...record.end });
+        const { outcome, time } = record.end;
+        logger.info("the job of the application has ended", { job: record.jobId, outcome, time });
+        if (kind === "jobmanager") await this.#recordEnd(record, record.end, signal);
         if (exitsWithJob) return;
         await changed(signal);
       }
@@ -127,44 +147,26 @@ class Follower {
       await run({ application, onExit }, either.signal);
     }
     if (application && !signal.aborted) {
-      const time = new Date().toISOString().replace(/\.\d+/, "");
-      const outcome = hasFailed
-        ? "failed"
-        : await this.#storedOutcome(application, signal) ?? "ended";
-      await this.#recordEnd(
-        { ...application, arguments: undefined, end: { outcome, time } },
-        signal,
-      );
+      await this.#recordEnd(application, endedNow(hasFailed ? "failed" : "ended"), signal);
     }
     await aborted(signal);
   }
 
-  /** Only local storage is read, and by another process, because a dead NFS server would block this one. */
-  async #storedOutcome(
+  async #recordEnd(
     application: Application,
+    known: ApplicationEnd,
     signal: AbortSignal,
-  ): Promise<ApplicationEnd["outcome"] | undefined> {
-    const [, directory] =
-      /^(?:file:(?:\/\/)?)?(\/.*)/s.exec(resultDirectory(application, this.#options.flink) ?? "") ??
-        [];
-    if (directory === undefined) return undefined;
-    const args = [`${directory}/job/${application.jobId}.json`];
-    const output = await abandonAfter(
-      (signal) => abortable(new Deno.Command("cat", { args, signal }).output(), signal),
-      { act: "Reading", timeoutMs: TIMEOUT_MS, signal },
-    ).catch(() => undefined);
-    return output && OUTCOMES.get(fields(parseObject(output.stdout).result)["application-status"]);
-  }
-
-  async #recordEnd(ended: Application, signal: AbortSignal): Promise<void> {
-    const { sessions, flink: { configuration: { zookeeper: { namespace } } } } = this.#options;
+  ): Promise<void> {
+    const { sessions, flink } = this.#options;
+    const { namespace } = flink.configuration.zookeeper;
+    const own = await describeEnd({ ...application, end: known }, { flink, signal });
     await this.#persist("record the end of the job", async (signal) => {
       const zk = await sessions.connected(signal);
       const found = await readApplication(zk, namespace, { signal });
-      if (found?.application.id !== ended.id) return;
-      // Only the leader's exit code shows a failure, and a standby may have been faster.
-      if (found.application.end && ended.end?.outcome !== "failed") return;
-      await zk.setData(applicationPath(namespace), encodeJson(ended), {
+      if (found?.application.id !== application.id) return;
+      const { program = application.program, end } = found.application;
+      const ended = { ...found.application, program, end: mergedEnd(end, own) };
+      await zk.setData(applicationPath(namespace), encodeApplication(ended), {
         version: found.stat.version,
         signal,
       });

@@ -1,7 +1,7 @@
 import { applyRules, type Diagnosis } from "../diagnosis/rules/diagnosis.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import { ZOOKEEPER_RULES } from "../diagnosis/rules/zookeeper_rules.ts";
-import { APPLICATION_ENDED, APPLICATION_WITHOUT_JOB } from "./application_rules.ts";
+import { APPLICATION_ENDED, APPLICATION_WITHOUT_JOB, CHANGE_RULES } from "./application_rules.ts";
 import { DAEMON_RULES } from "./daemon_rules.ts";
 import { JOB_RULES } from "./job_rules.ts";
 import { isActive } from "./rest_api.ts";
@@ -105,6 +105,7 @@ const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   }),
   ...JOB_RULES,
   APPLICATION_WITHOUT_JOB,
+  ...CHANGE_RULES,
   rule({
     name: "slow-failover",
     severity: "warning",

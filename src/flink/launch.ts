@@ -87,7 +87,9 @@ export class Launch {
     const flink = this.#flink;
     // A name that others cannot guess, because all users can write /tmp.
     const temporary = this.#temporaryDirectories(crypto.randomUUID().slice(0, 8));
-    const added = addedSettings(flink).filter((setting) => setting.kind === kind);
+    const added = addedSettings(flink, application ? "application" : "session").filter((setting) =>
+      setting.kind === kind
+    );
     const settings = [
       ...flink.properties,
       ...temporary.settings,

@@ -7,11 +7,13 @@ import { callHost, HostCalls } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { completeUnits } from "../hosts/units/cluster_units.ts";
 import { monotonicNow } from "../base/clock.ts";
+import { invisibleJobs, throughSavepoints } from "./application_rules.ts";
 import { daemonName, type FlinkDaemon, unlistedDaemons } from "./daemon.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
 import type { FlinkKind } from "./distribution.ts";
 import { incomplete, refusal } from "./errors.ts";
 import { flinkCommand, masterdForFlink, provideMasterd, unitOperation } from "./host_control.ts";
+import { ApplicationHosts } from "./job/hosts.ts";
 import type { FlinkVerb } from "./local_control.ts";
 import { Recovery, type RecoveryOptions, takesPart } from "./recovery.ts";
 import { isActive } from "./rest_api.ts";
@@ -32,10 +34,12 @@ const MEASURING_INTERVAL_MS = 100;
 
 /** Starts, stops and restarts the daemons of a Flink cluster. Failures are OperationErrors. */
 export class FlinkOperations {
+  readonly hosts: ApplicationHosts;
   readonly #options: FlinkOperationOptions;
   readonly #recovery: Recovery;
 
   constructor(options: FlinkOperationOptions) {
+    this.hosts = new ApplicationHosts(options.cluster.flink, options);
     this.#options = options;
     this.#recovery = new Recovery(options);
   }
@@ -62,19 +66,19 @@ export class FlinkOperations {
   }
 
   /** An older masterd would start a session cluster in the same election, which runs the job and forgets its end. */
-  async requireApplicationSupport(): Promise<void> {
+  async requireApplicationSupport(command = ["start-cluster", "--application"]): Promise<void> {
     const { daemons, installation } = this.#options;
     const masters = ofKind("jobmanager", daemons);
     const calls = new HostCalls(this.#options);
     await provideMasterd(masters, calls, this.#options);
-    const probe = masterdForFlink(["start-cluster", "--application", "--help"], installation);
+    const probe = masterdForFlink([...command, "--help"], installation);
     await calls.run(masters.map(({ host }) => ({ host, command: `${probe} &>/dev/null` })));
     const older = masters.find(({ host }) =>
       calls.failureOf(host) && !calls.failureOf(host)!.isUnreachable
     );
     if (older) {
       throw refusal(
-        `Host ${older.host.name} has no masterd with application mode: install this version there`,
+        `Host ${older.host.name} has no masterd with application mode and this command: install this version there`,
       );
     }
   }
@@ -132,7 +136,7 @@ export class FlinkOperations {
   async rollingRestart(): Promise<void> {
     const { cluster, daemons, output } = this.#options;
     const before = await this.#requireSafe();
-    const usable = await this.#restartable(before);
+    const usable = await this.restartable(before);
     const isLeader = (daemon: FlinkDaemon) => daemonName(daemon) === leaderOf(before)?.name;
     const jobManagers = ofKind("jobmanager", usable);
     for (const daemon of jobManagers.filter((daemon) => !isLeader(daemon))) {
@@ -151,7 +155,8 @@ export class FlinkOperations {
     output.print(`Restarted ${usable.length} of ${daemons.length} daemons.`);
   }
 
-  async #restartable({ jobManagers }: FlinkSnapshot): Promise<FlinkDaemon[]> {
+  /** Refuses unless all daemons can be restarted, or with `isForced` some. */
+  async restartable({ jobManagers }: FlinkSnapshot): Promise<FlinkDaemon[]> {
     const { daemons, isForced } = this.#options;
     // It may be that of an application, and another one would be started on its port.
     for (const jobManager of jobManagers.filter(takesPart)) this.#supervised(jobManager);
@@ -285,6 +290,12 @@ export class FlinkOperations {
       throw new OperationError(`${obstacle?.sentence}.`, { exitCode: EXIT_UNREACHABLE });
     }
     if (snapshot.application?.end) throw refusal(obstacle!.sentence);
+    const { application, jobsOfOtherVersion: others = [] } = snapshot;
+    if (others.length > 0) throw refusal(`${invisibleJobs(others)}. ${throughSavepoints(others)}`);
+    if (application?.upgrade) {
+      throw refusal("An upgrade is unfinished: masterd job upgrade continues it");
+    }
+    if (application) await this.hosts.requireJars((await cluster.application())?.program);
     if (isForced) return snapshot;
     if (obstacle) throw refusal(`The cluster is not healthy: ${obstacle.sentence}`);
     for (const job of jobs) {

@@ -40,6 +40,13 @@ export interface JobHealth {
   recentFailures?: number;
   /** The root cause of its last failure, unless it has made a checkpoint since. */
   exception?: string;
+  /** The path of its last checkpoint; after a failure, only if Flink has retained it. */
+  checkpoint?: string;
+}
+
+export interface SavepointResult {
+  location?: string;
+  failure?: string;
 }
 
 /** Single failures of a checkpoint or a job are normal, for example when a TaskManager is restarted. */
@@ -49,6 +56,7 @@ export const MANY_FAILURES = 3;
 const STALE = { cycles: 3, slackMs: 30_000 };
 const RECENT_MS = 300_000;
 const TIMEOUT_MS = 5000;
+const MAX_TRIGGERS = 20;
 const MAX_BYTES = 32 * 1024 * 1024;
 const NOT_FLINK = "the answer is not that of Flink's REST API";
 
@@ -123,20 +131,20 @@ export class RestApi {
       this.#get(`jobs/${encodeURIComponent(id)}/${path}`, { isOptional: true });
     const none: JsonObject = {};
     const [{ history = [], latest }, { exceptionHistory }, { plan }] = await Promise.all([
-      state === "FAILED" ? none : get("checkpoints"),
+      get("checkpoints"),
       get(`exceptions?maxExceptions=${MANY_FAILURES}`),
       state === "RUNNING" && hasWaitingTasks(job) ? get("plan") : none,
     ]);
     // Both lists start with the newest entry.
     const checkpoints = listOf(history).filter(({ status, is_savepoint: isSavepoint }) =>
-      status !== "IN_PROGRESS" && !isSavepoint
+      state !== "FAILED" && status !== "IN_PROGRESS" && !isSavepoint
     );
     const completed = checkpoints.findIndex(({ status }) => status !== "FAILED");
     const failed = completed < 0 ? checkpoints : checkpoints.slice(0, completed);
     const checkpointMs = v.parse(Count, fields(fields(latest).completed).trigger_timestamp);
     const failures = listOf(fields(exceptionHistory).entries ?? [])
       .map(({ timestamp, stacktrace }) => ({ atMs: v.parse(Count, timestamp), stacktrace }))
-      .filter(({ atMs }) => atMs > checkpointMs);
+      .filter(({ atMs }) => state === "FAILED" || atMs > checkpointMs);
     return {
       isStreaming: fields(plan).type === "STREAMING" || undefined,
       failedCheckpoints: failed.length,
@@ -145,6 +153,7 @@ export class RestApi {
       // All these times are from the clock of the leader.
       recentFailures: failures.filter(({ atMs }) => atMs > startMs + durationMs - RECENT_MS).length,
       exception: failures[0] && rootCause(String(failures[0].stacktrace)),
+      checkpoint: await this.#checkpointPath(job, fields(latest)),
     };
   }
 
@@ -155,6 +164,46 @@ export class RestApi {
     });
     const { completed, restored } = fields(latest);
     return Boolean(completed ?? restored);
+  }
+
+  /**
+   * Whether the job has completed a checkpoint; if not, this triggers one. Flink delays its exit by minutes for a result
+   * that nobody has read, so the triggers are numbered, and a later call finds them.
+   */
+  async ensureCheckpoint(job: FlinkJob): Promise<boolean> {
+    const path = `jobs/${encodeURIComponent(job.id)}/checkpoints`;
+    for (let number = 0; number < MAX_TRIGGERS; number++) {
+      const triggerId = `${number}`.padStart(32, "0");
+      const { status } = await this.#get(`${path}/${triggerId}`, { isOptional: true });
+      if (fields(status).id === "COMPLETED") continue;
+      if (status !== undefined) return false;
+      if (job.state !== "RUNNING" || hasWaitingTasks(job)) return false;
+      if (await this.#hasCompleted(path)) return true;
+      await this.#request(path, { post: { triggerId } });
+      return false;
+    }
+    return job.state === "RUNNING" && await this.#hasCompleted(path);
+  }
+
+  /** Undefined until there is a result. Calls with the same `triggerId` ask each leader only once. */
+  async stopWithSavepoint(
+    jobId: string,
+    request: { triggerId: string; targetDirectory: string },
+  ): Promise<SavepointResult | undefined> {
+    const { status, operation } = await this.#get(`jobs/${jobId}/savepoints/${request.triggerId}`, {
+      isOptional: true,
+    });
+    if (status === undefined) {
+      await this.#request(`jobs/${jobId}/stop`, { post: { ...request, drain: false } });
+    }
+    if (fields(status).id !== "COMPLETED") return undefined;
+    const { location, "failure-cause": cause } = fields(operation);
+    if (typeof location === "string") return { location };
+    return { failure: rootCause(String(fields(cause)["stack-trace"])) ?? "Flink names no cause" };
+  }
+
+  async #hasCompleted(path: string): Promise<boolean> {
+    return Boolean(fields((await this.#get(path, { isOptional: true })).latest).completed);
   }
 
   async #staleMs(
@@ -174,16 +223,39 @@ export class RestApi {
     return ms(interval) > 0 && ageMs > STALE.cycles * cycleMs + STALE.slackMs ? ageMs : undefined;
   }
 
-  async #get(path: string, { isOptional = false } = {}): Promise<JsonObject> {
+  async #checkpointPath(
+    { id, state }: FlinkJob,
+    { completed, restored }: JsonObject,
+  ): Promise<string | undefined> {
+    const path = v.parse(Text, fields(completed ?? restored).external_path);
+    // Without a directory for checkpoints, it is a placeholder.
+    if (!path.includes("/")) return undefined;
+    if (state !== "FAILED") return path;
+    const { externalization } = await this.#get(
+      `jobs/${encodeURIComponent(id)}/checkpoints/config`,
+      { isOptional: true },
+    );
+    return fields(externalization).enabled ? path : undefined;
+  }
+
+  #get(path: string, { isOptional = false } = {}): Promise<JsonObject> {
+    return this.#request(path, { isOptional });
+  }
+
+  async #request(
+    path: string,
+    { isOptional, post }: { isOptional?: boolean; post?: JsonObject },
+  ): Promise<JsonObject> {
     const tls = hasRestTls(this.#flink)
       ? this.#flink.configuration.http.restTls?.client ?? {}
       : undefined;
     const url = `${tls ? "https" : "http"}://${formatHostPort(this.#address)}/${path}`;
     const { status, body } = await abandonAfter(
-      (signal) => call(url, { method: "GET", tls, maxBytes: MAX_BYTES, signal }),
+      (signal) =>
+        call(url, { method: post ? "POST" : "GET", body: post, tls, maxBytes: MAX_BYTES, signal }),
       { act: "The request", timeoutMs: TIMEOUT_MS, signal: this.#signal },
     );
-    if (status === 200 || isOptional && status === 404) return fields(body);
+    if (status === (post ? 202 : 200) || isOptional && status === 404) return fields(body);
     throw new Error(`/${path} returns HTTP status ${status}`);
   }
 }

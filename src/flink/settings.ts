@@ -11,7 +11,18 @@ export interface AddedSetting {
   key: string;
   value: string;
   reason: string;
+  /** Absent if it applies to both. */
+  mode?: FlinkMode;
 }
+
+export type FlinkMode = "session" | "application";
+
+/** When the last checkpoint outlives a job that has not finished. */
+export const RETENTION = {
+  key: "execution.checkpointing.externalized-checkpoint-retention",
+  always: "RETAIN_ON_CANCELLATION",
+  onFailure: "DELETE_ON_CANCELLATION",
+} as const;
 
 const ADDED_SETTINGS: readonly AddedSetting[] = [{
   kind: "jobmanager",
@@ -26,6 +37,21 @@ const ADDED_SETTINGS: readonly AddedSetting[] = [{
   key: "high-availability.zookeeper.client.tolerate-suspended-connections",
   value: "true",
   reason: "a TaskManager keeps its tasks while it reconnects to ZooKeeper",
+}, {
+  // Flink 2.3 cancels the job if the main method fails after a failover.
+  kind: "jobmanager",
+  mode: "application",
+  key: RETENTION.key,
+  value: RETENTION.always,
+  reason: "an application that fails or is cancelled keeps its last checkpoint",
+}, {
+  // The process that runs the main method decides, and bin/flink reads only the file.
+  kind: "jobmanager",
+  mode: "session",
+  key: RETENTION.key,
+  value: RETENTION.onFailure,
+  reason:
+    "a session job that fails keeps its last checkpoint; for jobs of bin/flink run, add this line to Flink's configuration",
 }];
 
 /** Each with its older names. */
@@ -35,8 +61,10 @@ const STORAGE_KEYS = [
 ];
 
 /** The settings that daemons get because the operator has not set them. */
-export function addedSettings({ values }: FlinkInstallation): AddedSetting[] {
-  return ADDED_SETTINGS.filter(({ key }) => !values.has(key));
+export function addedSettings({ values }: FlinkInstallation, only?: FlinkMode): AddedSetting[] {
+  return ADDED_SETTINGS.filter(({ key, mode = only }) =>
+    !values.has(key) && mode === (only ?? mode)
+  );
 }
 
 /** The directories from which a new leader recovers, as far as they are set. */
@@ -49,12 +77,18 @@ export function storage({ values }: FlinkInstallation): { key: string; url: stri
 
 /** The storage that is in the file system of each host. */
 export function localStorage(flink: FlinkInstallation): { key: string; path: string }[] {
-  const hasOtherDefault = !(flink.values.get("fs.default-scheme") ?? "file:").startsWith("file:");
   return storage(flink).flatMap(({ key, url }) => {
-    const [, scheme, path] = /^(?:([a-z][\w+.-]*):(?:\/\/[^/]*)?)?(.*)/i.exec(url)!;
-    const isLocal = scheme === undefined ? !hasOtherDefault : scheme === "file";
-    return isLocal ? [{ key, path: resolve(flink.homeDir, path!) }] : [];
+    const path = localPath(url, flink);
+    return path === undefined ? [] : [{ key, path }];
   });
+}
+
+/** Undefined if the URL is not in the file system of each host. */
+export function localPath(url: string, { values, homeDir }: FlinkInstallation): string | undefined {
+  const hasOtherDefault = !(values.get("fs.default-scheme") ?? "file:").startsWith("file:");
+  const [, scheme, path] = /^(?:([a-z][\w+.-]*):(?:\/\/[^/]*)?)?(.*)/i.exec(url)!;
+  const isLocal = scheme === undefined ? !hasOtherDefault : scheme === "file";
+  return isLocal ? resolve(homeDir, path!) : undefined;
 }
 
 /** A system property that the operator gives to the JVMs of this kind. */

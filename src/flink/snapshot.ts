@@ -15,9 +15,10 @@ import { openZooKeeperServices } from "../coordination/zookeeper.ts";
 import { TlsError } from "../net/tls/errors.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
-import { type Application, readApplication } from "./application.ts";
+import { type Application, type Jars, readApplication, type Upgrade } from "./application.ts";
 import { type FailedJob, readFailedJobs } from "./failed_jobs.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { jobParents, type StoredJob, storedJobs } from "./job/stored_jobs.ts";
 import {
   type FlinkJob,
   hasWaitingTasks,
@@ -51,7 +52,9 @@ export interface FlinkSnapshot extends ClusterSnapshot {
   /** Why the checkpoints and exceptions of a job are not known. */
   healthFailure?: string;
   /** Absent in a session cluster. The arguments are left out, because they may contain secrets. */
-  application?: Pick<Application, "jobId" | "end">;
+  application?: Pick<Application, "jobId" | "end"> & { jars?: Jars; upgrade?: Upgrade["step"] };
+  /** Stored where the installed Flink does not look. */
+  jobsOfOtherVersion?: readonly StoredJob[];
 }
 
 export interface JobManagerSnapshot extends HostPort {
@@ -114,8 +117,12 @@ export class FlinkCollector implements AsyncDisposable {
   async collect(): Promise<FlinkSnapshot> {
     const { configuration: { zookeeper, highAvailability }, workerHosts } = this.flink;
     const limit = { limitMs: TIMEOUT_MS, tls: zookeeper.tls, signal: this.#signal };
-    const [election, servers] = await Promise.all([
+    const [election, jobsOfOtherVersion, servers] = await Promise.all([
       this.#readElection(),
+      // The election shows the failure.
+      this.#read((zk, signal) => storedJobs(zk, jobParents(this.flink).other, { signal })).catch(
+        () => undefined,
+      ),
       Promise.all(
         zookeeper.servers.map(async (server) => ({
           name: formatHostPort(server),
@@ -143,6 +150,7 @@ export class FlinkCollector implements AsyncDisposable {
       servers,
       leader: election.leader,
       application: election.application,
+      jobsOfOtherVersion,
       candidates: election.queue.length,
       failedJobs: election.failedJobs,
       jobManagers,
@@ -181,6 +189,13 @@ export class FlinkCollector implements AsyncDisposable {
     return await poll(() => this.collect(), accepts, { timeoutMs, intervalMs, signal });
   }
 
+  /** With the arguments, which a snapshot leaves out. */
+  async application(): Promise<Application | undefined> {
+    const { namespace } = this.flink.configuration.zookeeper;
+    return (await this.#read((zk, signal) => readApplication(zk, namespace, { signal })))
+      ?.application;
+  }
+
   restApi(address: HostPort): RestApi {
     return new RestApi(address, { flink: this.flink, signal: this.#signal });
   }
@@ -189,13 +204,17 @@ export class FlinkCollector implements AsyncDisposable {
     await this.#services[Symbol.asyncDispose]();
   }
 
+  #read<T>(read: (zk: ZooKeeper, signal: AbortSignal) => Promise<T>): Promise<T> {
+    return abandonAfter(
+      async (signal) => await read(await this.#services.zookeeper!.connected(signal), signal),
+      { act: "Reading the election", timeoutMs: TIMEOUT_MS, signal: this.#signal },
+    );
+  }
+
   async #readElection(): Promise<FlinkElection> {
     const { namespace } = this.flink.configuration.zookeeper;
-    const read = async (signal: AbortSignal) =>
-      await readElection(await this.#services.zookeeper!.connected(signal), namespace, { signal });
     try {
-      const limit = { act: "Reading the election", timeoutMs: TIMEOUT_MS, signal: this.#signal };
-      return await abandonAfter(read, limit);
+      return await this.#read((zk, signal) => readElection(zk, namespace, { signal }));
     } catch (error) {
       const { value } = this.#services.connection;
       const failure = "lastError" in value && value.lastError || failureText(error);
@@ -347,7 +366,13 @@ async function readElection(
   const leader = published && isPublisher(nodes[0]?.owner, published.stat.ephemeralOwner)
     ? decodeLeaderInformation(published.data)
     : undefined;
-  const application = record && { jobId: record.application.jobId, end: record.application.end };
+  const application = record &&
+    {
+      jobId: record.application.jobId,
+      end: record.application.end,
+      jars: record.application.program?.jars,
+      upgrade: record.application.upgrade?.step,
+    };
   return {
     failedJobs,
     queue,

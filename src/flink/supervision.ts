@@ -81,7 +81,12 @@ export async function superviseFlink(
   const supervise = (signal: AbortSignal) =>
     followApplication(
       (run, signal) => process.run(run, signal),
-      { ...options, kind: daemon.kind, sessions: services.zookeeper! },
+      {
+        ...options,
+        kind: daemon.kind,
+        sessions: services.zookeeper!,
+        onJars: (jars) => process.report.set({ ...process.report.value, jars }),
+      },
       signal,
     );
   const watching = {

@@ -11,6 +11,7 @@ import { register } from "../election/registration.ts";
 import type { SessionSource } from "../coordination/services.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { orAbsent, orNull, Printable, tryParse } from "../base/schema.ts";
+import { Jars } from "./application.ts";
 
 /** What the supervisor of a JobManager has found in a local directory from which it would recover jobs. */
 export type StorageCheck = v.InferOutput<typeof StorageCheck>;
@@ -42,6 +43,8 @@ const SupervisorReport = v.object({
   /** Why a JobManager exited when it took over the jobs, until it has led successfully. */
   recoveryFailure: orAbsent(Printable),
   storage: orAbsent(v.array(StorageCheck)),
+  /** Those of its host, while there is an application. */
+  jars: orAbsent(Jars),
   statusPort: orAbsent(v.number()),
   /** Why the configured status port is closed. */
   statusProblem: orAbsent(Printable),

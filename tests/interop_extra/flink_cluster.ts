@@ -10,7 +10,8 @@ import { required } from "./crashes.ts";
 
 export const LIMITS = { limitMs: 300_000, intervalMs: 500 };
 
-const QUICK = "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto";
+const QUICK =
+  "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xshare:auto -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote -XX:-PrintWarnings";
 /** Settings for tests that start many JVMs. */
 export const QUICK_JVMS = ["jobmanager", "taskmanager", "client"].map((kind) =>
   `env.java.opts.${kind}: ${QUICK}`

@@ -117,6 +117,15 @@ Deno.test("an application", async (test) => {
       new Set([`application ${jobIds()[0]} --wait -Dkey=value`]),
     );
   });
+  await test.step("is not restarted with other jars", async () => {
+    await flink.write("usrlib/job.jar");
+    const difference = /other jars than are on localhost.*usrlib\/job.jar is new/;
+    assert.match(await flink.masterd("rolling-restart --force", 1), difference);
+    await until(flink.status, (status) => difference.test(JSON.stringify(status)), {
+      intervalMs: 2000,
+    });
+    await Deno.remove(`${flink.home}/usrlib/job.jar`);
+  });
   await test.step("ends the cluster, also if ZooKeeper is away at that moment", async () => {
     await flink.masterd("stop-zookeeper-quorum");
     await exitLeader(163);
@@ -127,6 +136,7 @@ Deno.test("an application", async (test) => {
       /^critical: The cluster has ended, because its job failed/,
     );
     assert.match(await flink.masterd("rolling-restart --force", 1), /has ended/);
+    assert.match(await flink.masterd("job resume", 1), /Found no savepoint or retained checkpoint/);
   });
   await test.step("is not run by a service manager until it is started again, with a new job", async () => {
     const args = ["jobmanager", "--flink", flink.home, "--webui-port", `${flink.ports[0]}`];

@@ -13,6 +13,7 @@ export * from "./guard/command.ts";
 export * from "./history/command.ts";
 export * from "./hosts/command.ts";
 export * from "./init/command.ts";
+export * from "./job/command.ts";
 export * from "./jobmanager/command.ts";
 export * from "./leader/command.ts";
 export * from "./logs/command.ts";

@@ -69,6 +69,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "rolling-restart": async () => (await operations()).rollingRestart,
   "switchover": async () => (await operations()).switchover,
   "drill": async () => (await operations()).drill,
+  "job": async () => (await import("./job.ts")).job,
   "status": async () => (await views()).status,
   "doctor": async () => (await views()).doctor,
   "check-config": async () => (await import("./check_config.ts")).checkConfig,

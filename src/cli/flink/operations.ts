@@ -6,9 +6,10 @@ import { configuredDaemons } from "../../flink/daemon.ts";
 import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { provideMasterd, unitOperation } from "../../flink/host_control.ts";
 import type { FlinkInstallation } from "../../flink/installation.ts";
+import { ApplicationStore } from "../../flink/job/store.ts";
 import { hostSettings, installLocalUnits } from "../../flink/local_control.ts";
 import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
-import { addedSettings } from "../../flink/settings.ts";
+import { addedSettings, type FlinkMode } from "../../flink/settings.ts";
 import { FlinkCollector } from "../../flink/snapshot.ts";
 import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import { HostCalls } from "../../hosts/host_calls.ts";
@@ -66,25 +67,27 @@ export async function startCluster(
   // A majority of the servers is enough for Flink.
   const serverCode = configuration.isManaged ? await startQuorum(context) : EXIT_OK;
   const code = await operate(context, async (operations, { cluster, signal }) => {
+    let mode: FlinkMode;
     {
       await using zk = await requireZooKeeper(flink, signal);
       const snapshot = await cluster.collect();
+      const store = new ApplicationStore(zk, { flink, signal });
       await chooseMode(given, {
-        zk,
-        flink,
+        store,
+        hosts: operations.hosts,
         snapshot,
         checkMasters: () => operations.requireApplicationSupport(),
         stopDaemons: () => operations.stop(),
         print: context.print,
-        signal,
       });
+      mode = await store.read() ? "application" : "session";
     }
     context.print(
       `Starting Flink with ${counted(jobManagers.length, "JobManager")} and ${
         counted(workerHosts.length, "TaskManager")
       }.`,
     );
-    for (const { kind, key, value, reason } of addedSettings(flink)) {
+    for (const { kind, key, value, reason } of addedSettings(flink, mode)) {
       context.print(
         `Setting ${key}: ${value} for each ${FLINK_DAEMONS[kind].title}, so that ${reason}.`,
       );
@@ -104,7 +107,16 @@ export async function startCluster(
 /** Undefined without `--application`. */
 function applicationArguments({ options }: CommandContext): readonly string[] | undefined {
   if (!options.flag("application")) return undefined;
-  const { operands } = options;
+  const [first = "", second] = options.operands;
+  // The value of --wait is optional, and Flink would ignore its own options after such a word.
+  if (options.flag("wait") && /^\d+$/.test(first) && second?.startsWith("-")) {
+    throw new UsageError(`write --wait=${first}`);
+  }
+  return checkedArguments(options.operands);
+}
+
+/** Rejects arguments of standalone-job.sh that cannot work under masterd. */
+export function checkedArguments(operands: readonly string[]): readonly string[] {
   const reserved = operands.find((word, index) =>
     RESERVED_ARGUMENT.test(word) && (word.startsWith("-D") || operands[index - 1] === "-D")
   );
@@ -263,11 +275,12 @@ async function leads(name: string, cluster: FlinkCollector): Promise<boolean> {
   return isSameName(name, leaderOf(await cluster.collect())?.name ?? "");
 }
 
-async function operate(
+/** Runs an operation on the daemons until it returns its exit code, or is interrupted. */
+export async function operate(
   context: CommandContext,
   act: (
     operations: FlinkOperations,
-    access: { cluster: FlinkCollector; signal: AbortSignal },
+    access: Pick<Operation, "output" | "signal"> & { cluster: FlinkCollector; timeoutMs: number },
   ) => Promise<number>,
 ): Promise<number> {
   const { options } = context;
@@ -293,7 +306,7 @@ async function operate(
         timeoutMs,
         isForced: options.flag("force"),
       });
-      return await act(operations, { cluster, signal: operation.signal });
+      return await act(operations, { cluster, output, timeoutMs, signal: operation.signal });
     },
   );
 }

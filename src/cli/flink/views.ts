@@ -182,10 +182,10 @@ function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: 
       ) => [name, state, slots, freeSlots, ...runs(supervisor)]),
     ),
     ...section(
-      ["JOB", "STATE", "TASKS", "ID"],
+      ["JOB", "STATE", "TASKS", "LAST CHECKPOINT", "ID"],
       jobs.map((
-        { name, state, tasks, id },
-      ) => [name, state, `${tasks.running}/${tasks.total}`, id]),
+        { name, state, tasks, checkpoint, id },
+      ) => [name, state, `${tasks.running}/${tasks.total}`, checkpoint, id]),
     ),
   ].join("\n\n");
 }

@@ -15,16 +15,30 @@ const NODES = {
     `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","end":{"outcome":"failed","time":"2026-01-02T03:04:05.678Z"}}`,
 };
 
+/** As the first release with `masterd job` writes it. Never change this. */
+const UPGRADING = `{"format":1,"id":"${ID}","jobId":"${JOB_ID}",
+"end":{"outcome":"failed","time":"2026-01-02T03:04:05Z","exception":"Error: x","restorePoint":{"path":"file:/chk-7","number":7}},
+"program":{"arguments":["b"],"jars":{"lib/job.jar":"bbbbbbbbbbbbbbbb"}},"origin":"file:/savepoint",
+"upgrade":{"step":"reverting","id":"${ID}","savepoint":"file:/savepoint","cause":"Error: x",
+"from":{"arguments":["a"],"jars":{"/srv/job.jar":"aaaaaaaaaaaaaaaa"}},"to":{"arguments":["b"],"jars":{"lib/job.jar":"bbbbbbbbbbbbbbbb"}}}}`;
+
 Deno.test("stored records of a running and an ended application are read completely", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using zk = await open(server.address);
-  for (const [path, text] of Object.entries(NODES)) {
+  for (
+    const [path, text] of Object.entries({ ...NODES, "/three.masterd-application": UPGRADING })
+  ) {
     await zk.create(path, new TextEncoder().encode(text));
   }
   const read = async (namespace: string) =>
     (await readApplication(zk, namespace, { signal: testTimeout() }))?.application;
+  assert.deepEqual(await read("/three"), { ...JSON.parse(UPGRADING), arguments: undefined });
   const common = { format: 1, id: ID, jobId: JOB_ID };
-  assert.deepEqual(await read("/one"), { ...common, arguments: ["--job-classname", "Job"] });
+  assert.deepEqual(await read("/one"), {
+    ...common,
+    arguments: ["--job-classname", "Job"],
+    program: { arguments: ["--job-classname", "Job"] },
+  });
   assert.deepEqual(await read("/two"), {
     ...common,
     end: { outcome: "failed", time: "2026-01-02T03:04:05.678Z" },

@@ -7,10 +7,12 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
  * Like CountingJob, but it finishes as soon as FILE.finish exists, and fails for good as soon as
- * FILE.fail exists. Arguments: FILE [RESTART_STRATEGY].
+ * FILE.fail exists. Its main method fails once if FILE.outage exists.
+ * Arguments: FILE [RESTART_STRATEGY].
  */
 public class EndingJob {
   public static void main(String[] arguments) throws Exception {
+    if (new File(arguments[0] + ".outage").delete()) throw new Exception("the catalog is down");
     Configuration configuration = new Configuration();
     if (arguments.length > 1) configuration.setString("restart-strategy.type", arguments[1]);
     StreamExecutionEnvironment environment =

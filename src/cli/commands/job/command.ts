@@ -1,0 +1,48 @@
+import type { Declaration } from "../../command.ts";
+import { COMMON, text } from "../../common_options.ts";
+import { UsageError } from "../../errors.ts";
+import { HOST_ACCESS } from "../../permissions.ts";
+
+export const JOB: Declaration = {
+  name: "job",
+  task: "operate",
+  summary: "Upgrades or resumes the job of a Flink application",
+  notes: [
+    "  upgrade  stops it with a savepoint, and starts it from that with the new jar or arguments",
+    "  resume   starts an ended application from its newest savepoint or retained checkpoint",
+    "",
+    "Exit codes:",
+    "   0  done",
+    "   1  refused, or the upgrade has failed and the previous job runs",
+    "  69  ZooKeeper cannot be reached; nothing was changed",
+    "  75  not completed, or the outcome is unknown; repeat an upgrade to continue it",
+    "  78  invalid configuration",
+  ],
+  operands: {
+    usage: "upgrade|resume [-- ARGUMENT...]",
+    min: 1,
+    max: Infinity,
+    values: [["upgrade", "resume"], []],
+  },
+  options: {
+    "jar": text("FILE", "The new jar of an upgrade", "file"),
+    "from": text(
+      "PATH",
+      "The savepoint or checkpoint of an ended application (default: the newest)",
+    ),
+    "timeout": text(
+      "SECONDS",
+      "How long to wait for the savepoint, and for each start (default: 180)",
+    ),
+    ...COMMON,
+  },
+  examples: [
+    ["job upgrade --jar job.jar", "Continue the job with a new jar"],
+    ["job resume", "Continue a job that has failed"],
+  ],
+  permissions: HOST_ACCESS,
+  load: () =>
+    Promise.resolve(() =>
+      Promise.reject(new UsageError("run this command in Flink's directory, or add --flink DIR"))
+    ),
+};

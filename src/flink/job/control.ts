@@ -1,0 +1,160 @@
+import { poll } from "../../base/async/delay.ts";
+import { failureText } from "../../diagnosis/text.ts";
+import type { Output } from "../../hosts/host_calls.ts";
+import type { Application } from "../application.ts";
+import { diagnoseFlink } from "../diagnosis.ts";
+import { incomplete, refusal } from "../errors.ts";
+import { type FlinkOperations, leaderOf } from "../operations.ts";
+import { type FlinkJob, isActive, MANY_FAILURES, type SavepointResult } from "../rest_api.ts";
+import type { FlinkCollector, FlinkSnapshot } from "../snapshot.ts";
+import { stateDirectories } from "./traces.ts";
+
+interface Options {
+  cluster: FlinkCollector;
+  operations: FlinkOperations;
+  /** For each wait. */
+  timeoutMs: number;
+  output: Output;
+  signal: AbortSignal;
+}
+
+const INTERVAL_MS = 1000;
+const CLEAN_UP_MS = 20_000;
+
+/** Stops and starts the job of an application. A method throws if it cannot find out what has happened. */
+export class JobControl {
+  readonly #options: Options;
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  async isRunning(): Promise<boolean> {
+    const { election, candidates, jobManagers } = await this.#options.cluster.collect();
+    return election.kind !== "seen" || candidates > 0 ||
+      jobManagers.some(({ supervisor }) => supervisor);
+  }
+
+  /** Refuses unless all daemons can be restarted, and the job, if there is one, can be stopped. */
+  async requireReady(running?: Application): Promise<void> {
+    const { cluster, operations } = this.#options;
+    const now = await cluster.collect();
+    if (running && jobOf(running, now)?.state !== "RUNNING") {
+      throw refusal(
+        `A savepoint needs a running job: ${diagnoseFlink(now).findings[0]?.sentence}. ` +
+          "To upgrade from the last checkpoint, run masterd stop-cluster first",
+      );
+    }
+    // At the end of the job, it would remove the upgrade from the record.
+    const older = running &&
+      now.jobManagers.find(({ supervisor }) => supervisor && !supervisor.jars);
+    if (older) {
+      throw refusal(
+        `JobManager ${older.name} does not report its jars: run masterd rolling-restart with this version`,
+      );
+    }
+    await operations.requireApplicationSupport(["job"]);
+    await operations.restartable(running ? now : { ...now, jobManagers: [] });
+  }
+
+  /** The result is empty if the job has ended without an answer. After a failure, the job continues. */
+  stopWithSavepoint(application: Application, triggerId: string): Promise<SavepointResult> {
+    const { cluster } = this.#options;
+    const targetDirectory = stateDirectories(application, cluster.flink).savepoints;
+    return this.#until("The savepoint is not complete", async (now) => {
+      if (now.application?.end) return {};
+      const leader = leaderOf(now);
+      if (leader === undefined) return undefined;
+      const api = cluster.restApi(leader);
+      const result = await api.stopWithSavepoint(application.jobId, { triggerId, targetDirectory });
+      if (result?.failure === undefined) return result;
+      const job = jobOf(application, { jobs: await api.jobs() });
+      return job?.state === "RUNNING" || job?.state === "RESTARTING" ? result : undefined;
+    });
+  }
+
+  /** Gives Flink time to delete the files of a job that has ended. */
+  async cleanedUp(): Promise<void> {
+    await this.#options.cluster.until(({ application }) => Boolean(application?.end), {
+      timeoutMs: CLEAN_UP_MS,
+    });
+  }
+
+  /** Returns only if no daemon is left. */
+  async stopDaemons(): Promise<void> {
+    if (await this.#options.operations.stop() !== 0) {
+      throw incomplete("Not all daemons were stopped");
+    }
+    await this.#until(
+      "A JobManager is still in the election",
+      ({ election, candidates }) =>
+        Promise.resolve(election.kind === "seen" && candidates === 0 || undefined),
+    );
+  }
+
+  async startDaemons(): Promise<void> {
+    if (await this.#options.operations.start() !== 0) {
+      throw incomplete("Not all daemons were started");
+    }
+  }
+
+  /** Waits until the job has a checkpoint of its own or has finished, or returns why it fails. */
+  firstCheckpoint(application: Application): Promise<{ failure?: string }> {
+    return this.#until("The job has no checkpoint", async (now) => {
+      if (now.application?.end?.outcome === "finished") return {};
+      const job = jobOf(application, now);
+      const failure = startFailure(now, job);
+      if (failure) return { failure };
+      return job && await this.#options.cluster.restApi(leaderOf(now)!).ensureCheckpoint(job)
+        ? {}
+        : undefined;
+    });
+  }
+
+  async #until<T>(
+    pending: string,
+    look: (now: FlinkSnapshot) => Promise<T | undefined>,
+  ): Promise<T> {
+    const { cluster, timeoutMs, output, signal } = this.#options;
+    let obstacle: string | undefined;
+    const attempt = async () => {
+      const now = await cluster.collect();
+      obstacle = diagnoseFlink(now).obstacles[0]?.sentence;
+      output.progress(`waiting: ${obstacle ?? pending}`);
+      // The leader can change at any time.
+      return await look(now).catch((error) => void (obstacle = failureText(error)));
+    };
+    const result = await poll(attempt, Boolean, { timeoutMs, intervalMs: INTERVAL_MS, signal });
+    if (result) return result;
+    throw incomplete(`${pending} after ${timeoutMs / 1000} s${obstacle ? `: ${obstacle}` : ""}`);
+  }
+}
+
+/** With Flink's default restart strategy, or if its main method cannot run, a broken job never ends. */
+function startFailure(
+  { application, jobManagers }: FlinkSnapshot,
+  job?: FlinkJob,
+): string | undefined {
+  const end = application?.end;
+  if (end) {
+    return end.exception ??
+      `it has ${end.outcome === "cancelled" ? "been cancelled" : end.outcome}`;
+  }
+  if (job?.state === "FAILED" && job.exception) return job.exception;
+  if (job && isActive(job)) {
+    return (job.recentFailures ?? 0) >= MANY_FAILURES
+      ? job.exception ?? "it keeps restarting"
+      : undefined;
+  }
+  const reports = jobManagers.map(({ supervisor }) => supervisor);
+  const looping = reports.find((report) => report?.crashLoop);
+  if (looping === undefined || !reports.every((report) => report?.lastExit)) return undefined;
+  return looping.lastCause ?? looping.lastExit!;
+}
+
+function jobOf(
+  { jobId }: Application,
+  { jobs }: Pick<FlinkSnapshot, "jobs">,
+): FlinkJob | undefined {
+  return jobs?.find(({ id }) => id === jobId);
+}

@@ -1,0 +1,189 @@
+import assert from "node:assert/strict";
+import {
+  type Application,
+  endedNow,
+  newApplication,
+  type Program,
+} from "../../../../src/flink/application.ts";
+import { chooseMode } from "../../../../src/flink/application_start.ts";
+import { ApplicationStore } from "../../../../src/flink/job/store.ts";
+import type { Traces } from "../../../../src/flink/job/traces.ts";
+import { type JobAccess, resumeJob, upgradeJob } from "../../../../src/flink/job/upgrade.ts";
+import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
+import { flinkWith } from "../installation.ts";
+
+const [OLD, NEW, BROKEN] = ["a".repeat(16), "b".repeat(16), "c".repeat(16)];
+const { signal } = new AbortController();
+const sumOf = (program?: Program) => program!.jars!["lib/job.jar"]!;
+const withJar = (sum: string) => ({ jar: { file: "job.jar", sum } });
+
+/** A running application. Its effect with the number `crashAt` takes place, but the command does not learn that. */
+async function application({ crashAt = 0, version = "1.20.5" } = {}) {
+  await using flink = await flinkWith([], { version });
+  const zk = new FakeZooKeeper();
+  const store = new ApplicationStore(zk.asZooKeeper, { flink, signal });
+  const first = newApplication({ arguments: ["one"], jars: { "lib/job.jar": OLD } });
+  await store.replace(undefined, first);
+  const world = {
+    jar: OLD,
+    isRunning: true,
+    effects: 0,
+    runs: new Map<string, string>(),
+    ofFirst: {} as Traces,
+    ofLater: { lastNumber: 0 } as Traces,
+  };
+  const effect = <T>(result?: T) =>
+    ++world.effects === crashAt ? Promise.reject(new Error("crash")) : Promise.resolve(result!);
+  const nothing = () => effect<void>();
+  const access: JobAccess = {
+    store,
+    output: { print() {}, printError() {} },
+    hosts: {
+      program: (args, jar) =>
+        effect({ arguments: [...args], jars: { "lib/job.jar": jar?.sum ?? world.jar } }),
+      requireJars: (program) => effect(assert.equal(world.jar, sumOf(program))),
+      keepCopies: nothing,
+      stage: nothing,
+      async install(program) {
+        assert.ok(!world.isRunning && (await store.read())!.end);
+        await effect(world.jar = sumOf(program));
+      },
+      traces: ({ id }) => effect(id === first.id ? world.ofFirst : world.ofLater),
+    },
+    control: {
+      isRunning: () => effect(world.isRunning),
+      requireReady: nothing,
+      cleanedUp: nothing,
+      async stopWithSavepoint(running: Application) {
+        world.ofFirst = {
+          newest: { path: "/savepoint", number: 5 },
+          lastNumber: 5,
+          hasFinished: true,
+        };
+        await store.update(running, { end: endedNow("finished") });
+        return await effect({ location: "/savepoint" });
+      },
+      stopDaemons: () => effect(void (world.isRunning = false)),
+      async startDaemons() {
+        const { jobId, arguments: args } = (await store.read())!;
+        world.runs.set(jobId, `${world.jar} ${args!.join(" ")}`);
+        await effect(world.isRunning = true);
+      },
+      firstCheckpoint: () => effect(world.jar === BROKEN ? { failure: "a bug" } : {}),
+    },
+  };
+  const start = (given?: string[]) =>
+    chooseMode(given, {
+      ...access,
+      snapshot: { candidates: 0, jobManagers: [] },
+      stopDaemons: nothing,
+      checkMasters: nothing,
+      print() {},
+    });
+  return { ...access, flink, zk, first, world, start, runs: () => [...world.runs.values()] };
+}
+
+for (const sum of [NEW, BROKEN]) {
+  Deno.test(`upgradeJob() to a ${sum === NEW ? "good" : "broken"} jar continues after a crash at any point`, async () => {
+    for (let crashAt = 1, hasCrashed = true; hasCrashed; crashAt++) {
+      const cluster = await application({ crashAt });
+      const upgrade = () =>
+        upgradeJob({ ...withJar(sum), arguments: ["two"] }, cluster).catch((error) => error);
+      let error = await upgrade();
+      hasCrashed = cluster.world.effects >= crashAt;
+      if ((await cluster.store.read())!.upgrade) assert.equal(error.exitCode, 75);
+      if (hasCrashed) error = await upgrade();
+      assert.deepEqual(cluster.runs(), [
+        `${sum} --fromSavepoint /savepoint two`,
+        ...sum === NEW ? [] : [`${OLD} --fromSavepoint /savepoint one`],
+      ]);
+      if (sum === NEW) assert.ifError(error);
+      else assert.match(`${error.exitCode} ${error.message}`, /^1 .*a bug/);
+      assert.equal((await cluster.store.read())!.upgrade, undefined);
+    }
+  });
+}
+
+Deno.test("upgradeJob() starts one job although replies of ZooKeeper are lost", async () => {
+  const cluster = await application();
+  cluster.zk.faults.push({ operation: "multi", kind: "lost-after" }, {
+    operation: "setData",
+    kind: "lost-after",
+  });
+  await upgradeJob(withJar(NEW), cluster);
+  assert.equal(cluster.runs().length, 1);
+});
+
+Deno.test("upgradeJob() leaves the old job alone if the savepoint fails", async () => {
+  const cluster = await application();
+  const before = await cluster.store.read();
+  cluster.control.stopWithSavepoint = () => Promise.resolve({ failure: "disk full" });
+  await assert.rejects(upgradeJob(withJar(NEW), cluster), { exitCode: 1, message: /disk full/ });
+  assert.deepEqual(await cluster.store.read(), before);
+});
+
+Deno.test("upgradeJob() does not go back behind a checkpoint that completes during the stop", async () => {
+  const cluster = await application();
+  const { stopDaemons } = cluster.control;
+  cluster.control.stopDaemons = async () => {
+    await cluster.zk.createPath(
+      `/flink/default/jobs/${(await cluster.store.read())!.jobId}/checkpoints/6`,
+    );
+    await stopDaemons();
+  };
+  await assert.rejects(upgradeJob(withJar(BROKEN), cluster), {
+    exitCode: 75,
+    message: /after a checkpoint/,
+  });
+  assert.equal(cluster.world.jar, BROKEN);
+});
+
+Deno.test("after an unclear outcome, only the operator goes back", async () => {
+  const cluster = await application();
+  cluster.world.ofLater = {};
+  await assert.rejects(upgradeJob(withJar(BROKEN), cluster), { exitCode: 75 });
+  assert.ok(cluster.world.isRunning);
+  await assert.rejects(
+    upgradeJob(withJar(NEW), cluster),
+    /another jar or other arguments is unfinished/,
+  );
+  cluster.world.isRunning = false;
+  await assert.rejects(resumeJob({}, cluster), /earlier state is in \/savepoint/);
+  await resumeJob({ from: "/savepoint" }, cluster);
+  assert.equal(cluster.runs().at(-1), `${OLD} --fromSavepoint /savepoint one`);
+});
+
+Deno.test("resumeJob() needs an ended job and its last state", async () => {
+  const cluster = await application();
+  await assert.rejects(resumeJob({}, cluster), /has not ended/);
+  await cluster.zk.delete("/flink/default/masterd-arguments");
+  await assert.rejects(resumeJob({}, cluster), /Found no savepoint/);
+  cluster.world.ofFirst = { newest: { path: "/old", number: 2 }, lastNumber: 7, hasFinished: true };
+  await assert.rejects(resumeJob({}, cluster), /earlier state is in \/old/);
+  cluster.world.ofFirst = { newest: { path: "/chk-7", number: 7 }, lastNumber: 7 };
+  await resumeJob({}, cluster);
+  assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /chk-7 one`]);
+});
+
+Deno.test("one command at a time changes an application", async () => {
+  const { zk, flink, store, start } = await application();
+  await new ApplicationStore(new FakeZooKeeper(zk.ensemble, 2n).asZooKeeper, { flink, signal })
+    .lock({ timeoutMs: 0 });
+  await assert.rejects(store.lock({ timeoutMs: 0 }), /Another masterd job/);
+  await assert.rejects(start(), /Another masterd job/);
+});
+
+Deno.test("a start refuses new arguments for a stored job, also with its ID", async () => {
+  const { zk, first: { jobId }, start } = await application();
+  await zk.createPath(`/flink/default/jobgraphs/${jobId}`);
+  await assert.rejects(start(["--job-id", jobId, "two"]), /ignore the new arguments/);
+  await start(["--job-id", jobId, "one"]);
+});
+
+Deno.test("a start names the jobs that another major version has stored", async () => {
+  for (const [version, node] of [["2.3.0", "jobgraphs"], ["1.20.5", "execution-plans"]]) {
+    const { zk, start } = await application({ version });
+    await zk.createPath(`/flink/default/${node}/1234`);
+    await assert.rejects(start(), /1234.*savepoint/);
+  }
+});
