@@ -10,8 +10,10 @@ const NO_ADDRESS = new Uint8Array(16);
 /** From the last search, so that resetting thousands of connections needs only one. */
 const descriptors = new Map<string, number>();
 let descriptorCount = 1024;
-let nextSearchAt = 0;
+let nextSearchAt = -Infinity;
 const MANY_CONNECTIONS = 500;
+/** How many long searches may follow each other without a pause. */
+const SEARCH_BURST = 4;
 
 /**
  * Aborts a connection, so that its peer gets an error instead of a normal end. Blocked reads and writes fail. The caller
@@ -43,9 +45,12 @@ function findDescriptors(): void {
     const key = keyOf(fd);
     if (key !== undefined) descriptors.set(key, fd);
   }
-  // A connection that is already dead is never found. Thousands of them would block the process, so a long search is
-  // followed by an equally long pause. Only a connection that is opened and aborted within it misses its reset.
-  if (descriptors.size > MANY_CONNECTIONS) nextSearchAt = 2 * monotonicNow() - startedAt;
+  if (descriptors.size <= MANY_CONNECTIONS) return;
+  // A connection that is already dead is never found. Thousands of them would block the process, so after a burst, each
+  // search is followed by an equally long pause. Only a connection that is opened and aborted within it misses its reset.
+  const endedAt = monotonicNow();
+  const tookMs = endedAt - startedAt;
+  nextSearchAt = Math.max(nextSearchAt, endedAt - SEARCH_BURST * tookMs) + 2 * tookMs;
 }
 
 function keyOf(fd: number): string | undefined {

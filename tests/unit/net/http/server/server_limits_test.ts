@@ -6,7 +6,7 @@ import {
   MAX_HEAD_BYTES,
   RequestReader,
 } from "../../../../../src/net/http/server/request_reader.ts";
-import { resetConnection } from "../../../../../src/net/tcp_reset.ts";
+import { descriptorOf, resetConnection } from "../../../../../src/net/tcp_reset.ts";
 import { until } from "../../../../support/until.ts";
 import { randomSource } from "../../../../support/random_source.ts";
 import { exchange, localServer, send } from "../../../../support/http/local_server.ts";
@@ -98,6 +98,8 @@ async function openEvents(version: string) {
     return new TextDecoder().decode(buffer.subarray(0, await client.read(buffer) ?? 0));
   };
   await until(read, Boolean);
+  // The search for descriptors can pause while other tests of this process have hundreds of connections.
+  await until(() => descriptorOf(client), (fd) => fd !== undefined);
   const source = writable.getWriter();
   let isCanceled = false;
   source.closed.catch(() => isCanceled = true);
@@ -125,8 +127,8 @@ Deno.test("HttpServer streams to a client that has finished sending, until it ha
 
 Deno.test("HttpServer cancels the response after a reset", async () => {
   await using events = await openEvents("1.1");
-  // resetConnection() does not report whether it has found the connection.
-  await until(() => (resetConnection(events.client), events.isCanceled()), Boolean);
+  resetConnection(events.client);
+  await until(events.isCanceled, Boolean);
 });
 
 Deno.test("HttpServer resets the connection if a response without framing fails", async () => {
