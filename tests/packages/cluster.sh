@@ -2,7 +2,7 @@
 # Operates clusters on fresh hosts with a real systemd, with the commands of the manual. Needs root.
 #   cluster.sh [tarball|deb|user|faults|flink|PART]...
 # PART runs tests/packages/PART.sh, such as flink_hosts.sh, with the directory of the packages as its argument.
-# faults takes SEED, STEPS, FAILOVER_MS and EARLIER.
+# faults takes SEED, STEPS (30), FAILOVER_MS (raise it on a busy machine) and EARLIER, the tarball of the earlier release.
 # flink needs MASTERD_FLINK_HOME from `make interop-extra`, and flink_hosts also the single binary in MASTERD_BIN.
 # PACKAGES is a directory with an existing tarball and .deb.
 set -euo pipefail
@@ -15,7 +15,7 @@ tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/ke
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip alerts keepalived survivor removal unfit_hosts
+  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip systemd_unit alerts keepalived survivor removal unfit_hosts
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"

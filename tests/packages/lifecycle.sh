@@ -131,10 +131,10 @@ run_unit_recipe() {
   systemctl --quiet disable --now nginx
   echo 'tmpfs /var/www tmpfs noauto 0 0' >>/etc/fstab
   systemctl daemon-reload
-  install "${recipe}/masterd-unit.sh" /usr/local/bin/masterd-unit
+  install "${recipe}/masterd-unit.sh" "${conf}"
   install -m 644 "${recipe}/masterd.rules" /etc/polkit-1/rules.d
   sed '/^masterd.jobmanager.command:/d; s/\(session-timeout:\).*/\1 10 s/' /test/saved.yaml |
-    cat - "${recipe}/settings.yaml" | grep -v ^masterd.jobmanager.watchdog: >"${conf}/flink-conf.yaml"
+    cat - "${recipe}/settings.yaml" | sed "/^masterd.jobmanager.watchdog:/d; s| conf/masterd-unit| ${conf}/masterd-unit|" >"${conf}/flink-conf.yaml"
   systemctl start masterd-jobmanager@{8081,8082}
   is_healthy
   move_units systemctl restart
@@ -142,6 +142,7 @@ run_unit_recipe() {
   move_units systemctl kill --kill-who main --signal KILL
   move_units systemctl kill --kill-who main --signal STOP
   systemctl stop masterd-jobmanager@{8081,8082}
+  rm "${conf}/masterd-unit.sh"
   [[ -z "$(pgrep --exact nginx || findmnt /var/www || true)" ]]
   cat /test/saved.yaml >"${conf}/flink-conf.yaml"
 }

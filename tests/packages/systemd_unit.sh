@@ -1,0 +1,56 @@
+#!/usr/bin/env bash
+# A part of cluster.sh, which calls it in new namespaces: follows examples/systemd-unit/README.md.
+set -Eeuo pipefail
+
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
+# shellcheck source=tests/packages/hosts.sh
+source tests/packages/hosts.sh
+trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; on 1 journalctl --lines 40 --unit "masterd*jobmanager*"' ERR
+trap remove_hosts EXIT
+readonly packages="$1"
+
+run() { on 1 "set -e; cd /opt/masterd; $*"; }
+# The hosts have their packages already.
+recipe() { # BLOCK
+  awk -v block="$1" '/^```/ { n++; next } n == 2 * block - 1' examples/systemd-unit/README.md | grep -v '^apt-get'
+}
+
+active_units() {
+  local n unit
+  for n in 1 2 3; do
+    for unit in var-www.mount nginx; do
+      on "${n}" "! systemctl --quiet is-active ${unit} || echo host${n} ${unit}"
+    done
+  done
+}
+
+runs_only_on() { [[ "$(active_units | xargs)" == "$1 var-www.mount $1 nginx" ]]; }
+has_left_host3() { runs_only_on host1 || runs_only_on host2; }
+
+set_up() {
+  local n
+  create_network
+  boot 1 2 3
+  for n in 1 2 3; do on "${n}" "set -e; echo 'tmpfs /var/www tmpfs noauto 0 0' >>/etc/fstab; $(recipe 1)"; done
+  cat "${packages}"/masterd-*-linux-*.tar.gz | on 1 "mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1"
+  # These hosts have no watchdog.
+  run "sed -i /watchdog/d examples/systemd-unit/settings.yaml"
+  run "$(recipe 2)"
+}
+
+main() {
+  local host
+  set_up
+  for host in host1 host2 host3; do
+    run ./masterd switchover --to "${host}:8081"
+    runs_only_on "${host}"
+  done
+  on 3 "systemctl kill --kill-who main --signal KILL 'masterd-*-jobmanager-*'"
+  wait_for 60 has_left_host3
+  echo "ok: unit and mount follow the leader after switchovers and a crash"
+  run "./masterd status --wait=120; ./masterd stop-cluster; ./masterd remove-units"
+  [[ -z "$(active_units)" ]]
+}
+
+main
