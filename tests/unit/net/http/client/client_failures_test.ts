@@ -79,7 +79,8 @@ Deno.test("exchange() times out without progress at any stage", async () => {
 });
 
 Deno.test("exchange() stops a connect attempt at its timeout and when its signal aborts", async () => {
-  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  // The default queue takes over 500 connections, which would throttle resetConnection() in all tests of this process.
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0, tcpBacklog: 1 });
   const { port } = listener.addr;
   const waiting: Deno.Conn[] = [];
   // Connections are not accepted: once the queue is full, further ones wait.
