@@ -49,7 +49,7 @@ main() {
   on 3 "systemctl kill --kill-who main --signal KILL 'masterd-*-jobmanager-*'"
   wait_for 60 has_left_host3
   echo "ok: unit and mount follow the leader after switchovers and a crash"
-  run "./masterd status --wait=120; ./masterd stop-cluster; ./masterd remove-units"
+  run "./masterd status --wait=120; ./masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units"
   [[ -z "$(active_units)" ]]
 }
 
