@@ -36,14 +36,14 @@ export async function notifyDuring(
 ): Promise<void> {
   const { configuration } = flink;
   const { name } = report.value;
-  let seen: ReturnType<typeof observeFlink>;
+  let seen: ReturnType<typeof observeFlink> | undefined;
   const notifier: Notifier = new Notifier({ configuration: () => configuration, logger }, {
     source: { clusterId: configuration.highAvailability.clusterId, reportedBy: name },
     sessions: services.zookeeper,
     // Flink deletes all nodes below the namespace when an application ends.
     recordPath: (namespace) => `${namespace}.masterd-notify`,
-    leader: () => seen.leadership.leader ?? null,
-    observe: () => seen,
+    leader: () => seen!.leadership.kind === "none" ? null : seen!.leadership.leader,
+    observe: () => seen!,
     async follow(onChange, signal) {
       const cluster = new FlinkCollector(flink, { services, signal });
       while (true) {
@@ -62,8 +62,8 @@ export async function notifyDuring(
       await supervise(signal);
       const limit = { timeoutMs: LAST_EVENT_MS, intervalMs: 500, signal };
       await poll(
-        () => Promise.resolve(notifier.deliveredVerdict),
-        (name) => name === APPLICATION_ENDED.name,
+        () => Promise.resolve(seen?.problems ?? []),
+        (problems) => problems.includes(APPLICATION_ENDED.name) && notifier.hasDelivered(problems),
         limit,
       );
     },
@@ -81,7 +81,7 @@ export async function notifyDuring(
 }
 
 /** What the supervisor of the JobManager `own` would announce. */
-export function observeFlink(
+function observeFlink(
   snapshot: FlinkSnapshot,
   own: string,
 ): ReturnType<ClusterView["observe"]> {

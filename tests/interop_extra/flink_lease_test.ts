@@ -55,8 +55,8 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
   const startZooKeeper = (host: Host) =>
     runOn(
       host,
-      `setsid java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dzookeeper.jmx.log4j.disable=true -cp 'lib/*' ${SERVER} ` +
-        `--zkConfigFile conf/zoo.cfg --peerId ${idOf(host)} </dev/null &>>log/zookeeper.out &`,
+      `setsid --fork java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Dzookeeper.jmx.log4j.disable=true -cp 'lib/*' ${SERVER} ` +
+        `--zkConfigFile conf/zoo.cfg --peerId ${idOf(host)} </dev/null &>>log/zookeeper.out`,
     );
   await Promise.all(cluster.hosts.map(startZooKeeper));
   await cluster.masterd("quorum-status --wait 120");

@@ -66,11 +66,25 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
     await notified(new RegExp(`"event":"leader".*"previousLeader":"${leader.name}"`));
     const { jobs, failedJobs } = await status();
     assert.deepEqual([jobs!.length, failedJobs!.map(({ name }) => name)], [1, ["broken"]]);
+    assert.match(await flink.masterd("job dismiss other", 1), /No failed job/);
+    await flink.masterd("job dismiss broken");
+    assert.deepEqual((await status()).failedJobs, []);
   });
   await test.step("stop-cluster finds a daemon that conf no longer lists", async () => {
     const { pid } = (await taskManager())!;
     await flink.write("conf/workers");
     assert.match(await flink.masterd("stop-cluster"), /Also stopping localhost-0/);
     assert.ok(!existsSync(`/proc/${pid}`));
+  });
+  await test.step("the end of an application is announced before its supervisors exit", async () => {
+    await flink.write("conf/masters", `localhost:${flink.ports[0]}`);
+    await flink.masterd("start-cluster --application");
+    await flink.write("exit.new", "163");
+    await Deno.rename(`${flink.home}/exit.new`, `${flink.home}/exit`);
+    await notified(/"severity":"critical".*"finding":"application-ended"/);
+    await until(
+      () => readReports(zk, NAMESPACE, { signal: testTimeout() }),
+      ({ length }) => length === 0,
+    );
   });
 });

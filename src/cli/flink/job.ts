@@ -9,18 +9,22 @@ import { ApplicationStore } from "../../flink/job/store.ts";
 import { type JobRequest, resumeJob, upgradeJob } from "../../flink/job/upgrade.ts";
 import type { CommandContext } from "../command_context.ts";
 import { UsageError } from "../errors.ts";
+import { dismissJob } from "./dismiss.ts";
 import { checkedArguments, operate } from "./operations.ts";
 import { requireZooKeeper, startQuorum } from "./zookeeper.ts";
 
 /** A command that was killed keeps its lock for this time. */
 const SESSION_TIMEOUT_MS = 15_000;
 
-/** Upgrades or resumes an application. */
+/** Upgrades or resumes an application, or dismisses a failed job. */
 export async function job(context: CommandContext): Promise<number> {
   const flink = context.flink!;
   const { configuration } = flink;
   const [verb] = context.options.operands;
-  if (verb !== "upgrade" && verb !== "resume") throw new UsageError("write upgrade or resume");
+  if (verb === "dismiss") return await dismissJob(context);
+  if (verb !== "upgrade" && verb !== "resume") {
+    throw new UsageError("write upgrade, resume or dismiss");
+  }
   const request = await requestOf(context);
   if (configuration.isManaged) await startQuorum(context);
   return await operate(context, async (operations, access) => {

@@ -37,8 +37,8 @@ export interface ClusterView {
   source: { clusterId: string; reportedBy: string };
   sessions: SessionSource | undefined;
   recordPath(namespace: string): string;
-  /** The published leader. */
-  leader(): Leader | null;
+  /** The published leader; undefined if none is expected, or that is not known. */
+  leader(): Leader | null | undefined;
   /** There are findings only some time after the first call with `asksNodes`. */
   observe(options: { asksNodes: boolean }): Omit<Observation, "reportsVerdict">;
   /** Keeps the view current until the signal aborts. */
@@ -99,9 +99,11 @@ export class Notifier {
     return this.#outbox.problem;
   }
 
-  /** The name of the announced verdict, once no event is pending. */
-  get deliveredVerdict(): string | undefined {
-    return this.#record?.pending.length === 0 ? this.#record.announced.verdict.name : undefined;
+  /** Whether these problems were announced, and no event is pending. */
+  hasDelivered(problems: readonly string[]): boolean {
+    const { pending, announced } = this.#record ?? newRecord();
+    return pending.length === 0 &&
+      problems.every((one) => announced.verdict.problems.includes(one));
   }
 
   /** Sends a test event if the last run failed, so that the finding can end without waiting for an incident. */

@@ -6,10 +6,11 @@ import { HOST_ACCESS } from "../../permissions.ts";
 export const JOB: Declaration = {
   name: "job",
   task: "operate",
-  summary: "Upgrades or resumes the job of a Flink application",
+  summary: "Upgrades, resumes or dismisses a job of Flink",
   notes: [
-    "  upgrade  stops it with a savepoint, and starts it from that with the new jar or arguments",
+    "  upgrade  stops an application with a savepoint, and continues it with the new jar or arguments",
     "  resume   starts an ended application from its newest savepoint or retained checkpoint",
+    "  dismiss  ends the finding of the failed job with this name or ID",
     "",
     "Exit codes:",
     "   0  done",
@@ -19,10 +20,10 @@ export const JOB: Declaration = {
     "  78  invalid configuration",
   ],
   operands: {
-    usage: "upgrade|resume [-- ARGUMENT...]",
+    usage: "upgrade|resume|dismiss [JOB] [-- ARGUMENT...]",
     min: 1,
     max: Infinity,
-    values: [["upgrade", "resume"], []],
+    values: [["upgrade", "resume", "dismiss"], []],
   },
   options: {
     "jar": text("FILE", "The new jar of an upgrade", "file"),
