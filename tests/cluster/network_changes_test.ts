@@ -11,9 +11,11 @@ const HOME = "/opt/masterd";
 const IPS = [
   "10.77.0.99/24",
   "fd77::99/64",
+  "10.81.0.99/24 on eth0",
+  "fd81::99/64 on eth0",
   "fe80::1/64 on eth0",
   "fe80::1/64 on front",
-  ...Array.from({ length: 252 }, (_, at) => `10.79.0.${at + 1}/24 on front`),
+  ...Array.from({ length: 250 }, (_, at) => `10.79.0.${at + 1}/24 on front`),
 ];
 const CONF = {
   "flink-conf.yaml": `high-availability: zookeeper
@@ -69,13 +71,13 @@ Deno.test({
       await shows(count, /^256$/m);
       await shows(
         `MASTERD_HOME=${HOME} ${HOME}/masterd status --json`,
-        /"fe80::1%front".*"10.79.0.252"/s,
+        /"fe80::1%front".*"10.79.0.250"/s,
       );
     });
 
     await test.step("they move to a new bridge, and remain the source of a route", async () => {
       await change(
-        `ip address add 10.78.0.1/24 dev eth0; ip address delete 10.79.0.252/32 dev front`,
+        `ip address add 10.78.0.1/24 dev eth0; ip address delete 10.79.0.250/32 dev front`,
       );
       await shows(count, /^256$/m);
       await change(`ip link add br0 up type bridge; ip link set eth0 master br0
@@ -90,7 +92,8 @@ Deno.test({
       }
       await shows("ip address show dev eth0 | grep -c dynamic", /^0$/m);
       assert.match(await shell(host, "ip route show 10.80.0.0/16"), /src 10.77.0.99/);
-      assert.doesNotMatch(await shell(host, "ip -6 route show dev eth0 proto kernel"), /fd77/);
+      assert.doesNotMatch(await shell(host, "ip -6 route show dev eth0"), /fd77|fd81/);
+      assert.match(await shell(host, "ip route get 10.81.0.5"), /dev br0/);
     });
 
     await test.step("neighbors learn a new hardware address", async () => {

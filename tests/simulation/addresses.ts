@@ -89,6 +89,7 @@ export function openVirtualIps(master: Master, logger: Logger): VirtualIps | und
     findSettingProblem: () => undefined,
     placeAddresses: (ips) => request(() => kernel.place(ips)),
     removeAddresses: (ips) => request(() => kernel.remove(ips)),
+    removeMovedAddresses: () => Promise.resolve(),
     missingCapabilities: () => [],
     requireAnnouncer: () => Promise.resolve(),
     announceAddress: () => Promise.resolve(),

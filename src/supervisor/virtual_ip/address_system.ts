@@ -1,6 +1,11 @@
 import { sinceBootMs } from "../../os/boot_clock.ts";
 import { AddressGuardLink } from "./address_guard_link.ts";
-import { missingCapabilities, placeAddresses, removeAddresses } from "./addresses.ts";
+import {
+  missingCapabilities,
+  placeAddresses,
+  removeAddresses,
+  removeMovedAddresses,
+} from "./addresses.ts";
 import { announceAddress, requireAnnouncer } from "./announcement.ts";
 import { findConflicts } from "./conflicts.ts";
 import { findSettingProblem } from "./kernel_settings.ts";
@@ -15,6 +20,7 @@ export interface AddressSystem {
   findSettingProblem: typeof findSettingProblem;
   placeAddresses: typeof placeAddresses;
   removeAddresses: typeof removeAddresses;
+  removeMovedAddresses: typeof removeMovedAddresses;
   missingCapabilities: typeof missingCapabilities;
   requireAnnouncer: typeof requireAnnouncer;
   announceAddress: typeof announceAddress;
@@ -28,6 +34,7 @@ export const LINUX: AddressSystem = {
   findSettingProblem,
   placeAddresses,
   removeAddresses,
+  removeMovedAddresses,
   missingCapabilities,
   requireAnnouncer,
   announceAddress,

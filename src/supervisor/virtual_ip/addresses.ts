@@ -40,6 +40,7 @@ export const RTM = {
   deleteAddress: 21,
   getAddress: 22,
   newRoute: 24,
+  deleteRoute: 25,
 };
 export const IFLA = {
   address: 1,
@@ -114,6 +115,15 @@ export async function removeAddresses(
   }
 }
 
+/** Like `removeAddresses`, for the former places of addresses. A route there would take the replies to clients. */
+export async function removeMovedAddresses(ips: readonly PlacedIp[]): Promise<void> {
+  for (const ip of ips.filter(({ needsRoute }) => needsRoute)) {
+    await limited(() => request(RTM.deleteRoute, routeMessage(ip, 0)))
+      .catch((error) => throwUnlessGone(ip, error));
+  }
+  await removeAddresses(ips);
+}
+
 /** Like `removeAddresses`, for a dead daemon: first waits for a script of it that could add them again. */
 export async function removeOrphanedAddresses(ips: readonly VirtualIp[]): Promise<void> {
   if (ips.length === 0) return;
@@ -159,7 +169,7 @@ export function missingCapabilities(): string[] {
 type Added = Pick<HostAddress, "address" | "prefixLength" | "index">;
 
 function throwUnlessGone({ address }: VirtualIp, cause: unknown): void {
-  if (isError(cause, "EADDRNOTAVAIL", "ENODEV", "ENXIO")) return;
+  if (isError(cause, "EADDRNOTAVAIL", "ENODEV", "ENXIO", "ESRCH")) return;
   throw new Error(`Cannot remove ${address}`, { cause });
 }
 

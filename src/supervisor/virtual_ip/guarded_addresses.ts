@@ -75,12 +75,12 @@ export class GuardedAddresses implements AsyncDisposable {
     }
     if (moved.length > 0) {
       // The kernel deletes the routes with this source as soon as no interface has the address.
-      this.#added = [...ips, ...moved];
+      this.#added = [...moved, ...ips];
       await this.#renew(lease, signal).catch((error) => {
         // The old interface may be gone. The next order finds any other refusal again.
         if (!(error instanceof AddressRefusedError)) throw error;
       });
-      await this.#system.removeAddresses(moved);
+      await this.#system.removeMovedAddresses(moved);
     }
     const isFirst = this.#added.length === 0;
     this.#added = ips;

@@ -31,6 +31,7 @@ function withFailingRenewals(lifetimeS: number, link = { isUp: true }): VirtualI
       return Promise.resolve([placeAddress(IP, { addresses: [], links })]);
     },
     removeAddresses: done,
+    removeMovedAddresses: done,
     missingCapabilities: () => [],
     requireAnnouncer: done,
     announceAddress: done,
