@@ -41,6 +41,7 @@ start_masterd() {
   local home="${work}/masterd"
   mkdir -p "${home}/conf"
   cp "${MASTERD_BIN:-dist/masterd}" "${home}/masterd"
+  echo "${GUEST}:8081" >"${home}/conf/masters"
   printf '%s\n' tickTime=2000 clientPort=2181 "server.0=${HERE}:2888:3888" >"${home}/conf/zoo.cfg"
   cat >"${home}/conf/flink-conf.yaml" <<END
 high-availability: zookeeper
