@@ -112,12 +112,13 @@ export class ApplicationStore {
     );
   }
 
-  /** Flink removes these pointers when the job ends. */
-  hasCheckpoint({ jobId }: Application): Promise<boolean> {
+  /** The number of the checkpoint that a leader would recover, which can be the origin. 0 after the end of the job. */
+  lastCheckpoint({ jobId }: Application): Promise<number> {
     const path = joinPath(this.#namespace, `jobs/${jobId}/checkpoints`);
     return this.#request(async (signal) => {
       await this.#zk.sync(path, { signal });
-      return Boolean((await orGone(this.#zk.getChildren(path, { signal })))?.children.length);
+      const { children = [] } = await orGone(this.#zk.getChildren(path, { signal })) ?? {};
+      return Math.max(0, ...children.map((name) => Number(name) || 0));
     });
   }
 

@@ -16,6 +16,7 @@ for log in "$2"/flink-supervised-*-standalonejob-*.log*; do
     !index($0, job) { next }
     /INFO/ { isLogged = 1 }
     /Job [0-9a-f]+ reached terminal state FINISHED/ { print "finished" }
+    /Reset the checkpoint ID of job/ { print "first", $NF + 0 }
     /Triggering checkpoint [0-9]+ .type=Savepoint/ { savepoints[number()] = 1 }
     /Completed checkpoint [0-9]+ for job/ { last[(number() in savepoints) ? "savepoint" : "checkpoint"] = number() }
     END {

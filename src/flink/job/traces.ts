@@ -16,6 +16,8 @@ export interface Traces {
   newest?: RestorePoint;
   /** The number of the last one that it has completed, even if that is gone. 0 if there was none; absent if unknown. */
   lastNumber?: number;
+  /** The number that follows that of its origin. */
+  firstNumber?: number;
   /** Also after a stop with a savepoint. Flink deletes the checkpoints of such a job. */
   hasFinished?: boolean;
   exception?: string;
@@ -73,6 +75,7 @@ export function parseTraces(
         : `${checkpoints}/${application.jobId}/chk-${newest.number}`,
     },
     hasFinished,
+    firstNumber: Number(/^first (\d+)$/m.exec(lines.join("\n"))?.[1]) || undefined,
     lastNumber: facts[0]?.number ?? (lines.includes("logged") ? 0 : undefined),
     exception: rootCause(lines.flatMap((line) => /^trace (.*)/.exec(line)?.[1] ?? []).join("\n")),
   };

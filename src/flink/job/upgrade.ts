@@ -83,7 +83,8 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   const { upgrade } = application;
   // One that was stopped before its first checkpoint may be unable to start.
   const continues = !hasEnded(application) &&
-    (await control.isRunning() || !upgrade && await store.hasCheckpoint(application));
+    (await control.isRunning() ||
+      !upgrade && (await tracesOf(application, access)).lastNumber !== 0);
   if (continues) {
     throw refusal(
       "The application has not ended. If it is stopped, masterd start-cluster continues it",
@@ -204,15 +205,11 @@ async function startNewJob(application: Upgrading, options: Options): Promise<Er
     return output.print("The application was upgraded.");
   }
   output.print(`The new job has failed: ${failure}`);
-  const read = async (): Promise<Traces> =>
-    await store.hasCheckpoint(application)
-      ? { lastNumber: Infinity }
-      : await hosts.traces(application);
-  let traces = await read();
+  let traces = await tracesOf(application, options);
   if (traces.lastNumber === 0) {
     // Until it is stopped, it can still complete one.
     await control.stopDaemons();
-    traces = await read();
+    traces = await tracesOf(application, options);
   }
   const cause = traces.exception ?? failure;
   if (traces.lastNumber === 0) {
@@ -257,22 +254,31 @@ async function run(
   return await control.firstCheckpoint(application);
 }
 
+/** A JobManager can die between the pointer to a checkpoint and the line in its log. */
+async function tracesOf(application: Application, { store, hosts }: JobAccess): Promise<Traces> {
+  const stored = await store.lastCheckpoint(application);
+  const traces = await hosts.traces(application);
+  const { firstNumber = 1, lastNumber } = traces;
+  if (lastNumber === undefined || stored < firstNumber) return traces;
+  return { ...traces, lastNumber: Math.max(lastNumber, stored) };
+}
+
 async function chooseOrigin(
   application: Application,
-  { from, store, hosts, output }: Options,
+  { from, ...access }: Options,
 ): Promise<string> {
   const { upgrade, origin, jobId } = application;
   const hasRunSince = upgrade?.step === "starting" || upgrade?.step === "restarting";
   const known = from ?? (hasRunSince ? undefined : upgrade?.savepoint);
   if (known) return known;
-  const { newest, lastNumber, hasFinished } = await hosts.traces(application);
-  if (lastNumber === 0 && origin && !hasFinished && !await store.hasCheckpoint(application)) {
+  const { newest, lastNumber, hasFinished } = await tracesOf(application, access);
+  if (lastNumber === 0 && origin && !hasFinished) {
     return origin;
   }
   if (newest && newest.number === lastNumber) return newest.path;
   // A job that has finished was probably stopped with a savepoint in another directory.
   if (newest && !hasFinished) {
-    output.printError(
+    access.output.printError(
       "masterd: warning: a later checkpoint or savepoint cannot be found, so output may repeat",
     );
     return newest.path;

@@ -118,6 +118,7 @@ Deno.test("for other storage, the logs show the last checkpoint, or that there w
   assert.equal((await tracesOf("Completed checkpoint 1 for job 1234")).lastNumber, undefined);
   assert.equal((await tracesOf(jobId)).lastNumber, 0);
   const log = [
+    `Reset the checkpoint ID of job ${jobId} to 6.`,
     `Completed checkpoint 7 for job ${jobId} (1 bytes)`,
     `Triggering checkpoint 8 (type=SavepointType{}) @ 1 for job ${jobId}.`,
     `Completed checkpoint 8 for job ${jobId} (1 bytes)`,
@@ -129,6 +130,7 @@ Deno.test("for other storage, the logs show the last checkpoint, or that there w
     ),
     {
       newest: { path: `hdfs:///c/${jobId}/chk-7`, number: 7 },
+      firstNumber: 6,
       lastNumber: 8,
       hasFinished: false,
       exception: "IOException: down",

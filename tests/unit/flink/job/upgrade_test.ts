@@ -30,7 +30,7 @@ async function application({ crashAt = 0, version = "1.20.5" } = {}) {
     effects: 0,
     runs: new Map<string, string>(),
     ofFirst: {} as Traces,
-    ofLater: { lastNumber: 0 } as Traces,
+    ofLater: { firstNumber: 6, lastNumber: 0 } as Traces,
   };
   const effect = <T>(result?: T) =>
     ++world.effects === crashAt ? Promise.reject(new Error("crash")) : Promise.resolve(result!);
@@ -66,6 +66,8 @@ async function application({ crashAt = 0, version = "1.20.5" } = {}) {
       stopDaemons: () => effect(void (world.isRunning = false)),
       async startDaemons() {
         const { jobId, arguments: args } = (await store.read())!;
+        // Flink stores the savepoint like a checkpoint.
+        await zk.createPath(`/flink/default/jobs/${jobId}/checkpoints/0005`);
         world.runs.set(jobId, `${world.jar} ${args!.join(" ")}`);
         await effect(world.isRunning = true);
       },
