@@ -109,3 +109,20 @@ scenario("a survivor stops when it finds another leader", async (cluster, world,
   b.member!.peers.isLeading = () => Promise.resolve(true);
   assert.ok(await world.run(SESSION_MS, () => !b.command!.isActive));
 }, TWO);
+
+// The last write of a term waits one session timeout for a connection.
+scenario(
+  "the late release of its former term does not hide a survivor",
+  async (cluster, world, { a, b }) => {
+    cluster.ensemble.stop(SERVERS, OUTAGE_MS);
+    // b reads the record before a resumes its session.
+    cluster.separate("a", SERVERS, OUTAGE_MS + 3000);
+    b.powerOff();
+    await world.run(40_000);
+    assert.equal(await takeOver(a), "forced");
+    cluster.start("b");
+    await world.run(2 * OUTAGE_MS);
+    assert.equal(a.leadership!.failsafe?.kind, "ready");
+  },
+  { ...TWO, sessionTimeoutMs: 40_000, tickTimeMs: 2000 },
+);

@@ -62,6 +62,11 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["monotonicNow() < boundUntil", "false"],
     scenario: "a takeover waits for the promises",
   },
+  "a survivor may write the record": {
+    file: "failsafe/failsafe_leadership.ts",
+    replace: [", this.#options.own.forced]", "]"],
+    scenario: "does not hide a survivor",
+  },
   "ZooKeeper knows every leader": {
     file: "failsafe/leader_search.ts",
     replace: ["!isEnabled ||", "true ||"],
