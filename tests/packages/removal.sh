@@ -17,7 +17,7 @@ masterd() { on 2 "masterd $*"; }
 second() { on 2 "cd /opt/second && ./masterd $*"; }
 serves() { curl --noproxy '*' -fs -m 2 -o /dev/null "http://$1"; }
 prints() { grep -E -- "$1" <<<"$("${@:2}" 2>&1 || true)"; } # PATTERN COMMAND...
-is_healthy() { "$1" status --wait=180 >/dev/null && wait_for 20 "$1" status >/dev/null; }
+is_healthy() { "$1" status --wait=180 >/dev/null && { wait_for 20 "$1" status &>/dev/null || "$1" status; }; }
 has_no_master() { on "$1" "! pgrep -f '[w]ebui-port $2' && ! find /etc/systemd/system | grep -e -$2.service"; } # N PORT
 timed() { local started="${SECONDS}" && "$@" && echo "ok: $* took $((SECONDS - started)) s"; }
 

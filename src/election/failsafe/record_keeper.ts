@@ -75,10 +75,6 @@ export class RecordKeeper {
         while (true) {
           const known = masterCount.value;
           await masterCount.until((count) => count !== known, { signal });
-          // A master that an operator has removed does not return, and the mode is off while it is a member.
-          if (masterCount.value < known) {
-            for (const name of this.#removals.keys()) this.#removals.set(name, -Infinity);
-          }
           this.#wake();
         }
       },
@@ -146,7 +142,11 @@ export class RecordKeeper {
     this.#removals = new Map(
       absent.map((name) => [name, this.#removals.get(name) ?? now + REMOVAL_DELAY_MS]),
     );
-    const kept = members.filter((one) => now < (this.#removals.get(one.participant) ?? Infinity));
+    // If all configured masters run, an operator has removed the absent ones, and waiting would only keep the mode off.
+    const isComplete = masterCount > 0 && masters.length >= masterCount;
+    const kept = members.filter((one) =>
+      !isComplete && now < (this.#removals.get(one.participant) ?? Infinity)
+    );
     return planMembership({ members: kept, incompatible, known }, {
       leader,
       masters,

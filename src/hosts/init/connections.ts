@@ -43,11 +43,10 @@ export async function tryRoutes(
   });
   const replies = new Map<Route, string[]>();
   await inParallel([...Map.groupBy(routes, ({ from }) => from)], parallel, async ([from, own]) => {
-    const targets = own.flatMap((route, id) =>
-      route.addresses.map((address) =>
-        `${id} ${address} ${portOf(route)} ${route.to ? "" : "srvr"}`
-      )
-    );
+    const targets = own.flatMap((route, id) => {
+      const request = [`${portOf(route)}`, route.to ? "" : "srvr"];
+      return route.addresses.flatMap((address) => [`${id}`, address, ...request]);
+    });
     const { output } = await runShell(from, withArguments(connectScript, targets), options);
     for (const [id, route] of own.entries()) {
       replies.set(route, output.filter((line) => line.startsWith(`masterd-port ${id} `)));

@@ -56,7 +56,6 @@ export async function applyRemoval(
     // Also to the removed host, where start-cluster would otherwise start its master again.
     !await deploy(reachable, operation) && "The deployment has failed.",
     wasReached && !await clearHost(removal, operation) && "It still has daemons or units.",
-    // Last, because the leader then stops waiting for absent members of failsafe mode.
     !await reload(removal, operation) && "A daemon has rejected the configuration.",
   ];
   return { wasReached, problems: problems.filter((problem) => problem !== false) };

@@ -172,12 +172,14 @@ async function turnOff(zk: ZooKeeper, state: MaintenanceState, request: Request)
   if (!state.entries.some((entry) => isPart(entry.name))) {
     return { outcome: "off", message: `${name} is not in maintenance` };
   }
-  const { masters } = await loadConfiguredCluster(configuration);
+  const { masters, workerHosts } = await loadConfiguredCluster(configuration);
   const hasMaster = masters.some(({ host, linePort: port }) =>
     isPart(formatAddress({ host, port }))
   );
-  if (!hasMaster && state.entries.some((entry) => isPart(entry.name) && isRemoval(entry))) {
-    const message = `${name} was removed; to let it lead again, first add it to conf/masters`;
+  const isListed = hasMaster || workerHosts.map(formatHost).some(isPart);
+  if (!isListed && state.entries.some((entry) => isPart(entry.name) && isRemoval(entry))) {
+    const message =
+      `${name} was removed; to use it again, first add it to conf/masters or conf/workers`;
     return { outcome: "refused", message };
   }
   const { queue, masters: running } = await leaveMaintenance(zk, name, request);

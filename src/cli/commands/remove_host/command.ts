@@ -7,7 +7,7 @@ export const REMOVE_HOST: Declaration = {
   task: "operate",
   summary: "Removes the masters and workers of a host from the running cluster",
   notes: [
-    "Moves leadership away, deletes the lines of the host, deploys and reloads conf with all your other edits,",
+    "Moves leadership away, deletes the lines of the host, runs deploy-cluster and reload (with your other edits),",
     "stops the daemons of the host, and removes their units. A host with a ZooKeeper server stays as a witness.",
     "An unreachable host cannot lead if it returns; repeat the command then to stop its daemons.",
     "",

@@ -104,7 +104,9 @@ async function conclude(
   if (!removal.wasReached) {
     print(`If it returns, it cannot lead; stop its daemons then with ${commandFor(removal)}.`);
   }
-  if (staysBarred) print(`A new master of that name needs \`masterd maintenance off ${name}\`.`);
+  if (staysBarred) {
+    print(`If you add that name again, also run \`masterd maintenance off ${name}\`.`);
+  }
   for (const line of witnessNote(removal)) print(line);
   await warnOfOtherLeaders(zk, request);
 }
