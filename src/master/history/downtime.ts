@@ -21,6 +21,7 @@ export class Downtime {
 
   published(): void {
     this.#publishedAt = monotonicNow();
+    if (this.#unreadySince !== undefined) this.#unreadySince = this.#publishedAt;
     if (this.#failingSince !== undefined) this.#failingSince = this.#publishedAt;
   }
 
