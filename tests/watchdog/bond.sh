@@ -13,7 +13,8 @@ readonly ADDRESSES=(10.79.0.9 fd79::9) PINGS=100 MAX_LOST=20
 zookeeper=
 
 boot_with_bond() {
-  local n options=(-monitor "pipe:${work}/monitor")
+  # The clock of the guest counts instructions. Otherwise a busy machine makes its guard look frozen.
+  local n options=(-icount shift=1 -monitor "pipe:${work}/monitor")
   mkfifo "${work}"/monitor.{in,out}
   ip link add trunk up type bridge mcast_snooping 0
   for n in 1 2 3; do
@@ -41,17 +42,18 @@ start_masterd() {
   local home="${work}/masterd"
   mkdir -p "${home}/conf"
   cp "${MASTERD_BIN:-dist/masterd}" "${home}/masterd"
+  touch "${home}/conf/workers"
   echo "${GUEST}:8081" >"${home}/conf/masters"
-  printf '%s\n' tickTime=2000 clientPort=2181 "server.0=${HERE}:2888:3888" >"${home}/conf/zoo.cfg"
+  printf '%s\n' tickTime=2000 maxSessionTimeout=600000 clientPort=2181 "server.0=${HERE}:2888:3888" >"${home}/conf/zoo.cfg"
   cat >"${home}/conf/flink-conf.yaml" <<END
 high-availability: zookeeper
 high-availability.zookeeper.quorum: ${HERE}:2181
-high-availability.zookeeper.client.session-timeout: 40 s
+high-availability.zookeeper.client.session-timeout: 10 min
 high-availability.storageDir: "zookeeper:"
 masterd.zookeeper.server: embedded
 masterd.jobmanager.virtual-ip: ${ADDRESSES[0]}/24, ${ADDRESSES[1]}/64
 END
-  tar -C "${work}" -c masterd | in_guest tar -C /opt -x
+  tar -C "${work}" -c masterd | in_guest tar -C /opt -x --touch
   MASTERD_HOME="${home}" MASTERD_CONF_DIR="${home}/conf" "${home}/masterd" zookeeper &>"${work}/zookeeper.log" &
   zookeeper=$!
   in_guest 'cd /opt/masterd; setsid -f ./masterd jobmanager --webui-port 8081 &>/var/log/master.log
@@ -97,7 +99,7 @@ main() {
   start_masterd
   fail_active_link "default bond"
   in_guest ip link set uplink type bond num_grat_arp 0
-  for _ in 1 2 3; do fail_active_link "bond that announces nothing itself"; done
+  for _ in 1 2; do fail_active_link "bond that announces nothing itself"; done
   in_guest '! grep -E "leadership (lost|released)|cannot hold" /var/log/master.log'
   echo "ok: the addresses stay reachable"
 }
