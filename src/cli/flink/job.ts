@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { ConfigError } from "../../base/config_error.ts";
 import { EXIT_OK } from "../../base/exit_codes.ts";
 import { requireOwnJobs } from "../../flink/application_start.ts";
 import { refusal } from "../../flink/errors.ts";
@@ -10,6 +11,7 @@ import { type JobRequest, resumeJob, upgradeJob } from "../../flink/job/upgrade.
 import type { CommandContext } from "../command_context.ts";
 import { UsageError } from "../errors.ts";
 import { dismissJob } from "./dismiss.ts";
+import { reviewSettings } from "./check_config.ts";
 import { checkedArguments, operate } from "./operations.ts";
 import { requireZooKeeper, startQuorum } from "./zookeeper.ts";
 
@@ -26,6 +28,9 @@ export async function job(context: CommandContext): Promise<number> {
     throw new UsageError("write upgrade, resume or dismiss");
   }
   const request = await requestOf(context);
+  // With such settings, not even the previous job would start again.
+  const { problems } = reviewSettings(flink);
+  if (problems.length > 0) throw new ConfigError(problems);
   if (configuration.isManaged) await startQuorum(context);
   return await operate(context, async (operations, access) => {
     const { signal, output } = access;
@@ -50,7 +55,7 @@ export async function job(context: CommandContext): Promise<number> {
       output,
     });
     return EXIT_OK;
-  });
+  }, { isQuiet: true });
 }
 
 async function requestOf({ options, workingDirectory }: CommandContext): Promise<JobRequest> {

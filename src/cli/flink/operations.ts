@@ -282,6 +282,8 @@ export async function operate(
     operations: FlinkOperations,
     access: Pick<Operation, "output" | "signal"> & { cluster: FlinkCollector; timeoutMs: number },
   ) => Promise<number>,
+  /** Whether to print only the errors of the hosts. */
+  { isQuiet = false } = {},
 ): Promise<number> {
   const { options } = context;
   const flink = context.flink!;
@@ -300,7 +302,7 @@ export async function operate(
         : operation.output;
       const operations = new FlinkOperations({
         ...operation,
-        output,
+        output: isQuiet ? { ...output, print() {} } : output,
         cluster,
         daemons,
         timeoutMs,
