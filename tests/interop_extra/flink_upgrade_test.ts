@@ -135,7 +135,9 @@ Deno.test("an application on three hosts keeps its state", async (test) => {
       SLOW,
     );
     console.log(verdict.sentence);
-    if (application.end) await cluster.masterd("job resume");
+    if (!application.end) return;
+    assert.match(verdict.sentence, /the catalog is down/);
+    await cluster.masterd("job resume");
   });
   await continues("an upgrade to a main method that fails goes back", async () => {
     const text = await cluster.masterd("job upgrade --timeout 400 -- --job-classname EndingJob", {

@@ -11,7 +11,9 @@ for log in "$2"/flink-supervised-*-standalonejob-*.log*; do
     /^[0-9]/ { inFailure = 0 }
     # A job can have survived the failure of the main method in an earlier run.
     /Application failed unexpectedly/ && FILENAME ~ /log$/ && !trace { inFailure = 1 }
-    /Job .* (switched from state [A-Z]+ to|reached terminal state) FAILED/ { inFailure = 1 }
+    /Job .* (switched from state [A-Z]+ to|reached terminal state) FAILED/ && !trace { inFailure = 1 }
+    # Flink 2.3 ends a recovered job in this way if the main method has failed.
+    inFailure && /Job recovery is not needed/ { inFailure = 0; trace = "" }
     inFailure && /^[A-Za-z]/ { trace = trace "trace " substr($0, 1, 500) "\n" }
     !index($0, job) { next }
     /INFO/ { isLogged = 1 }

@@ -127,6 +127,7 @@ Deno.test("for other storage, the logs show the last checkpoint, or that there w
     await tracesOf(
       ...log,
       "Application failed unexpectedly:\na.BException: outer\n\tat a\nCaused by: java.io.IOException: down",
+      `Job ${jobId} reached terminal state FAILED.\na.FlinkException: Job recovery is not needed.`,
     ),
     {
       newest: { path: `hdfs:///c/${jobId}/chk-7`, number: 7 },
