@@ -35,7 +35,8 @@ export function currentFailures({ jobs, failedJobs = [] }: Jobs): readonly Faile
     jobs.some(({ name, startMs }) => name === job.name && startMs > job.startMs);
   const listed = jobs.filter(({ state }) => state === "FAILED").map((job) => {
     const known = failedJobs.find(({ id, startMs }) => id === job.id && startMs === job.startMs);
-    return v.parse(FailedJob, { ...known, ...job });
+    const { exception = known?.exception, checkpoint = known?.checkpoint } = job;
+    return v.parse(FailedJob, { ...known, ...job, exception, checkpoint });
   });
   // The clock of another leader may be behind, so a job that runs counts whenever it has started.
   const forgotten = failedJobs.filter(({ id, name, isDismissed }) =>

@@ -33,6 +33,8 @@ export interface WatchOptions {
 
 const PING_INTERVAL_MS = 1000;
 const JOBS_INTERVAL_MS = 1000;
+/** The rounds after a change in which it is recorded: at first, Flink may serve cached details from before the failure. */
+const RECORDING_ROUNDS = [0, 2, 4, 16];
 const ELECTION_CHECKS = 6;
 const AFTER_DELETION_MS = 1500;
 const RECOVERY_INTERVAL_MS = 2000;
@@ -145,7 +147,7 @@ async function recordFailedJobs(
   signal: AbortSignal,
 ): Promise<void> {
   const api = cluster.restApi({ host: host.name, port });
-  let recorded: string | undefined;
+  let seen = { states: "", rounds: 0 };
   const update = async (zk: ZooKeeper, round: Round) => {
     const published = await zk.exists(electionLayout(zookeeper.namespace).connectionInfo, round);
     if (published === undefined) return;
@@ -158,7 +160,9 @@ async function recordFailedJobs(
     // A leader that does not answer has a finding of its own.
     const listed = await api.jobs().catch(() => undefined);
     const states = `${published.mzxid} ${listed?.map(({ id, state }) => id + state).sort()}`;
-    if (listed === undefined || states === recorded) return;
+    if (listed === undefined) return;
+    if (states !== seen.states) seen = { states, rounds: 0 };
+    if (!RECORDING_ROUNDS.includes(seen.rounds)) return void seen.rounds++;
     const jobs = [...listed];
     for (const [index, job] of listed.entries()) {
       if (job.state === "FAILED") {
@@ -170,7 +174,7 @@ async function recordFailedJobs(
       zookeeper,
       signal,
     });
-    recorded = states;
+    seen.rounds++;
   };
   while (!signal.aborted) {
     const zk = await services.zookeeper!.connected(signal);

@@ -9,7 +9,8 @@ Deno.test("nothing stays broken unnoticed", async (test) => {
     ...QUICK_JVMS,
     ...ENDLESS_RESTARTS,
     `masterd.notify: tee -a ${events}`,
-    // Checkpoints must become stale before Flink drops a hung TaskManager.
+    // Checkpoints must become stale before they fail, and before Flink drops a hung TaskManager.
+    "pekko.ask.timeout: 70 s",
     "heartbeat.timeout: 70000",
     "masterd.flink.unresponsive-timeout: 20 s",
   ]);
