@@ -48,9 +48,13 @@ export async function checkSwitchover(
       askStatus(configuration, participant, signal),
     ]);
     if (problem !== undefined) return { kind: "refused", refusal: { kind: "files", problem } };
-    // Only for a leader that fails its host check is an impaired target better.
-    const neededRank = cause === "host-check" ? RANKS.partial : RANKS.recovering;
-    const isAccepted = status?.fitness?.level === "partial" && neededRank === RANKS.partial;
+    // A target that lacks a link is good enough if the leader is impaired, too.
+    const isPartial = status?.fitness?.level === "partial";
+    const leader = isPartial && await askStatus(configuration, check.plan.from.participant, signal);
+    const isImpaired = cause === "host-check" ||
+      cause !== "address" && leader && leader.fitness?.kind === "impaired";
+    const neededRank = isImpaired ? RANKS.partial : RANKS.recovering;
+    const isAccepted = isPartial && isImpaired;
     if (status?.cannotLead && !isAccepted) return unable(participant, status.cannotLead);
     const isUnfit = rankOf(name) < neededRank;
     if (status === undefined) return isUnfit ? unable(participant, "its own checks fail") : check;
