@@ -131,8 +131,8 @@ export async function openComponents(
 /** Loads the code for ZooKeeper only if it is used. */
 async function openHeartbeat(
   source: SessionSource,
-  { configuration: { zookeeper: { namespace, tickTimeMs } }, logger }: MasterOptions,
+  { configuration: { zookeeper: { namespace } }, logger }: MasterOptions,
 ): Promise<LeaderHeartbeat> {
   const { LeaderHeartbeat } = await import("./history/leader_heartbeat.ts");
-  return new LeaderHeartbeat({ source, namespace, tickTimeMs, logger });
+  return new LeaderHeartbeat({ source, namespace, logger });
 }

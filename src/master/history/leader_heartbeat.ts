@@ -1,6 +1,5 @@
 import { joinPath, type SessionState, type Watcher, type ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../election/layout.ts";
-import { leaseBudget } from "../../election/lease.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -12,7 +11,6 @@ export interface LeaderHeartbeatOptions {
   source: SessionSource;
   /** The path of the cluster in ZooKeeper. */
   namespace: string;
-  tickTimeMs: number;
   logger: Logger;
   now?: () => number;
 }
@@ -28,8 +26,8 @@ interface Heartbeats {
   version: number;
   /** The last heartbeat that this master saw when it happened. */
   witnessed: Beat | undefined;
-  /** When its lease ended, if later heartbeats show that it was only cut off from ZooKeeper. */
-  lapse: { leaseEndedAt: number; resumedAt: number } | undefined;
+  /** The last heartbeat before its lease ended, if later ones show that it was only cut off. */
+  lapse: { since: number; resumedAt: number } | undefined;
 }
 
 interface Beat {
@@ -64,7 +62,7 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     }
     // A leader sends a heartbeat after less than a third of the session timeout.
     const isOverdue = this.#now() - witnessed.at > connection!.negotiatedTimeoutMs / 2;
-    return lapse?.leaseEndedAt ?? (isOverdue ? witnessed.at : undefined);
+    return lapse?.since ?? (isOverdue ? witnessed.at : undefined);
   }
 
   async follow(signal: AbortSignal): Promise<void> {
@@ -129,7 +127,7 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     this.#pausedFor = leadership;
   }
 
-  /** The end of the lease, if there were too few heartbeats since the last witnessed one to renew it. */
+  /** A lapse of the lease, if there were too few heartbeats since the last witnessed one to renew it. */
   #lapse(
     { witnessed, lapse }: Heartbeats,
     { version, at }: Beat,
@@ -141,10 +139,8 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
       (version - witnessed.version) * sessionTimeoutMs / 4 >= passedMs;
     // A leader that stays published for so long has continued in failsafe mode.
     if (isRenewed) return lapse && at - lapse.resumedAt <= sessionTimeoutMs ? lapse : undefined;
-    const { tickTimeMs } = this.#options;
-    const { heldMs, beatIntervalMs } = leaseBudget({ sessionTimeoutMs, tickTimeMs });
-    const leaseEndedAt = lapse?.leaseEndedAt ?? witnessed.at + heldMs + beatIntervalMs;
-    return { leaseEndedAt, resumedAt: at };
+    // It has served until its lease ended, but clients may have been cut off from it, too.
+    return { since: lapse?.since ?? witnessed.at, resumedAt: at };
   }
 }
 

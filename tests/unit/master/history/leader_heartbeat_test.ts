@@ -20,7 +20,7 @@ function start() {
   const clock = { ms: 0 };
   const { logger } = recordedLog();
   const source = { connected: () => Promise.resolve(zk.asZooKeeper) };
-  const options = { source, namespace: NAMESPACE, tickTimeMs: 2000, logger, now: () => clock.ms };
+  const options = { source, namespace: NAMESPACE, logger, now: () => clock.ms };
   const heartbeat = new LeaderHeartbeat(options);
   const stop = new AbortController();
   const following = heartbeat.follow(stop.signal);
@@ -67,15 +67,15 @@ Deno.test("LeaderHeartbeat observes the next leader, and not the standbys", asyn
   assert.equal(await at(20_000), 10_000);
 });
 
-Deno.test("LeaderHeartbeat reports the end of the lease of a leader that was cut off and came back", async () => {
+Deno.test("LeaderHeartbeat reports the last heartbeat of a leader that was cut off and came back", async () => {
   await using started = start();
   const { nodes, zk, at } = started;
   await at(0);
   await at(1000, () => nodes.put(`${masters}/leader`, { version: 1 }));
   // As after an outage of ZooKeeper, in which this master was disconnected, too.
   await at(24_000, () => zk.connect(SESSION_TIMEOUT_MS));
-  assert.equal(await at(24_100, () => nodes.put(`${masters}/leader`, { version: 2 })), 1000 + 8300);
-  assert.equal(await at(24_200, () => nodes.remove(connectionInfo)), 1000 + 8300);
+  assert.equal(await at(24_100, () => nodes.put(`${masters}/leader`, { version: 2 })), 1000);
+  assert.equal(await at(24_200, () => nodes.remove(connectionInfo)), 1000);
 });
 
 Deno.test("LeaderHeartbeat does not take its own disconnection for a failure of the leader", async () => {
@@ -116,5 +116,5 @@ Deno.test("LeaderHeartbeat forgets an outage of ZooKeeper that the leader has ou
   for (const [index, ms] of [1000, 30_000, 36_000, 42_000].entries()) {
     silences.push(await at(ms, () => nodes.put(`${masters}/leader`, { version: index + 1 })));
   }
-  assert.deepEqual(silences, [undefined, 9300, 9300, undefined]);
+  assert.deepEqual(silences, [undefined, 1000, 1000, undefined]);
 });
