@@ -212,7 +212,9 @@ export class AutomaticMoves {
     const now = monotonicNow();
     const seen = new Map(queue.map(({ name }) => [name, seenAt.get(name) ?? now]));
     // The delay of a failback starts again after these.
-    const isSuspended = pause || isFailbackHeld && !impairmentOf(this.#options.standing.defects);
+    const { role, standing } = this.#options;
+    const isHeld = isFailbackHeld || role.phase.kind !== "leading";
+    const isSuspended = pause || isHeld && !impairmentOf(standing.defects);
     if (!isSuspended) observed.seenAt = seen;
     observed.record = record;
     const standbys = queue.filter(({ owner, participant }) =>
