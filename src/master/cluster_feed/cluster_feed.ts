@@ -53,6 +53,8 @@ export class ClusterFeed implements MasterObserver {
   readonly #options: ClusterFeedOptions;
   readonly #alarm = new Alarm();
   readonly #answer = new LatestValue<LeaderAnswer>({ kind: "pending" });
+  /** The leadership that the answer is about. */
+  readonly #answeredFor = new LatestValue<string | undefined>(undefined);
   readonly #isComplete = new LatestValue(false);
   /** Contains the last known leader when this master has stopped. */
   #leader: LatestValue<LeaderInformation | undefined> | undefined;
@@ -119,9 +121,10 @@ export class ClusterFeed implements MasterObserver {
   ): Promise<void> {
     const { candidates, pause, web, logger } = this.#options;
     const own = () => this.#options.own().status.node;
+    const onAnswer = (asked?: LeaderInformation) => this.#answeredFor.set(asked?.leaderSessionId);
     try {
       await runTogether([
-        (signal) => askLeader(this.#answer, { leader, own, web }, signal),
+        (signal) => askLeader(this.#answer, { leader, own, web, onAnswer }, signal),
         (signal) => this.#askNodes(signal),
         (signal) => this.#ringAt(this.#survey.last, signal),
         (signal) => this.#ringAt(leader, signal),
@@ -162,7 +165,14 @@ export class ClusterFeed implements MasterObserver {
   }
 
   async #untilComplete(timeoutMs: number, signal?: AbortSignal): Promise<void> {
-    const wait = (signal: AbortSignal) => this.#isComplete.until(Boolean, { signal });
+    const wait = async (signal: AbortSignal) => {
+      await this.#isComplete.until(Boolean, { signal });
+      // A publication outlasts a power failure, so all is not well until that leader was asked.
+      await this.#answeredFor.until((id) => {
+        const published = this.#leader?.value?.leaderSessionId;
+        return published === undefined || published === id || this.#view().own.role === "leader";
+      }, { signal });
+    };
     // After the timeout, the document contains what is known by then.
     await abandonAfter(wait, { act: "Collecting the cluster", timeoutMs, signal }).catch(() => {});
     signal?.throwIfAborted();

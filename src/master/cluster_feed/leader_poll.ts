@@ -16,6 +16,8 @@ export interface LeaderPollOptions {
   leader: LatestValue<LeaderInformation | undefined>;
   /** The address of this master, which does not send requests to itself. */
   own: () => { host: string; webuiPort: number };
+  /** Called after each answer with the leader that it is about. */
+  onAnswer?: (leader: LeaderInformation | undefined) => void;
   web?: WebClient;
   intervalMs?: number;
   limitMs?: number;
@@ -35,6 +37,7 @@ export async function askLeader(
     while (!signal.aborted) {
       const known = leader.value;
       answer.set(await answerOf(known, options, signal));
+      options.onAnswer?.(known);
       await delay(Math.min(MIN_INTERVAL_MS, intervalMs), { signal });
       await untilOther(leader, known, { limitMs: intervalMs - MIN_INTERVAL_MS, signal });
     }
