@@ -27,6 +27,7 @@ import { SavedFiles } from "./saved_files.ts";
 import { ProgramOperator } from "./stopped_program.ts";
 import { makeDeterministic } from "./storage.ts";
 import { Actor, Network, type World } from "./world.ts";
+import type { MoveCause } from "../../src/election/fitness.ts";
 
 export interface Settings extends LeaseTerms {
   isFailsafe: boolean;
@@ -268,7 +269,7 @@ export class Cluster {
   async switchOverFrom(
     { actor }: Master,
     to: string,
-    options: { onPlan: () => Promise<unknown>; signal: AbortSignal },
+    options: { cause?: MoveCause; onPlan: () => Promise<unknown>; signal: AbortSignal },
   ): Promise<string> {
     await using zk = await abandonAfter((signal) => this.#connect(actor, signal), {
       act: "Connecting",
@@ -372,7 +373,8 @@ export class Cluster {
   async #switchOver(
     zk: ZooKeeper,
     to: string | undefined,
-    { onPlan, isForced, signal }: {
+    { onPlan, isForced, cause, signal }: {
+      cause?: MoveCause;
       onPlan?: () => Promise<unknown>;
       isForced?: boolean;
       signal: AbortSignal;
@@ -384,7 +386,12 @@ export class Cluster {
     const { sessionTimeoutMs, loadMs = 0 } = this.settings;
     const options = { ...this.#options(signal), timeoutMs: sessionTimeoutMs + loadMs };
     const failureTimeouts = { handoverMs: options.timeoutMs, leaderMs: options.timeoutMs };
-    const outcome = await switchOver(zk, check.plan, { ...options, isForced, failureTimeouts });
+    const outcome = await switchOver(zk, check.plan, {
+      ...options,
+      isForced,
+      cause,
+      failureTimeouts,
+    });
     if (onPlan && outcome.kind === "failed" && isUnanswered(outcome)) throw new Error(outcome.why);
     return outcome.kind;
   }

@@ -5,6 +5,7 @@ import type { Master } from "./master.ts";
 import { expectLeader, expectRecovery } from "./recovery.ts";
 import { LONG_MS, scenario, SESSION_MS } from "./scenario.ts";
 import { breakCommand } from "./failing_commands.ts";
+import { servedShare } from "./clients.ts";
 
 const FILES = { masterCount: 2, hasFiles: true };
 
@@ -127,4 +128,16 @@ scenario(
     await expectRecovery(cluster);
   },
   FILES,
+);
+
+scenario(
+  "a dead link that also leads to the storage does not end the service",
+  async (cluster, world, { a }) => {
+    cluster.files!.failsUntil.set(a.host, Infinity);
+    await world.run(LONG_MS);
+    a.host.kernel.cutLink(cluster.ips[1]!, Infinity);
+    await world.run(LONG_MS);
+    assert.equal(servedShare(cluster), 1);
+  },
+  { ...FILES, addressCount: 2 },
 );

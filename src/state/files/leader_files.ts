@@ -18,6 +18,7 @@ import { isSupported, maxFileBytes, type Packed, Packer } from "./packer.ts";
 import { NewerFilesError, type Takeover, takeOver, type TakeoverOptions } from "./takeover.ts";
 import { UNSAVED_MESSAGES } from "./unsaved_messages.ts";
 import { GiveUpError } from "../../election/fitness.ts";
+import { SwitchoverRequestedError } from "../../election/switchover/documents.ts";
 
 export interface LeaderFilesOptions
   extends Omit<TakeoverOptions, "reader" | "backupDir" | "master"> {
@@ -180,10 +181,14 @@ export class LeaderFiles implements AsyncDisposable {
     problem: string,
   ): Promise<boolean> {
     const { paths, handover, state } = this.#options;
-    const isPlanned = stopRequested.aborted && stopRequested.reason !== state.ended.reason &&
-      !(stopRequested.reason instanceof GiveUpError);
+    const { aborted, reason } = stopRequested;
+    // The storage may be behind the dead link, and then this host could not lead again either.
+    const hasLostLink = reason instanceof SwitchoverRequestedError &&
+      reason.request.cause === "address";
+    const isPlanned = aborted && reason !== state.ended.reason &&
+      !(reason instanceof GiveUpError) && !hasLostLink;
     // A failover in failsafe mode loses the changes of the whole outage, and may follow the stop of a standby.
-    const isReported = isPlanned || state.unconfirmed?.aborted;
+    const isReported = isPlanned || hasLostLink || state.unconfirmed?.aborted;
     for (const path of paths) path.setExposed(true);
     if (isReported) { for (const path of paths) path.setBacklog("unsaved"); }
     if (!isPlanned) return false;
