@@ -13,10 +13,12 @@ Deno.test("status shows the checkpoint of a failed session job exactly if Flink 
   await cluster.configure(() => "localhost:8081\n", "masters");
   await cluster.masterd("start-cluster -D taskmanager.numberOfTaskSlots=3");
   const [name] = /[\w-]+\.jar/.exec(
-    await cluster.run(`curl -sf -F jarfile=@${jar} localhost:8081/jars/upload`),
+    await cluster.run(`curl -sf -F jarfile=@${jar} localhost:8081/jars/upload && echo`),
   )!;
   const ids = [
-    await cluster.run(`curl -sf -X POST localhost:8081/jars/${name}/run?programArg=${file}`),
+    await cluster.run(
+      `curl -sf -X POST localhost:8081/jars/${name}/run?programArg=${file} && echo`,
+    ),
     await cluster.run(`bin/flink run -d -D${RETENTION.key}=${RETENTION.onFailure} ${jar} ${file}`),
     // The settings of the JobManager do not reach this one, as check-config says.
     await cluster.run(`bin/flink run -d ${jar} ${file}`),
