@@ -72,19 +72,20 @@ export async function planRemoval(
 export function witnessNote({ host: { name }, server }: Removal): string[] {
   if (server === undefined) return [];
   const fact = `${name} stays as a witness, because it has ZooKeeper server ${server.id}.`;
-  const rename = `Write the new host into server.${server.id} of conf/zoo.cfg, conf/witnesses, ` +
+  const rename =
+    `On another host, write the new host into server.${server.id} of conf/zoo.cfg, conf/witnesses, ` +
     "and high-availability.zookeeper.quorum of each service.";
   const steps = server.canBeReplaced
     ? [
       `On ${name}, run bin/zookeeper.sh stop and masterd remove-units --local. If it is dead, keep it off.`,
-      `On another host: ${rename}`,
+      rename,
       "Run masterd deploy-cluster, start-cluster, and rolling-restart --zookeeper.",
     ]
     : [
-      "Run masterd state export FILE, stop-cluster, and remove-units.",
+      `Run masterd state export FILE and stop-cluster, and on ${name} remove-units --local.`,
       rename,
-      "Run masterd deploy-cluster, start-zookeeper-quorum, state import FILE, stop-zookeeper-quorum, " +
-      "and install-units or start-cluster.",
+      "Run masterd deploy-cluster. If you use units, run install-units --local on the new host.",
+      "Run masterd start-zookeeper-quorum, state import FILE, and start-cluster.",
     ];
   const condition = server.canBeReplaced
     ? "To replace it, while all other servers work:"
