@@ -19,7 +19,7 @@ export function possibleShare(master: Master): number {
   const { ips, settings, world } = cluster;
   const needsStorage = settings.hasFiles || settings.requiresState;
   const isBroken = actor.isDead || restarts.defect !== undefined ||
-    hasSlowLink(master) ||
+    hasSlowLink(master) || cluster.files?.withLostJobs.has(host) ||
     needsStorage && world.now < (host.storageOutage?.until ?? 0) ||
     settings.bindsAddress && !host.kernel.hasLink(IPS[0]);
   if (isBroken) return 0;

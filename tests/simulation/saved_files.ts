@@ -38,6 +38,8 @@ export class SavedFiles {
   readonly failsUntil = new Map<Host, number>();
   /** Whether commands leave their files alone. */
   isIdle = false;
+  /** Hosts with jobs that an orderly stop could not save. Only an operator or a failover may replace these. */
+  readonly withLostJobs = new Set<Host>();
   readonly #cluster: Cluster;
   readonly #root = Deno.makeTempDirSync({ prefix: "masterd_simulation_" });
   /** Until when an operator accepts the loss of unsaved changes at each address. */
@@ -147,6 +149,7 @@ export class SavedFiles {
     const startedAt = this.#cluster.world.now;
     const term = { master, logger, startedAt, jobsAtStart: this.jobsOn(master.host) };
     if (this.#latest?.stoppedAt !== undefined) this.#check(this.#latest, term);
+    this.withLostJobs.delete(master.host);
     this.#work(term);
     return this.#latest = term;
   }
@@ -169,6 +172,7 @@ export class SavedFiles {
     ) return;
     const loss = `job ${lastJob} of ${host.node} is lost`;
     world.actor.log(`${loss} after an orderly stop`);
+    this.withLostJobs.add(host);
     this.#hostname = name;
     const path = new LocalPath(this.#pathOn(host), { hostId: host.id, disks: new Disks(), logger });
     // No virtual time passes until then.
