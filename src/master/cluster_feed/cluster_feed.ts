@@ -61,6 +61,8 @@ export class ClusterFeed implements MasterObserver {
   #isFollowing = false;
   readonly #survey: SurveyPoll;
   #lastFindings: readonly Finding[] = [];
+  /** Whether this master has noticed a change since then. */
+  #hasChanged = true;
   #sent: { key: string; at: number; leaseAt: number } | undefined;
 
   constructor(options: ClusterFeedOptions) {
@@ -81,8 +83,10 @@ export class ClusterFeed implements MasterObserver {
    */
   async findings(): Promise<readonly Finding[]> {
     if (!this.#isFollowing) return [];
+    const { wanted } = this.#options.viewers;
+    if (!wanted.value && !this.#hasChanged && !this.#survey.isDue) return this.#lastFindings;
     // A scrape needs one collection, and does not count as a viewer afterwards.
-    this.#options.viewers.wanted.set(true);
+    wanted.set(true);
     await this.#untilComplete(FIRST_EVENT_MS);
     return this.#isComplete.value ? this.#snapshot().findings() : this.#lastFindings;
   }
@@ -95,6 +99,7 @@ export class ClusterFeed implements MasterObserver {
 
   /** Something may have changed. */
   changed(): void {
+    this.#hasChanged = true;
     this.#alarm.ring();
   }
 
@@ -185,8 +190,11 @@ export class ClusterFeed implements MasterObserver {
     while (true) {
       const leader = this.#leaderKey();
       const since = monotonicNow();
-      if (this.#isComplete.value) this.#lastFindings = this.#snapshot().findings();
-      if (this.#isComplete.value && !viewers.check()) return;
+      if (this.#isComplete.value) {
+        this.#lastFindings = this.#snapshot().findings();
+        this.#hasChanged = false;
+        if (!viewers.check()) return;
+      }
       if (hub.size > 0) this.#send();
       else this.#forget();
       await this.#alarm.next(LEASE_EVERY_MS, signal);

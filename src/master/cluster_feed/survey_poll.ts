@@ -20,9 +20,15 @@ export class SurveyPoll {
   /** Undefined before the first survey of a run. */
   readonly last = new LatestValue<ClusterSnapshot | undefined>(undefined);
   readonly #collect: CollectSurvey;
+  #nextAt = -Infinity;
 
   constructor(collect: CollectSurvey) {
     this.#collect = collect;
+  }
+
+  /** Whether the interval after the last survey has passed, also if that was in an earlier run. */
+  get isDue(): boolean {
+    return monotonicNow() >= this.#nextAt;
   }
 
   /** The last survey, without answers from before a change of the election: those would look like contradictions. */
@@ -48,10 +54,10 @@ export class SurveyPoll {
         const { mayBeTransient } = applyRules(snapshot);
         const isConfirmed = !mayBeTransient || wasTransient || this.last.value === undefined;
         if (isConfirmed) this.last.set(snapshot);
-        const nextAt = monotonicNow() + (mayBeTransient && !wasTransient ? 0 : INTERVAL_MS);
+        this.#nextAt = monotonicNow() + (mayBeTransient && !wasTransient ? 0 : INTERVAL_MS);
         wasTransient = mayBeTransient;
         do await delay(MIN_INTERVAL_MS, { signal }); while (
-          monotonicNow() < nextAt && keyOf(election()) === keyOf(snapshot.election)
+          !this.isDue && keyOf(election()) === keyOf(snapshot.election)
         );
       }
     } finally {

@@ -6,6 +6,7 @@ import type { ConnectionState } from "../../../../src/coordination/services.ts";
 import { Journal } from "../../../../src/master/journal/journal.ts";
 import type { Candidates } from "../../../../src/diagnosis/collect/election_reader.ts";
 import type { LeaderInformation } from "../../../../src/election/leadership.ts";
+import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
 import type { Pause } from "../../../../src/election/pause.ts";
 import type { ClusterDocument } from "../../../../src/api/cluster_document.ts";
 import { EventHub } from "../../../../src/api/events_hub.ts";
@@ -18,8 +19,8 @@ import { CANDIDATES, LEADER, leading, standby } from "../../../support/examples/
 import { runInBackground } from "../../../support/background.ts";
 
 /** A ClusterFeed with its input, and a reader of its stream. */
-function start(own: NodeStatus = leading()) {
-  const node = { status: own, workersCount: 1 };
+function start(own: NodeStatus = leading(), survey?: ClusterSnapshot) {
+  const node = { status: own, workersCount: 1, surveys: 0 };
   const journal = new Journal({ boot: "b" });
   const hub: EventHub = new EventHub({ journal, onOpen: () => opened() });
   const viewers = new Viewers({ streams: () => hub.size, lastsMs: 60_000 });
@@ -27,7 +28,10 @@ function start(own: NodeStatus = leading()) {
   const log = recordedLog();
   const view = new ClusterFeed({
     own: () => node,
-    collect: (election) => Promise.resolve(cluster({ election, masters: [] })),
+    collect: (election) => {
+      node.surveys++;
+      return Promise.resolve(survey ?? cluster({ election, masters: [] }));
+    },
     acceptsSwitchovers: false,
     candidates,
     pause: new LatestValue<Pause | undefined>(undefined),
@@ -42,7 +46,7 @@ function start(own: NodeStatus = leading()) {
   const leader = new LatestValue<LeaderInformation | undefined>(LEADER);
   const connection = new LatestValue<ConnectionState>({ kind: "none" });
   const following = runInBackground((signal) => view.follow({ leader, connection }, signal));
-  return { node, hub, view, ...following };
+  return { node, hub, view, viewers, ...following };
 }
 
 /** Reads a stream, and records its documents and their times. */
@@ -126,4 +130,21 @@ Deno.test("ClusterFeed sends the last document before it closes its streams", as
   assert.equal(masters.find(({ isSelf }) => isSelf)!.role, "stopping");
   assert.equal(leader?.port, 8081, "the leader continues");
   assert.match(verdict.sentence, /^b:8082 is stopping, and no longer observes the cluster$/);
+});
+
+Deno.test("ClusterFeed answers frequent scrapes from one survey, unless something has changed", async () => {
+  await using started = start(leading(), cluster());
+  const { node, view, viewers } = started;
+  const scrape = async (): Promise<void> => {
+    await view.findings();
+    await until(() => viewers.wanted.value, (isWanted) => !isWanted, { intervalMs: 1 });
+    await new Promise((resolve) => setTimeout(resolve));
+  };
+  const since = performance.now();
+  for (let count = 0; count < 10; count++) await scrape();
+  const { surveys } = node;
+  assert.ok(surveys <= 1 + (performance.now() - since) / 2000, `${surveys} surveys`);
+  view.changed();
+  await scrape();
+  assert.ok(node.surveys > surveys);
 });
