@@ -1,4 +1,5 @@
 import type { ClientOptions, SessionCredentials, ZooKeeper } from "zookeeper";
+import type { HeartbeatListener } from "../election/eviction.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import type { CampaignOptions } from "../election/campaign.ts";
 import type { ForcedTakeover } from "../election/failsafe/forced_takeover.ts";
@@ -24,6 +25,8 @@ export interface SessionObserver extends HeartbeatObserver {
 /** Provides the current session as soon as it is connected. */
 export interface SessionSource {
   connected(signal: AbortSignal): Promise<ZooKeeper>;
+  /** In a master, these get the heartbeats of another master that leads. */
+  readonly heartbeatListeners?: Set<HeartbeatListener>;
 }
 
 export type Candidacy = Pick<

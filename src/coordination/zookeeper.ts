@@ -50,7 +50,10 @@ export function openZooKeeperServices(
 /** Uses one session at a time, and replaces it when it ends. */
 class ZooKeeperServices implements HighAvailabilityServices {
   readonly connection = new LatestValue<ConnectionState>({ kind: "connecting" });
-  readonly zookeeper: SessionSource = { connected: (signal) => this.#connected(signal) };
+  readonly zookeeper: SessionSource = {
+    connected: (signal) => this.#connected(signal),
+    heartbeatListeners: new Set(),
+  };
   readonly takeover?: ForcedTakeover;
   readonly #member: FailsafeMember | undefined;
   readonly #configuration: Configuration["zookeeper"];
@@ -213,13 +216,19 @@ class ZooKeeperServices implements HighAvailabilityServices {
     const member = this.#member;
     const layout = electionLayout(this.#configuration.namespace);
     const logger = this.#logger.named("election");
+    const onHeartbeat = (path: string, version: number): void =>
+      this.zookeeper.heartbeatListeners!.forEach((listener) => listener(path, version));
     while (member !== undefined && !signal.aborted) {
       // It rejects only when the signal aborts, which ends the loop.
       const zk = await this.#connected(signal).catch(() => undefined);
       if (zk === undefined) continue;
       await Promise.all([
         attestWhenNeeded(zk, { layout, member, logger }, signal),
-        evictWhenSilent(zk, masterEviction(zk, { layout, member, logger }), signal),
+        evictWhenSilent(
+          zk,
+          { ...masterEviction(zk, { layout, member, logger }), onHeartbeat },
+          signal,
+        ),
       ]);
     }
   }

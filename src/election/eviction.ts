@@ -54,6 +54,9 @@ export interface LeaseHolder {
   ephemerals: readonly string[];
 }
 
+/** Gets each version of a heartbeat node as soon as it is read. Must not throw. */
+export type HeartbeatListener = (path: string, version: number) => void;
+
 export interface EvictionOptions {
   /** Undefined if there is nobody to evict. Is called again when a watch of it fires. */
   findHolder: (watching: Watching) => Promise<LeaseHolder | undefined>;
@@ -61,6 +64,7 @@ export interface EvictionOptions {
   leaseMsOf: (data: Uint8Array, holder: LeaseHolder) => number | undefined;
   /** Puts off an eviction that is due until the returned time of monotonicNow(), or until a watch fires. */
   notBefore?: (watching: Watching) => Promise<number | undefined>;
+  onHeartbeat?: HeartbeatListener;
   /** Is called after each eviction by this session; must not reject. */
   onEvicted?: (holder: LeaseHolder) => Promise<void>;
   logger: Logger;
@@ -129,6 +133,7 @@ class Evictor {
     const { leaseMsOf, notBefore } = this.#options;
     const { latchPath, heartbeatPath } = holder;
     const node = await orGone(this.#zk.getData(heartbeatPath, watching));
+    if (node !== undefined) this.#options.onHeartbeat?.(heartbeatPath, node.stat.version);
     const leaseMs = node && leaseMsOf(node.data, holder);
     if (node === undefined || leaseMs === undefined) return undefined;
     const { mzxid, version } = node.stat;

@@ -7,6 +7,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { backoff } from "../base/async/backoff.ts";
+import { DeadlineTimer } from "../base/async/deadline_timer.ts";
 import { sleep } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { asError, describeError, type Logger } from "../base/log/logger.ts";
@@ -41,6 +42,7 @@ export async function* eachChange(
   { settleMs, signal }: LoopOptions,
 ): AsyncGenerator<Round, void, void> {
   using changes = new ChangeListener(zk);
+  using timer = new DeadlineTimer(changes.notify);
   while (!signal.aborted) {
     changes.reset();
     let dueAt = Infinity;
@@ -50,12 +52,10 @@ export async function* eachChange(
       wakeAt: (time) => dueAt = Math.min(dueAt, time ?? Infinity),
       signal,
     };
-    const timer = dueAt === Infinity
-      ? undefined
-      : setTimeout(changes.notify, Math.max(0, Math.ceil(dueAt - monotonicNow())));
+    timer.set(dueAt);
     // It rejects only when the signal aborts, which ends the loop.
     await changes.next(signal).catch(() => {});
-    clearTimeout(timer);
+    timer.set(Infinity);
     const pauseMs = isFinal(zk.state) ? undefined : settleMs?.();
     if (pauseMs) await sleep(pauseMs, signal);
   }

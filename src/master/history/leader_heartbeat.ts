@@ -67,13 +67,25 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
 
   async follow(signal: AbortSignal): Promise<void> {
     const { source, logger } = this.#options;
+    source.heartbeatListeners?.add(this.#witness);
     await followByEachSession({
       source,
       follow: (zk, signal) => this.#follow(zk, signal),
       failure: "cannot observe the heartbeat of the leader",
       logger,
     }, signal);
+    source.heartbeatListeners?.delete(this.#witness);
   }
+
+  /** Eviction reads each heartbeat of another master anyway. */
+  readonly #witness = (path: string, version: number): void => {
+    const [before, read] = [this.#heartbeats, this.#read];
+    if (read === undefined || read.zk.state !== read.connection) return;
+    if (before?.path !== path || before.version === version) return;
+    const witnessed = { version, at: this.#now() };
+    const lapse = this.#lapse(before, witnessed, read.connection);
+    this.#heartbeats = { ...before, version, witnessed, lapse };
+  };
 
   async #follow(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
     let isDeleted = false;
@@ -107,7 +119,9 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     const before = this.#heartbeats?.leadership === leadership ? this.#heartbeats : undefined;
     const path = before?.path ??
       await findRegistration(zk, { masters, session, signal: options.signal });
-    const version = path && (await zk.exists(path, options))?.version;
+    const isOwn = session === zk.credentials.id;
+    const reading = isOwn ? options : { signal: options.signal };
+    const version = path && (await zk.exists(path, reading))?.version;
     if (path === undefined || typeof version !== "number") {
       // Other programs have no heartbeat.
       if (before === undefined) this.#heartbeats = undefined;
@@ -122,7 +136,7 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     const lapse = before && beat ? this.#lapse(before, beat, connection) : before?.lapse;
     this.#heartbeats = { leadership, path, version, witnessed: beat ?? before?.witnessed, lapse };
     // A leader that followed each of its own heartbeats would double their cost.
-    if (session !== zk.credentials.id) return;
+    if (!isOwn) return;
     await delay(connection.negotiatedTimeoutMs / 4, options);
     this.#pausedFor = leadership;
   }
