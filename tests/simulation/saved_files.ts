@@ -120,8 +120,16 @@ export class SavedFiles {
     const { world, settings: { sessionTimeoutMs } } = this.#cluster;
     let term: Term | undefined;
     let timer: ReturnType<typeof setInterval> | undefined;
+    let isBetweenRuns = false;
+    const canWork = (): boolean => isHeld(leadership) && !isBetweenRuns;
     return {
       ...state,
+      refresh: async (options) => {
+        isBetweenRuns = true;
+        const defect = await state.refresh(options);
+        isBetweenRuns = defect !== undefined || options.signal.aborted;
+        return defect;
+      },
       recover: async (options) => {
         const recovery = await state.recover(options);
         if (recovery.kind !== "recovered" || !isHeld(leadership)) return recovery;
@@ -130,12 +138,12 @@ export class SavedFiles {
           own.isPlanned = !leadership.lost.aborted &&
             !(options.signal.reason instanceof GiveUpError);
         });
-        timer = setInterval(() => isHeld(leadership) && this.#work(own), sessionTimeoutMs);
+        timer = setInterval(() => canWork() && this.#work(own), sessionTimeoutMs);
         return recovery;
       },
       [Symbol.asyncDispose]: async () => {
         if (timer !== undefined) clearInterval(timer);
-        if (term && isHeld(leadership) && world.chance(0.7)) this.#work(term);
+        if (term && canWork() && world.chance(0.7)) this.#work(term);
         await state[Symbol.asyncDispose]();
         if (!term?.isPlanned) return;
         term.stoppedAt = this.#elections;
