@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { ConfigError, type Problem, ProblemList } from "../../../base/config_error.ts";
 import type { Configuration } from "../../../config/configuration.ts";
@@ -71,6 +72,7 @@ export async function init(context: CommandContext): Promise<number> {
   const directories = findDirectories(context);
   const { confDir } = directories;
   const request = requestFrom(options);
+  protectPackage(confDir, context);
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
   const planned = { ...request, previous, settings: [...tokens, ...request.settings] };
@@ -130,6 +132,16 @@ export async function init(context: CommandContext): Promise<number> {
     }, context);
     return EXIT_OK;
   });
+}
+
+/** A fresh tarball has no conf yet, so the search finds that of the package, whose service may be running. */
+function protectPackage(confDir: string, context: CommandContext): void {
+  const isNamed = context.options.flag("config-dir") || context.environment.MASTERD_CONF_DIR;
+  if (context.package?.kind === "system" || isNamed || confDir !== SYSTEM.confDir) return;
+  if (!existsSync("/usr/lib/masterd/PACKAGE")) return;
+  throw new UsageError(
+    `${confDir} belongs to the installed package; for a service in this directory, add --config-dir conf`,
+  );
 }
 
 function requestFrom(options: Options): ClusterRequest {
