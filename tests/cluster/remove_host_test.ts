@@ -36,7 +36,7 @@ Deno.test({
     await untilPrints("curl -s host1:8081/api/v1/status; echo", /"role": ?"leader"/);
 
     await test.step("a mistyped name and the only running master are refused", async () => {
-      assert.match(await run("./masterd remove-host hots1", { code: 1 }), /not a part of this/);
+      assert.match(await run("./masterd remove-host hots1", { code: 1 }), /has no master or/);
       assert.match(await run("./masterd remove-host host1", { code: 1 }), /no other master takes/);
       await run("grep host1 conf/masters");
     });
@@ -62,6 +62,7 @@ Deno.test({
       );
       await run("./masterd remove-host host3");
       await until(() => !hasMaster(third), Boolean);
+      assert.doesNotMatch(await run("./masterd remove-host host3", { code: 1 }), /host[12]/);
     });
 
     await test.step("a leader with a server becomes a witness", async () => {

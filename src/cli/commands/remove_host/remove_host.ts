@@ -21,7 +21,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { parseHostOperand, runOperation } from "../../host_operation.ts";
 import { warnOfOtherLeaders } from "../maintenance/find_services.ts";
-import { enter, leaderText, nameProblem, type Request } from "../maintenance/one_service.ts";
+import { enter, leaderText, type Request } from "../maintenance/one_service.ts";
 
 /** Removes a host. Each step can be repeated, and a maintenance bars the host until all have succeeded. */
 export async function removeHost(context: CommandContext): Promise<number> {
@@ -70,7 +70,9 @@ async function requireMember(zk: ZooKeeper, removal: Removal, request: Request):
   const state = await readMaintenanceState(zk, request);
   const known = [...state.masters, ...state.entries.map(({ name }) => name)];
   if (removal.isListed || known.some((name) => findMaintenance([request], name))) return;
-  const problem = await nameProblem(state, request) ?? `${request.name} has no master or worker.`;
+  // No similar name is suggested: after a completed removal, it would be that of a healthy host.
+  const problem = `${request.name} has no master or worker in this cluster. ` +
+    "It is already removed, or has another name in conf/masters or conf/workers.";
   throw new OperationError([printable(problem), ...witnessNote(removal)].join("\n"));
 }
 
