@@ -19,6 +19,7 @@ import {
   findMaintenance,
   type Maintenance,
 } from "./maintenance.ts";
+import { readPausedLeader } from "./pause.ts";
 import { readRegistrations } from "./registration.ts";
 import { bestOf } from "./switchover/plan.ts";
 
@@ -88,6 +89,8 @@ export async function enterMaintenance(
       if (await write(zk, entries, { ...options, version })) break;
     } else if (others.length === 0) {
       return { kind: "refused", problem: "no other master takes part in the election" };
+    } else if (leader === undefined && await arePaused(zk, others, options)) {
+      return { kind: "refused", problem: "no other master takes over before `masterd resume`" };
     } else if (monotonicNow() >= deadline) {
       return { kind: "refused", problem: "no other master has become the leader" };
     } else if (leader && others.includes(leader)) {
@@ -143,6 +146,18 @@ export function readMaintenanceState(
   };
   const limit = { act: "Reading the election", timeoutMs, signal };
   return abandonAfter((signal) => retryOnConnectionLoss(() => read(signal), { signal }), limit);
+}
+
+/** Whether a pause keeps all these candidates from leading. */
+async function arePaused(
+  zk: ZooKeeper,
+  candidates: readonly Candidate[],
+  { layout, timeoutMs, signal }: MaintenanceOptions,
+): Promise<boolean> {
+  const read = (signal: AbortSignal) =>
+    retryOnConnectionLoss(() => readPausedLeader(zk, layout.pause, { signal }), { signal });
+  const pause = await abandonAfter(read, { act: "Reading the pause", timeoutMs, signal });
+  return pause !== undefined && !candidates.some(({ participant }) => participant === pause.leader);
 }
 
 /** The state that meets the condition, or the last one before the timeout. */

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { REMOVAL_DELAY_MS } from "../../src/election/failsafe/record_keeper.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { takeOver } from "./lone_survivor.ts";
@@ -52,6 +53,18 @@ scenario(
   },
   TWO,
 );
+
+scenario("a survivor that is no longer a member is elected", async (cluster, world, { c }) => {
+  c.powerOff();
+  await world.run(REMOVAL_DELAY_MS + 2 * SESSION_MS);
+  cluster.separate("c", SERVERS, LONG_MS);
+  const survivor = cluster.start("c");
+  await world.run(1000);
+  const endsAt = await survive(cluster, survivor);
+  cluster.start("a");
+  await world.run(endsAt - world.now + 3 * SESSION_MS);
+  assert.ok(survivor.isLeading && !survivor.leadership!.isForced);
+});
 
 scenario("a takeover waits for the promises of the survivor", async (cluster, world, { b }) => {
   cluster.ensemble.stop(SERVERS, OUTAGE_MS);

@@ -109,6 +109,20 @@ scenario(
 );
 
 scenario(
+  "an unlisted member is removed at once, and does not lead if it was only cut off",
+  async (cluster, world, { a, c }) => {
+    cluster.configured = ["a", "b"];
+    a.reload();
+    cluster.separate("c", ["a", "b"], Infinity);
+    cluster.separate("c", SERVERS, 3 * SESSION_MS);
+    await world.run(2 * SESSION_MS);
+    for (const host of ["a", "b"]) cluster.separate(host, SERVERS, Infinity);
+    assert.equal(await world.run(LONG_MS, () => !a.isLeading), false);
+    assert.match(c.member!.problem!, /a:8081 may still lead/);
+  },
+);
+
+scenario(
   "an older version turns the mode off, also while it is absent",
   async (cluster, world, { a }) => {
     cluster.start("d", { isOld: true });
@@ -295,4 +309,14 @@ Deno.test("random faults violate no guarantee, and a seed repeats its trace", as
     const { violation } = await simulate(seed);
     assert.equal(violation, undefined, `${violation}: tools/faults.sh simulation --seed ${seed}`);
   }
+});
+
+scenario("a maintenance does not wait for paused standbys", async (cluster, world, { a }) => {
+  cluster.pause();
+  await world.run(1000);
+  a.powerOff();
+  await world.run(LONG_MS);
+  cluster.maintenanceOn("a");
+  await world.run(1000);
+  assert.match(world.trace.join("\n"), /maintenance on a.*refused/);
 });

@@ -30,9 +30,10 @@ export const FAILSAFE_FORCED: Rule = rule({
   name: "failsafe-forced",
   severity: "critical",
   when: (snapshot) => failsafeLeader(snapshot, "forced"),
-  sentence: ({ name }) =>
+  sentence: ({ name }, { election: { pause } }) =>
     `${name} leads without ZooKeeper after \`masterd takeover --force\`: there is no failover and ` +
-    "no state, and a returning master that cannot reach it runs a second copy",
+    "no state, and a returning master that cannot reach it runs a second copy" +
+    (pause ? ". Failovers are paused, so it may stop soon unless you run `masterd resume`" : ""),
   advice: ({ name }) =>
     `Make sure that the other hosts will reach ${name}, and start them; the takeover then ends by ` +
     "itself. Until then, do not restart this master",

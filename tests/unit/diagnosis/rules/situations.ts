@@ -552,6 +552,14 @@ export const SITUATIONS: readonly [
     /^a:8081 leads without ZooKeeper after `masterd takeover --force`.*a second copy$/,
   ],
   [
+    "failsafe-forced",
+    {
+      election: election({ leader: undefined, pause: PAUSE }),
+      masters: [inFailsafe({ kind: "forced", members: [] }), master("b:8081", reports({}))],
+    },
+    /may stop soon unless you run `masterd resume`$/,
+  ],
+  [
     "failsafe-unconfirmed",
     {
       election: election({ leader: undefined, queue: [] }),
