@@ -37,7 +37,9 @@ masterd.jobmanager.cool-down: 1 s
 
 Deno.test("several services on the same hosts", async (test) => {
   await using stack = new AsyncDisposableStack();
-  const { address } = stack.use(await EmbeddedServer.start());
+  // The steps rely on who leads, which a stall of the machine must not change.
+  const settings = { maxSessionTimeoutMs: 60_000 };
+  const { address } = stack.use(await EmbeddedServer.start({ settings }));
   const one = await startService("one", address, stack);
   const two = await startService("two", address, stack);
   const masterd = async (expected: number, words: string, { home } = one) => {
