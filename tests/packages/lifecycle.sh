@@ -71,8 +71,12 @@ fail_over() { # DESCRIPTION EXPECTED_LOG_LINE COMMAND...
   is_healthy
 }
 
-# Stops the guard first, so that only ExecStopPost= can close the session.
-kill_unit() { systemctl kill --signal STOP "$1" && { systemctl kill --signal KILL "$1" || true; }; }
+# Stops the release unit and the guard first, so that only ExecStopPost= can close the session.
+kill_unit() {
+  systemctl stop "${1/jobmanager/release}"
+  systemctl kill --signal STOP "$1"
+  systemctl kill --signal KILL "$1" || true
+}
 
 # Tokens that only root can read, and the drop-in of the manual for a command with its own user.
 restrict_access() {
