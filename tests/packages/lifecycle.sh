@@ -56,15 +56,17 @@ remove_npm() {
 
 pid_of() { systemctl show --value --property MainPID "$@"; }
 leader() { answering /leader 8081 8082 2>/dev/null; }
-is_leader() { [[ "$(leader)" == "$1" && "$(pgrep --count --uid "${command_user}" --exact sleep)" == 1 ]]; }
+command_pids() { pgrep --uid "${command_user}" --exact sleep; }
+# A frozen leader can obtain a promise between the watchdog's SIGCONT and its kill. Its next process then leads again.
+has_replaced() { [[ "$(command_pids)" =~ ^[0-9]+$ && "${BASH_REMATCH[0]}" != "$1" && "$(leader)" == 808[12] ]]; } # PID
 has_logged() { journalctl --quiet --unit "masterd-jobmanager@$1" --grep "$2" >/dev/null; }
 is_healthy() { masterd status --wait=60 >/dev/null; }
 
 fail_over() { # DESCRIPTION EXPECTED_LOG_LINE COMMAND...
-  local old started
-  old="$(leader)" started="${EPOCHREALTIME/./}"
+  local old pid started
+  old="$(leader)" pid="$(command_pids)" started="${EPOCHREALTIME/./}"
   "${@:3}" "masterd-jobmanager@${old}"
-  wait_for 60 is_leader $((8081 + 8082 - old))
+  wait_for 60 has_replaced "${pid}"
   echo "ok: failover after $1 in $(((${EPOCHREALTIME/./} - started) / 1000)) ms"
   wait_for 10 has_logged "${old}" "$2"
   wait_for 60 systemctl --quiet is-active "masterd-jobmanager@${old}"
@@ -120,14 +122,14 @@ move_units() { # COMMAND...
   local old before
   old="$(leader)" before="$(invocations)"
   "$@" "masterd-jobmanager@${old}"
-  wait_for 60 answering /leader $((8081 + 8082 - old)) &>/dev/null
+  wait_for 60 are_restarted "${before}"
   is_healthy
   systemctl --quiet is-active nginx
   mountpoint --quiet /var/www
-  [[ "$(invocations | grep -cvFx "${before}")" == 2 ]]
   echo "ok: the recipe moves unit and mount after $*"
 }
 invocations() { systemctl show --value --property InvocationID nginx var-www.mount | grep .; }
+are_restarted() { [[ "$(invocations | grep -cvFx "$1")" == 2 ]]; } # INVOCATIONS
 
 run_unit_recipe() {
   local recipe=/test/clone/examples/systemd-unit
