@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { isAbsolute } from "node:path";
+import { shortText } from "../../base/text/printable.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { failureText } from "../../diagnosis/text.ts";
 import { OperationError } from "../../hosts/errors.ts";
@@ -12,6 +13,7 @@ import type { FlinkDaemon } from "../daemon.ts";
 import type { FlinkKind } from "../distribution.ts";
 import { refusal } from "../errors.ts";
 import type { FlinkInstallation } from "../installation.ts";
+import { localPath } from "../settings.ts";
 import {
   type FoundJars,
   jarCommand,
@@ -108,6 +110,19 @@ export class ApplicationHosts {
     // Flink loads a jar outside its own directories only if the arguments name it.
     const surplus = selectJars(other.jars ?? {}, (path) => !jars[path] && !isAbsolute(path));
     await this.#apply([["put", jars], ["remove", surplus]]);
+  }
+
+  /** Refuses a savepoint or checkpoint in local storage that a master lacks. Flink also accepts its metadata file. */
+  async requireState(url: string): Promise<void> {
+    const path = localPath(url, this.#flink);
+    if (path === undefined) return;
+    const script = `[ -f ${quoted(path)} ] || [ -f ${quoted(path)}/_metadata ] || ` +
+      "{ echo '[ERROR] it is not a savepoint or checkpoint. Name one with --from' >&2; exit 1; }";
+    await this.#onAll(
+      `read ${shortText(url, 4096)}`,
+      async (host, kind) =>
+        kind === "jobmanager" ? (await runShell(host, script, this.#options)).failure : undefined,
+    );
   }
 
   /** Needs all masters, because any of them may have been the last leader. */

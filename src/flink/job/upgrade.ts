@@ -110,7 +110,11 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   await store.replace(application, next);
   output.print(`Resuming the application from ${shown(origin)}, as job ${next.jobId}.`);
   const { failure } = await run(next, access);
-  if (failure) throw incomplete(`The resumed job has failed: ${failure}`);
+  if (failure) {
+    throw incomplete(
+      `The resumed job has failed (${failure}). Before another attempt, run masterd stop-cluster`,
+    );
+  }
   output.print("The application was resumed.");
 }
 
@@ -259,18 +263,33 @@ async function tracesOf(application: Application, { store, hosts }: JobAccess): 
   const stored = await store.lastCheckpoint(application);
   const traces = await hosts.traces(application);
   const { firstNumber = 1, lastNumber } = traces;
+  // The logs of the last leader can be gone, for example with its host.
+  const recorded = application.end?.restorePoint;
+  if (recorded && !traces.hasFinished && recorded.number > (lastNumber ?? 0)) {
+    return { ...traces, newest: recorded, lastNumber: recorded.number };
+  }
   if (lastNumber === undefined || stored < firstNumber) return traces;
   return { ...traces, lastNumber: Math.max(lastNumber, stored) };
 }
 
-async function chooseOrigin(
+/** The next start replaces the record, and with it what is known about the last state. */
+async function chooseOrigin(application: Application, options: Options): Promise<string> {
+  const origin = options.from ?? await lastState(application, options);
+  await options.hosts.requireState(origin);
+  const left = application.end?.restorePoint?.path;
+  if (options.from && left && left !== origin) {
+    options.output.print(`Job ${application.jobId} has left its state in ${shown(left)}.`);
+  }
+  return origin;
+}
+
+async function lastState(
   application: Application,
-  { from, ...access }: Options,
+  access: JobAccess,
 ): Promise<string> {
   const { upgrade, origin, jobId } = application;
   const hasRunSince = upgrade?.step === "starting" || upgrade?.step === "restarting";
-  const known = from ?? (hasRunSince ? undefined : upgrade?.savepoint);
-  if (known) return known;
+  if (upgrade?.savepoint && !hasRunSince) return upgrade.savepoint;
   const { newest, lastNumber, hasFinished } = await tracesOf(application, access);
   if (lastNumber === 0 && origin && !hasFinished) {
     return origin;
@@ -291,9 +310,16 @@ async function chooseOrigin(
 }
 
 function requireSameRequest(
-  { to }: Upgrade,
-  { jar, arguments: args = to.arguments }: JobRequest,
+  { to, savepoint }: Upgrade,
+  { jar, arguments: args = to.arguments, from }: JobRequest,
 ): void {
+  if (from && savepoint && from !== savepoint) {
+    throw refusal(
+      `An upgrade from ${
+        shown(savepoint)
+      } is unfinished. Continue it without --from, or give it up with masterd stop-cluster and masterd job resume`,
+    );
+  }
   if (isSameList(args, to.arguments) && (!jar || Object.values(to.jars ?? {}).includes(jar.sum))) {
     return;
   }

@@ -104,6 +104,16 @@ Deno.test("in local storage, the complete checkpoint or savepoint with the highe
   }
 });
 
+Deno.test("requireState() refuses a local path without metadata", async () => {
+  await using flink = await flinkWith([]);
+  const [hosts, path] = [hostsOf(flink), `${flink.homeDir}/my state`];
+  await assert.rejects(hosts.requireState(path), /my state on host localhost: .*not a savepoint/);
+  await flink.write("my state/_metadata");
+  for (const url of [`file:${path}`, `${path}/_metadata`, "s3://a/b"]) {
+    await hosts.requireState(url);
+  }
+});
+
 Deno.test("for other storage, the logs show the last checkpoint, or that there was none", async () => {
   await using flink = await flinkWith(["execution.checkpointing.dir: hdfs:///c/"]);
   const application = newApplication({ arguments: [] });

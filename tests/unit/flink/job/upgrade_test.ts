@@ -44,6 +44,7 @@ async function application({ crashAt = 0, version = "1.20.5" } = {}) {
       requireJars: (program) => effect(assert.equal(world.jar, sumOf(program))),
       keepCopies: nothing,
       stage: nothing,
+      requireState: (url) => effect(assert.notEqual(url, "/typo")),
       async install(program) {
         assert.ok(!world.isRunning && (await store.read())!.end);
         await effect(world.jar = sumOf(program));
@@ -149,6 +150,7 @@ Deno.test("after an unclear outcome, only the operator goes back", async () => {
     upgradeJob(withJar(NEW), cluster),
     /another jar or other arguments is unfinished/,
   );
+  await assert.rejects(upgradeJob({ from: "/other" }, cluster), /without --from/);
   cluster.world.isRunning = false;
   await assert.rejects(resumeJob({}, cluster), /earlier state is in \/savepoint/);
   await resumeJob({ from: "/savepoint" }, cluster);
@@ -163,6 +165,18 @@ Deno.test("resumeJob() needs an ended job and its last state", async () => {
   cluster.world.ofFirst = { newest: { path: "/old", number: 2 }, lastNumber: 7, hasFinished: true };
   await assert.rejects(resumeJob({}, cluster), /earlier state is in \/old/);
   cluster.world.ofFirst = { newest: { path: "/chk-7", number: 7 }, lastNumber: 7 };
+  await resumeJob({}, cluster);
+  assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /chk-7 one`]);
+});
+
+Deno.test("the recorded checkpoint outlives a mistyped --from, and the logs of the last leader", async () => {
+  const cluster = await application();
+  await cluster.store.update(cluster.first, {
+    origin: "/old",
+    end: { ...endedNow("failed"), restorePoint: { path: "/chk-7", number: 7 } },
+  });
+  cluster.world.ofFirst = { lastNumber: 0 };
+  for (const act of [resumeJob, upgradeJob]) await assert.rejects(act({ from: "/typo" }, cluster));
   await resumeJob({}, cluster);
   assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /chk-7 one`]);
 });
