@@ -5,9 +5,12 @@ import type { FlinkInstallation } from "./installation.ts";
 import { whyNoLease } from "./lease_terms.ts";
 import {
   bindsToNuma,
+  CHECKPOINT_DIR_KEY,
+  type FlinkMode,
   hasRestTls,
   javaProperty,
   needsServerNames,
+  RETENTION,
   storage,
   usesRelay,
 } from "./settings.ts";
@@ -30,6 +33,26 @@ export function warningsOf(flink: FlinkInstallation): Problem[] {
     ...flink.warnings,
     ...[...restTlsWarnings(flink), ...daemonWarnings(flink)].map(placed(flink)),
   ];
+}
+
+/** Why a job that fails would lose its state in spite of the settings that masterd adds. */
+export function* retentionWarnings(flink: FlinkInstallation, mode?: FlinkMode): Generator<Problem> {
+  if (!storage(flink).some(({ key }) => key.includes("checkpoint"))) {
+    yield {
+      key: CHECKPOINT_DIR_KEY,
+      message:
+        "is missing, so a job that fails loses its state unless it sets this itself; write a directory that all hosts share",
+    };
+  }
+  // The process that runs the main method decides, and bin/flink reads only the file. A weaker value in that file would
+  // also apply to applications.
+  if (mode !== "application" && !flink.values.has(RETENTION.key)) {
+    yield {
+      key: RETENTION.key,
+      message:
+        `is missing, so a job of bin/flink run that fails loses its state; write ${RETENTION.always} in Flink's configuration file`,
+    };
+  }
 }
 
 /** The missing settings without which Flink's daemons exit at their start. */

@@ -45,19 +45,19 @@ const ADDED_SETTINGS: readonly AddedSetting[] = [{
   value: RETENTION.always,
   reason: "an application that fails or is cancelled keeps its last checkpoint",
 }, {
-  // The process that runs the main method decides, and bin/flink reads only the file.
   kind: "jobmanager",
   mode: "session",
   key: RETENTION.key,
   value: RETENTION.onFailure,
-  reason:
-    "a session job that fails keeps its last checkpoint; for jobs of bin/flink run, add this line to Flink's configuration",
+  reason: "the job of an uploaded jar keeps its last checkpoint if it fails",
 }];
+
+export const CHECKPOINT_DIR_KEY = "execution.checkpointing.dir";
 
 /** Each with its older names. */
 const STORAGE_KEYS = [
   [KEYS.storageDir.name, ...KEYS.storageDir.oldNames ?? []],
-  ["execution.checkpointing.dir", "state.checkpoints.dir", "state.backend.fs.checkpointdir"],
+  [CHECKPOINT_DIR_KEY, "state.checkpoints.dir", "state.backend.fs.checkpointdir"],
 ];
 
 /** The settings that daemons get because the operator has not set them. */

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
 import type { FlinkJob } from "../../src/flink/rest_api.ts";
-import { RETENTION } from "../../src/flink/settings.ts";
 import { until } from "../support/until.ts";
 import { FlinkCluster, LIMITS, QUICK_JVMS } from "./flink_cluster.ts";
 import { buildEndingJob } from "./flink_ending_job.ts";
@@ -11,7 +10,11 @@ Deno.test("status shows the checkpoint of a failed session job exactly if Flink 
   const [jar, file] = [await buildEndingJob(cluster, "job"), `${cluster.shared}/runs`];
   await cluster.configure(QUICK_JVMS);
   await cluster.configure(() => "localhost:8081\n", "masters");
-  await cluster.masterd("start-cluster -D taskmanager.numberOfTaskSlots=3");
+  const warning = /warning: (\S+): is missing, so a job of bin.flink run .* write (\w+)/;
+  const [, key, value] = warning.exec(
+    await cluster.masterd("start-cluster -D taskmanager.numberOfTaskSlots=3"),
+  )!;
+  const submit = () => cluster.run(`bin/flink run -d ${jar} ${file}`);
   const [name] = /[\w-]+\.jar/.exec(
     await cluster.run(`curl -sf -F jarfile=@${jar} localhost:8081/jars/upload && echo`),
   )!;
@@ -19,9 +22,8 @@ Deno.test("status shows the checkpoint of a failed session job exactly if Flink 
     await cluster.run(
       `curl -sf -X POST localhost:8081/jars/${name}/run?programArg=${file} && echo`,
     ),
-    await cluster.run(`bin/flink run -d -D${RETENTION.key}=${RETENTION.onFailure} ${jar} ${file}`),
-    // The settings of the JobManager do not reach this one, as check-config says.
-    await cluster.run(`bin/flink run -d ${jar} ${file}`),
+    await submit(),
+    await cluster.configure([`${key}: ${value}`]).then(submit),
   ].map((text) => /[0-9a-f]{32}/.exec(text)![0]);
   const allJobs = (accepts: (job: FlinkJob) => unknown) =>
     until<FlinkJob[]>(
@@ -33,13 +35,13 @@ Deno.test("status shows the checkpoint of a failed session job exactly if Flink 
   await Deno.writeTextFile(`${file}.fail`, "");
   const jobs = await allJobs(({ state, exception }) => state === "FAILED" && exception);
   const shown = ids.map((id) => jobs.find((job) => job.id === id)!.checkpoint);
-  assert.deepEqual(shown.map(Boolean), [true, true, false]);
+  assert.deepEqual(shown.map(Boolean), [true, false, true]);
   const stored = await until(
     () => globSync(`${cluster.shared}/checkpoints/*/chk-*/_metadata`),
     ({ length }) => length === 2,
   );
   assert.deepEqual(
     stored.map((path) => `file:${path}`).sort(),
-    shown.slice(0, 2).map((path) => `${path}/_metadata`).sort(),
+    shown.filter(Boolean).map((path) => `${path}/_metadata`).sort(),
   );
 });

@@ -83,7 +83,10 @@ Deno.test("each TLS setting that masterd cannot use is named, and the remedy wor
       "masterd.rest.tls.key-file: /home/rest.key",
       "masterd.flink.status-port: 9081",
     ]);
-    assert.doesNotMatch(await cluster.masterd("start-cluster"), /warning/);
+    assert.doesNotMatch(
+      await cluster.masterd("start-cluster"),
+      /warning: (?!execution.checkpointing)/,
+    );
     assert.match(
       await cluster.run("curl -fsS --cacert /home/rest.pem https://localhost:9081/metrics"),
       /^masterd_role\{state="leader"\} 1/m,
@@ -135,7 +138,10 @@ Deno.test("Flink logs in to a ZooKeeper with Kerberos", async (test) => {
     await cluster.configure((text) =>
       text.replace("all: -D", "all: -Dzookeeper.server.principal=zookeeper/host1 -D")
     );
-    assert.doesNotMatch(await cluster.masterd("start-cluster"), /warning/);
+    assert.doesNotMatch(
+      await cluster.masterd("start-cluster"),
+      /warning: (?!execution.checkpointing)/,
+    );
     assert.deepEqual(await fastFailovers(), [true, true]);
     await cluster.submit();
     const timeMs = await cluster.resumesAfter((status) => cluster.signalLeader(status, "SIGKILL"));

@@ -8,7 +8,7 @@ import { openZooKeeper } from "../../coordination/command_session.ts";
 import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { type FlinkInstallation, requireJava } from "../../flink/installation.ts";
 import { leaseTiming, whyNoLease } from "../../flink/lease_terms.ts";
-import { problemsOf, warningsOf } from "../../flink/review.ts";
+import { problemsOf, retentionWarnings, warningsOf } from "../../flink/review.ts";
 import { addedSettings, storage } from "../../flink/settings.ts";
 import type { CommandContext } from "../command_context.ts";
 import { printWarnings } from "../errors.ts";
@@ -25,6 +25,7 @@ const SHOWN_IF_SET =
 export async function checkConfig(context: CommandContext): Promise<number> {
   const flink = context.flink!;
   const { problems: found, warnings } = reviewSettings(flink);
+  warnings.push(...retentionWarnings(flink));
   const java = await requireJava(flink, context.environment).then(
     () => [],
     (error): Problem[] => [{ message: describeError(error) }],

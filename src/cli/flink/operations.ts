@@ -1,15 +1,17 @@
-import { ConfigError, formatProblem } from "../../base/config_error.ts";
+import { ConfigError, formatProblem, type Problem } from "../../base/config_error.ts";
 import { isSameName } from "../../diagnosis/text.ts";
-import { givenJobId } from "../../flink/application.ts";
+import { type Application, givenJobId } from "../../flink/application.ts";
 import { chooseMode } from "../../flink/application_start.ts";
 import { configuredDaemons } from "../../flink/daemon.ts";
 import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { provideMasterd, unitOperation } from "../../flink/host_control.ts";
 import type { FlinkInstallation } from "../../flink/installation.ts";
+import { withArguments } from "../../flink/job/arguments.ts";
 import { ApplicationStore } from "../../flink/job/store.ts";
 import { hostSettings, installLocalUnits } from "../../flink/local_control.ts";
 import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
-import { addedSettings, type FlinkMode } from "../../flink/settings.ts";
+import { retentionWarnings } from "../../flink/review.ts";
+import { addedSettings } from "../../flink/settings.ts";
 import { FlinkCollector } from "../../flink/snapshot.ts";
 import { numberVariable, OperationError } from "../../hosts/errors.ts";
 import { HostCalls } from "../../hosts/host_calls.ts";
@@ -61,13 +63,13 @@ export async function startCluster(
   const given = applicationArguments(context);
   const { problems, warnings } = reviewSettings(flink);
   if (problems.length > 0) throw new ConfigError(problems);
-  for (const warning of warnings) {
+  const warn = (warning: Problem) =>
     context.printError(`masterd: warning: ${formatProblem(warning)}`);
-  }
+  warnings.forEach(warn);
   // A majority of the servers is enough for Flink.
   const serverCode = configuration.isManaged ? await startQuorum(context) : EXIT_OK;
   const code = await operate(context, async (operations, { cluster, signal }) => {
-    let mode: FlinkMode;
+    let application: Application | undefined;
     {
       await using zk = await requireZooKeeper(flink, signal);
       const snapshot = await cluster.collect();
@@ -80,14 +82,17 @@ export async function startCluster(
         stopDaemons: () => operations.stop(),
         print: context.print,
       });
-      mode = await store.read() ? "application" : "session";
+      application = await store.read();
     }
+    const mode = application ? "application" : "session";
+    const effective = withArguments(flink, application?.arguments);
+    retentionWarnings(effective, mode).forEach(warn);
     context.print(
       `Starting Flink with ${counted(jobManagers.length, "JobManager")} and ${
         counted(workerHosts.length, "TaskManager")
       }.`,
     );
-    for (const { kind, key, value, reason } of addedSettings(flink, mode)) {
+    for (const { kind, key, value, reason } of addedSettings(effective, mode)) {
       context.print(
         `Setting ${key}: ${value} for each ${FLINK_DAEMONS[kind].title}, so that ${reason}.`,
       );

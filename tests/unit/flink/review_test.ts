@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { problemsOf, tlsRemedy, warningsOf } from "../../../src/flink/review.ts";
-import { localStorage } from "../../../src/flink/settings.ts";
+import { problemsOf, retentionWarnings, tlsRemedy, warningsOf } from "../../../src/flink/review.ts";
+import { type FlinkMode, localStorage, RETENTION } from "../../../src/flink/settings.ts";
 import { flinkWith } from "./installation.ts";
 
 const TLS = "security.ssl.rest.enabled: true";
@@ -33,6 +33,17 @@ Deno.test("warningsOf() names the keys that would not work as with Flink's scrip
     await using flink = await flinkWith(settings, { version });
     assert.deepEqual(warningsOf(flink).map(({ key }) => key), keys, `${version}: ${settings}`);
   }
+});
+
+Deno.test("retentionWarnings() names what only the operator can set", async () => {
+  const keys = async (mode: FlinkMode, ...settings: string[]) => {
+    await using flink = await flinkWith(settings);
+    return [...retentionWarnings(flink, mode)].map(({ key }) => key);
+  };
+  const directory = "state.checkpoints.dir: /c";
+  assert.deepEqual(await keys("application"), ["execution.checkpointing.dir"]);
+  assert.deepEqual(await keys("session", directory), [RETENTION.key]);
+  assert.deepEqual(await keys("session", directory, `${RETENTION.key}: ${RETENTION.always}`), []);
 });
 
 Deno.test("tlsRemedy() explains a refusal by the configuration", async () => {
