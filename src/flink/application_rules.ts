@@ -60,7 +60,9 @@ export const CHANGE_RULES: readonly Rule<FlinkSnapshot>[] = [
         ),
       ),
     sentence: (others) => `The application was started with other jars than are on ${others}`,
-    advice: () => `The job can fail at the next failover. ${RESTORE_JARS}`,
+    advice: () =>
+      `The job can fail at the next failover. ${RESTORE_JARS}. ` +
+      "After putting jars back, run `masterd rolling-restart`: a daemon keeps those that it has opened",
   }),
   rule({
     name: "job-upgrade-unfinished",
@@ -89,5 +91,8 @@ export const APPLICATION_WITHOUT_JOB: Rule<FlinkSnapshot> = rule({
   severity: "warning",
   when: ({ application, jobs }) => application && jobs && !jobs.some(isActive) || undefined,
   sentence: () => "The application has no running job",
-  advice: () => "Its main method may still be running. If this lasts, read `masterd logs`",
+  advice: (_, { application }) =>
+    application!.upgrade
+      ? CONTINUE_UPGRADE
+      : "Its main method may still be running. If this lasts, read `masterd logs`",
 });

@@ -41,7 +41,7 @@ Deno.test("an application on three hosts keeps its state", async (test) => {
           signal === "KILL" ? "sleep 1;" : ""
         } kill -${signal} $!; wait $!; echo "code $?"; cat /tmp/out`,
     );
-    assert.match(text, signal === "INT" ? /^code 130/ : /^code 137/);
+    assert.match(text, signal === "INT" ? /^code 130[^]*repeat the command/ : /^code 137/);
   };
   const assertJars = async (expected: string) => {
     for (const host of hosts) {

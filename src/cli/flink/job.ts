@@ -53,6 +53,12 @@ export async function job(context: CommandContext): Promise<number> {
       hosts: operations.hosts,
       control,
       output,
+    }).finally(() => {
+      if (signal.aborted) {
+        output.printError(
+          "masterd: interrupted, and the job may be stopped. To continue, repeat the command",
+        );
+      }
     });
     return EXIT_OK;
   }, { isQuiet: true });

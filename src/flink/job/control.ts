@@ -83,7 +83,9 @@ export class JobControl {
   /** Returns only if no daemon is left. */
   async stopDaemons(): Promise<void> {
     if (await this.#options.operations.stop() !== 0) {
-      throw incomplete("Not all daemons were stopped");
+      throw incomplete(
+        "Not all daemons were stopped. If a host is down, remove it from conf/masters and conf/workers, and wait for the session timeout",
+      );
     }
     await this.#until(
       "A JobManager is still in the election",
