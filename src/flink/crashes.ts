@@ -55,7 +55,7 @@ export class Crashes {
     this.#run = { output, oomKills, startMs: monotonicNow() };
   }
 
-  /** `hasHung`: its supervisor has killed it. */
+  /** `hasHung`: its supervisor has killed it for that. */
   ended(end: RunEnd, { hasHung, signal }: { hasHung: boolean; signal: AbortSignal }): void {
     const run = this.#run;
     this.#run = undefined;

@@ -51,6 +51,7 @@ const RESTART = {
 /** As in Flink's scripts. */
 const STOP_TIMEOUT_MS = 10_000;
 const CLOSE_TIMEOUT_MS = 10_000;
+const EVICTED = "killed after the loss of its lease";
 const LOG_MAX_BYTES = 100 * 1024 * 1024;
 
 /** Runs a JobManager or TaskManager, and restarts it whenever it exits, until the signal aborts or its application ends. */
@@ -292,7 +293,9 @@ class FlinkProcess implements AsyncDisposable {
       restarts: state.restarts,
       lastExit: `${this.#killReason ?? describeEnd(state.lastEnd)} at ${timeText()}`,
     });
-    this.#crashes.ended(state.lastEnd, { hasHung: this.#killReason !== undefined, signal });
+    // An eviction is no fault of the JobManager, and a crash loop would block switchovers and revert an upgrade.
+    const hasHung = this.#killReason !== undefined && this.#killReason !== EVICTED;
+    this.#crashes.ended(state.lastEnd, { hasHung, signal });
     this.#killReason = undefined;
   }
 
@@ -339,7 +342,7 @@ class FlinkProcess implements AsyncDisposable {
   async #killEvicted(signal: AbortSignal): Promise<void> {
     if (!this.#hasPublishedRun.value) return;
     this.#options.logger.error("killing the JobManager, because its lease is lost");
-    this.kill("killed after the loss of its lease");
+    this.kill(EVICTED);
     await this.#hasPublishedRun.until((isAlive) => !isAlive, { signal });
   }
 

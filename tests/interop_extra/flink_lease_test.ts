@@ -161,6 +161,12 @@ Deno.test("a lost host costs a third of plain Flink's time, and a stall no more 
     } finally {
       await host.plug();
     }
+    await until(
+      () => cluster.pids("jobmanager"),
+      (pids) => pids.length === 2 && !pids.includes(pid),
+      LIMITS,
+    );
+    assert.doesNotMatch(await cluster.masterd("doctor || true"), /Repeated crashes/);
     const after = await cluster.settled();
     assert.notEqual(leaderOf(after).name, leaderOf(status).name);
     assert.equal(runs(), count + 1);
