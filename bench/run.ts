@@ -1,6 +1,6 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host` or `versions`.
+ * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint` or `versions`.
  * The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
@@ -14,6 +14,7 @@ import { compareWithFirst } from "./comparison.ts";
 import { measureDaemon } from "./daemon.ts";
 import { printPhases } from "./failover/phases.ts";
 import { printFailovers } from "./failover/run.ts";
+import { printFootprint } from "./footprint.ts";
 import { measureHandovers } from "./handover.ts";
 import { printLostHost } from "./lost_host/run.ts";
 import { printRelay } from "./relay/run.ts";
@@ -82,6 +83,7 @@ const ROWS: readonly Row[] = [
 async function main(): Promise<void> {
   if (Deno.args[0] === "versions") return await printVersions(Deno.args.slice(1));
   if (Deno.args[0] === "lost-host") return await printLostHost(Deno.args.slice(1));
+  if (Deno.args[0] === "footprint") return await printFootprint();
   if (Deno.args.includes("state")) return await printOnlyState();
   if (Deno.args.includes("storage")) return await printStorage();
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);

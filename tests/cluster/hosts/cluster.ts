@@ -1,4 +1,6 @@
+import { existsSync } from "node:fs";
 import { cp } from "node:fs/promises";
+import { dirname } from "node:path";
 import { CommandLogFile } from "../../support/recorder/command_log_file.ts";
 import { BUILT_PROGRAM } from "../../support/daemons/program.ts";
 import { RECORDER, RecorderClock } from "../../support/recorder/recorder_clock.ts";
@@ -45,6 +47,10 @@ export class InitCluster {
     const { hosts } = cluster;
     await install(hosts[0]!, HOME, { conf: {} });
     await cp(BUILT_PROGRAM[0]!, hosts[0]!.path(`${HOME}/masterd`));
+    const runtime = `${dirname(BUILT_PROGRAM[0]!)}/bin/lib/runtime`;
+    if (existsSync(runtime)) {
+      await cp(runtime, hosts[0]!.path(`${HOME}/bin/lib/runtime`), { recursive: true });
+    }
     const { command = ["perl", RECORDER, cluster.#log.path, "beat=20"], initOptions = [] } =
       options;
     const words = [
