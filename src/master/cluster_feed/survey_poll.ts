@@ -2,6 +2,7 @@ import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { isLeader, type Survey } from "../../diagnosis/collect/master_snapshot.ts";
 import { applyRules } from "../../diagnosis/rules/diagnosis.ts";
+import { failsafeLeader } from "../../diagnosis/rules/failsafe_rules.ts";
 import type { ClusterSnapshot, Election, MasterSnapshot } from "../../diagnosis/snapshot.ts";
 import { monotonicNow } from "../../base/clock.ts";
 
@@ -39,9 +40,13 @@ export class SurveyPoll {
     const staysSilent = (master: MasterSnapshot): boolean =>
       last.election.kind === "unreachable" && master.answer.kind === "unreachable" &&
       isLeader(master, election);
+    // A forced leader is not published, so the election says nothing about it.
+    const forced = election.leader === undefined ? failsafeLeader(last, "forced") : undefined;
     return {
       masters: last.masters.map((master) =>
-        staysSilent(master) ? master : { ...master, answer: { kind: "unasked" } }
+        staysSilent(master) || master.name === forced?.name
+          ? master
+          : { ...master, answer: { kind: "unasked" } }
       ),
       servers: last.election.kind === election.kind ? last.servers : undefined,
     };
