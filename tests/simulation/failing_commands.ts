@@ -1,6 +1,7 @@
 /** Masters whose command fails, and what their cool-downs must not cause. */
 import type { Fault } from "./bad_days.ts";
-import type { Cluster } from "./cluster.ts";
+import { decodeMoves } from "../../src/election/move_record.ts";
+import { type Cluster, layout } from "./cluster.ts";
 import { failChecksEverywhere } from "./host_checks.ts";
 import { DAMPING_MS, expectBestService, failAtRandom, repairAll } from "./lasting_faults.ts";
 import type { Master } from "./master.ts";
@@ -87,6 +88,9 @@ export async function failEverywhere(cluster: Cluster, queue: readonly Master[])
 export async function failExceptOnOne(cluster: Cluster, queue: readonly Master[]): Promise<void> {
   const { world, unfitUntil } = cluster;
   const healthy = queue.at(-1)!;
+  // If an earlier outage is not over, these have had their move without damping.
+  const { tried } = decodeMoves(cluster.ensemble.peek(layout.failback) ?? new Uint8Array());
+  const dampingMs = Math.max(1, tried.length) * DAMPING_MS;
   unfitUntil[healthy.name] = Infinity;
   await world.run(TURN_MS);
   for (const master of cluster.processes) {
@@ -94,7 +98,7 @@ export async function failExceptOnOne(cluster: Cluster, queue: readonly Master[]
   }
   await world.run(turnsMs(cluster, queue));
   delete unfitUntil[healthy.name];
-  if (!await world.run(DAMPING_MS + turnsMs(cluster, queue), () => healthy.isLeading)) {
+  if (!await world.run(dampingMs + turnsMs(cluster, queue), () => healthy.isLeading)) {
     throw new Error(`no working leader, although ${healthy.name} could run the command`);
   }
 }
