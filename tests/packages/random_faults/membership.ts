@@ -62,14 +62,20 @@ async function takeOver(cluster: Cluster, host: number): Promise<void> {
 async function remove(cluster: Cluster, host: number): Promise<void> {
   const [operator] = othersThan(host);
   await cluster.insist("rm -rf /observed/conf && cp -rL conf /observed/conf", { host: operator });
-  await cluster.insist(`./masterd remove-host host${host}`, {
+  const command = `./masterd remove-host host${host}`;
+  const options = {
     host: operator,
     effect: { formerHost: host },
     inspect: () =>
       othersThan(host)
         .filter((each) => cluster.machines.read(each, "disk/conf/masters")?.includes(`host${host}`))
         .map((each) => `host${each} still lists host${host}`),
-  });
+  };
+  if (await cluster.run(command, options)) return;
+  // A host that was off during a deployment refuses, and names another one.
+  const [, advised] =
+    /Run the command on host(\d)/.exec(cluster.record.last("operation")!.output) ?? [];
+  await cluster.insist(command, { ...options, host: Number(advised ?? operator) });
 }
 
 async function addAgain(cluster: Cluster, host: number): Promise<void> {
