@@ -1,7 +1,8 @@
 /**
  * Compares what masterd did and said with what the client got. A pure function of the record.
  *
- * - There are never two commands, or two hosts with the address.
+ * - There are never two commands, or two hosts with the address. Exempt is the case of guarantees.md
+ *   in which the guard must remove the address and cannot run, until the kernel's lifetime ends.
  * - Acknowledged state is never lost, and only a fault loses the last changes of saved files.
  * - The service returns within 60 s after a quorum, or six failover times if that is longer. That is
  *   not required while ZooKeeper's leader has a slow link or a stalled disk.
@@ -62,11 +63,22 @@ function pairs<T>(items: readonly T[]): [T, T][] {
   return items.slice(1).map((item, index) => [items[index]!, item]);
 }
 
-function* secondCopies(record: RunRecord): Breaches {
+/** From this failover time on, `init` lets the kernel remove the address in time. */
+const KERNEL_REMOVAL_MS = 6000;
+/** Otherwise the address can outlast the lease by this much. */
+const BACKSTOP_MS = 3300;
+
+function* secondCopies(record: RunRecord, timeline: Timeline): Breaches {
   for (const [before, { at, instance, isSecond }] of pairs(record.all("start"))) {
     if (isSecond) yield [at, `${instance} has started beside ${before.instance}`];
   }
+  const { failoverMs } = timeline.limits;
   for (const { at, hosts } of record.all("holders")) {
+    const before = at - failoverMs - BACKSTOP_MS;
+    const hasJustStalled = (host: number): boolean =>
+      timeline.had(["stall_binary"], [at, at], host) &&
+      !timeline.had(["stall_binary"], [before, before], host);
+    if (failoverMs < KERNEL_REMOVAL_MS && hosts.some(hasJustStalled)) continue;
     yield [at, `the hosts ${hosts.join(" and ")} have the address`];
   }
   for (const [before, { at, askedAt, host, epoch }] of pairs(record.all("answer"))) {

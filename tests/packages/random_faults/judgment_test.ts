@@ -156,3 +156,11 @@ Deno.test("judge() accepts the report of an outage only if there was one", () =>
   assertBreaks(alarmed(110_000));
   assertBreaks(alarmed(200_000), "no false alarm");
 });
+
+Deno.test("judge() accepts the address on a host with a stalled guard only for its lifetime", () => {
+  const record = suffer(move(), "stall_binary");
+  record.add("holders", { hosts: [1, 2] }, 104_000);
+  assertBreaks(record);
+  record.add("holders", { hosts: [1, 2] }, 107_000);
+  assertBreaks(record, "one copy");
+});

@@ -119,6 +119,11 @@ export async function init(context: CommandContext): Promise<number> {
     if (configuration.watchdog) {
       const seconds = configuration.watchdog.timeoutMs / 1000;
       context.print(`The watchdog resets a leader's host that hangs for about ${seconds} s.`);
+    } else if (configuration.service.virtualIpRemoval === "guard") {
+      context.print(
+        "If the disk with masterd stalls, two hosts can have the address for up to 3.3 s. " +
+          "--failover-time 6s prevents that.",
+      );
     }
     reportServers(needs, request, context);
     if (!request.omitsWorkers) context.print(workersNote(configuration));
