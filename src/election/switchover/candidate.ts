@@ -108,7 +108,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
     const state = await reader.read({ watch, signal });
     if (this.#move !== undefined) {
       if (!isPending(this.#move.id, state)) this.#move.expire();
-      await this.#move.report(this.#zk, { path: layout.switchover.ready, acl, signal });
+      await this.#move.report(this.#zk, { path: layout.switchover.ready, acl, watch, signal });
     }
     if (state === undefined) return;
     const isLeading = this.#stage !== "waiting";

@@ -1,6 +1,7 @@
 import { type Acl, orGone, type ZooKeeper } from "zookeeper";
 import { monotonicNow } from "../../base/clock.ts";
-import { decodeReady, encodeReady, type Hold } from "./documents.ts";
+import type { Watching } from "../watch_loop.ts";
+import { decodeHold, decodeReady, encodeReady, type Hold } from "./documents.ts";
 
 export interface PlannedMoveOptions {
   /** Of the switchover. */
@@ -60,16 +61,20 @@ export class PlannedMove {
   /** Adds the latest hold to the target's confirmation, which the requester watches anyway. Can be repeated. */
   async report(
     zk: ZooKeeper,
-    { path, acl, signal }: { path: string; acl: readonly Acl[]; signal: AbortSignal },
+    { path, acl, watch, signal }: Watching & { path: string; acl: readonly Acl[] },
   ): Promise<void> {
     const hold = this.#hold;
     if (hold === this.#reported) return;
     const data = encodeReady(this.id, hold);
-    const node = await orGone(zk.getData(path, { signal }));
+    const node = await orGone(zk.getData(path, { watch, signal }));
     // A node of the leader's session confirms nothing, and the next target replaces it.
     if (node === undefined) await zk.create(path, data, { mode: "ephemeral", acl, signal });
     else if (decodeReady(node.data) === this.id) {
-      await zk.setData(path, data, { version: node.stat.version, signal });
+      if (!decodeHold(node.data)?.isCancelled) {
+        await zk.setData(path, data, { version: node.stat.version, signal });
+      }
+      // A target that is stopping may take the node with it before the requester has read it.
+      if (hold?.isCancelled && node.stat.ephemeralOwner !== zk.credentials.id) return;
     }
     this.#reported = hold;
   }
