@@ -58,8 +58,12 @@ Deno.test({
     await succeed(next());
     await network.host(3).kill();
     const afterLoss = next();
-    // The tutorial says to repeat this block if it was too early.
-    const { lines } = await until(() => attempt(afterLoss), ({ code }) => code === 0, POLL);
+    // The tutorial says to repeat this block if it was too early. A leader serves before it writes the history.
+    const { lines } = await until(
+      () => attempt(afterLoss),
+      ({ code, lines }) => code === 0 && lines.some((line) => line.endsWith(" expired")),
+      POLL,
+    );
     assert.match(lines.join("\n"), /^host[12] \d+$.* expired$.* crashed$/ms);
     await network.host(3).boot();
     await succeed(next());

@@ -120,17 +120,18 @@ campaign_stages() {
 }
 
 operation_stages() {
-  local tutorial=tests/cluster/tutorial_test.ts directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
+  local tutorial=tests/cluster/tutorial_test.ts cluster=()
+  local directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
-    directories=(tests/cluster "${directories[@]}")
+    mapfile -t cluster < <(find tests/cluster -name '*_test.ts' -not -path "${tutorial}" | sort)
     # Alone, because other tests would stall its hosts for longer than the default failover time tolerates.
     deno_tests "tutorial" "${tutorial}"
   else
     printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
   fi
-  deno_tests "cluster, recipe, command line, browser and script tests" --ignore="${tutorial}" "${directories[@]}"
+  deno_tests "cluster, recipe, command line, browser and script tests" "${cluster[@]}" "${directories[@]}"
 }
 
 daemon_stages() {
