@@ -53,7 +53,7 @@ Deno.test("zookeeper.sh start uses ZOOKEEPER_HOME, ZK_HEAP and JVMFLAGS", async 
       ZOOKEEPER_HOME: zookeeper,
       ZK_HEAP: "64",
       JVMFLAGS: "-XX:+UseG1GC -Da=b -Dc=*",
-      JDK_JAVA_OPTIONS: "-XX:TieredStopAtLevel=4",
+      JDK_JAVA_OPTIONS: "-XX:TieredStopAtLevel=4 -XX:MinHeapFreeRatio=50",
     },
   });
   const args = await java.arguments();

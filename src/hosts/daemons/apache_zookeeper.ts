@@ -30,6 +30,9 @@ export const DEBIAN_HOME = "/usr/share/zookeeper";
 const DEBIAN_JARS = ["/usr/share/java/slf4j-simple.jar", "/usr/share/java/netty-codec.jar"];
 const PROBE_TIMEOUT_MS = 2000;
 
+/** Without these, glibc keeps the memory that Java needed only for its start and for compiling. */
+const MALLOC_DEFAULTS = { MALLOC_ARENA_MAX: 1, MALLOC_MMAP_THRESHOLD_: 16384 };
+
 /** Debian's package logs with slf4j-simple; an Apache release ignores these options. */
 const LOG_OPTIONS = [
   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
@@ -66,7 +69,8 @@ export async function apacheStart(
     : undefined;
   const command = [
     // Java decodes paths with the encoding of the locale, which may be unset in a call over SSH.
-    ...["env", "LC_ALL=C.UTF-8", `MALLOC_ARENA_MAX=${environment.MALLOC_ARENA_MAX || 1}`],
+    ...["env", "LC_ALL=C.UTF-8"],
+    ...Object.entries(MALLOC_DEFAULTS).map(([name, own]) => `${name}=${environment[name] || own}`),
     await findJava(environment),
     ...memoryOptions(heap, environment),
     APACHE_CONF_OPTION + confDir,
@@ -86,12 +90,14 @@ export async function apacheStart(
  * An election needs 5 MB of heap and no optimizing compiler. An option is omitted if the operator has one of its kind:
  * Java refuses two collectors, and prefers the command line to its own variables.
  */
-function memoryOptions(heap: string, environment: Environment): string[] {
+export function memoryOptions(heap: string, environment: Environment): string[] {
   const { JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS } = environment;
   const own = [JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS].join(" ");
   const defaults: [option: string, kind: RegExp][] = [
     [`-Xmx${heap}m`, /-Xmx|MaxHeapSize|MaxRAM/],
     ["-Xms8m", /-Xm[sn]|Initial(HeapSize|RAM)|MinHeapSize/],
+    ["-XX:MinHeapFreeRatio=20", /HeapFreeRatio|-Xm(in|ax)f/],
+    ["-XX:MaxHeapFreeRatio=40", /HeapFreeRatio|-Xm(in|ax)f/],
     ["-XX:+UseSerialGC", /\+Use(G1|Parallel|ConcMarkSweep|Shenandoah|Z)GC/],
     ["-XX:TieredStopAtLevel=1", /Tiered/],
     ["-XX:CICompilerCount=1", /Tiered|CICompilerCount/],
