@@ -1,6 +1,6 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint` or `versions`.
+ * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint`, `workers` or `versions`.
  * The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
@@ -27,6 +27,7 @@ import { median } from "./statistics.ts";
 import { printStatusLoad } from "./status/run.ts";
 import { formatTable } from "./table.ts";
 import { printVersions } from "./versions/run.ts";
+import { printWorkers } from "./workers.ts";
 import { type BenchClient, type OperationCounts, type RoundResult, runRound } from "./workloads.ts";
 
 const ROUNDS = 7;
@@ -84,6 +85,7 @@ async function main(): Promise<void> {
   if (Deno.args[0] === "versions") return await printVersions(Deno.args.slice(1));
   if (Deno.args[0] === "lost-host") return await printLostHost(Deno.args.slice(1));
   if (Deno.args[0] === "footprint") return await printFootprint();
+  if (Deno.args[0] === "workers") return await printWorkers(Deno.env.get("MASTERD_BIN") ?? BINARY);
   if (Deno.args.includes("state")) return await printOnlyState();
   if (Deno.args.includes("storage")) return await printStorage();
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);

@@ -21,7 +21,7 @@ install_clients() {
 main() {
   "${tools}/zookeeper.sh" ensure
   "${tools}/apt.sh" /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 curl=curl /usr/sbin/keepalived=keepalived
-  [[ "${1:-}" == @(lost-host|footprint|versions) ]] || install_clients
+  [[ "${1:-}" == @(lost-host|footprint|versions|workers|storage) ]] || install_clients
   [[ "${1:-}" != versions || "$*" == *"--only plain"* ]] || (cd -- "${tools}/.." && tests/packages/image.sh)
   exec "${tools}/deno.sh" run --allow-all "${tools}/../bench/run.ts" "$@"
 }

@@ -7,7 +7,7 @@ import { TestProcess } from "../../tests/support/process.ts";
 import { until } from "../../tests/support/until.ts";
 import { cpuMs, residentMegabytes } from "../resource_usage.ts";
 
-const TOKEN = "benchmark-token-of-the-cluster";
+export const TOKEN = "benchmark-token-of-the-cluster";
 const LIMIT_MS = 120_000;
 
 export interface StateMasterOptions {

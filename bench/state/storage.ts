@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeStatus } from "../../src/api/status.ts";
+import { memoryOptions } from "../../src/hosts/daemons/apache_zookeeper.ts";
 import { MasterdHome } from "../../tests/support/daemons/masterd_home.ts";
 import { StateApiClient, TOKEN } from "../../tests/support/daemons/state_api.ts";
 import { freePort } from "../../tests/support/ports.ts";
@@ -13,7 +14,7 @@ import { cpuMs, residentMegabytes } from "../resource_usage.ts";
 
 const MIB = 1024 * 1024;
 /** As the start scripts run Apache ZooKeeper. */
-const SERVER = { tickTimeMs: 2000, jvmOptions: ["-Xmx256m", "-XX:+UseSerialGC"] };
+const SERVER = { tickTimeMs: 2000, jvmOptions: memoryOptions("256", {}) };
 const CHANGE_EVERY_MS = 20;
 const REWRITES = 50;
 
