@@ -65,6 +65,8 @@ export interface OpenOptions {
   controlsProgram?: boolean;
   /** For its registration, where it tells a host from a copy. */
   bootId?: string;
+  /** How long before the end of its lease a leader begins to stop its command. */
+  stopMs?: number;
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */
   openSocket?: ClientOptions["openSocket"];
   /** The start time that this process reports; now by default. */

@@ -125,6 +125,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       member: this.#member,
       memberId: this.#member?.memberId,
       eligibility: this.#options.eligibility,
+      stopMs: this.#options.stopMs,
       continued,
       version: VERSION,
       acl: nodeAcl(this.#configuration),

@@ -39,6 +39,8 @@ export interface HeartbeatOptions {
   acl?: readonly Acl[];
   /** The `tickTime` of the ZooKeeper servers. */
   tickTimeMs: number;
+  /** How long before the end of its lease a leader begins to stop its command. */
+  stopMs?: number;
   logger: Logger;
   observer?: HeartbeatObserver;
 }
@@ -293,7 +295,7 @@ export class Heartbeat implements AsyncDisposable {
 
   /** Waits for the interval, or until anything changes. */
   async #pause(signal: AbortSignal): Promise<void> {
-    const { beatIntervalMs, standbyIntervalMs } = leaseBudget(this.#lease);
+    const { beatIntervalMs, standbyIntervalMs } = leaseBudget(this.#lease, this.#options.stopMs);
     const intervalMs = this.#latch === undefined ? standbyIntervalMs : beatIntervalMs;
     const timer = setTimeout(this.#changes.notify, Math.ceil(intervalMs));
     try {

@@ -94,8 +94,8 @@ const MIN_SLACK_MS = 20;
  */
 const PING_SHARE = 0.85;
 
-/** Calculates the intervals and timeouts for a session. */
-export function leaseBudget(terms: LeaseTerms): LeaseBudget {
+/** Calculates the intervals and timeouts for a session. A leader begins to stop `stopMs` before its lease ends. */
+export function leaseBudget(terms: LeaseTerms, stopMs = 0): LeaseBudget {
   const { sessionTimeoutMs } = terms;
   const halfTickMs = halfTick(terms);
   // For clocks with different rates (0.1 %), for timers that fire late, and for the time needed to
@@ -106,7 +106,7 @@ export function leaseBudget(terms: LeaseTerms): LeaseBudget {
   const heldMs = sessionTimeoutMs - marginMs - 2 * beatIntervalMs;
   // Until its next heartbeat, a new leader can lack one interval of a standby. That must not use up the time
   // before the stop grace period, which is a quarter of the session by default.
-  const standbyMs = (heldMs - sessionTimeoutMs / 4) / 2;
+  const standbyMs = (heldMs - Math.max(stopMs, sessionTimeoutMs / 4)) / 2;
   return {
     marginMs,
     beatIntervalMs,

@@ -71,6 +71,7 @@ export async function openComponents(
   const recorder = configuration.highAvailability.mode.kind === "zookeeper"
     ? stack.use(await openSessionRecorder(options, { webuiPort, signal }))
     : undefined;
+  const { stopGraceMs = 0, afterStop } = configuration.jobmanager.command ?? {};
   const services = stack.use(
     await openServices({
       logger,
@@ -81,6 +82,7 @@ export async function openComponents(
       eligibility: master.standing,
       controlsProgram: true,
       bootId: bootId(),
+      stopMs: stopGraceMs + (afterStop?.timeoutMs ?? 0),
       startedAt,
     }),
   );

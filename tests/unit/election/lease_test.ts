@@ -172,13 +172,10 @@ Deno.test("leaseBudget() leaves a leader more than a quarter of its session time
 });
 
 Deno.test("a new leader's first heartbeat is due well before its command would be stopped", () => {
-  for (
-    const [sessionTimeoutMs, tickTimeMs] of [[2000, 500], [4000, 250], [10_000, 2000]] as const
-  ) {
-    const { standbyIntervalMs, beatIntervalMs, heldMs } = leaseBudget({
-      sessionTimeoutMs,
-      tickTimeMs,
-    });
+  const cases = [[2000, 500], [4000, 250], [10_000, 2000], [40_000, 2000, 28_000]] as const;
+  for (const [sessionTimeoutMs, tickTimeMs, graceMs = sessionTimeoutMs / 4] of cases) {
+    const terms = { sessionTimeoutMs, tickTimeMs };
+    const { standbyIntervalMs, beatIntervalMs, heldMs } = leaseBudget(terms, graceMs);
     // Too soon after the last heartbeat to prove it.
     const electedAt = 3 * standbyIntervalMs + tickTimeMs / 2;
     let lease = reconnected(newLease(tickTimeMs), { sentAt: 0, sessionTimeoutMs });
@@ -186,7 +183,6 @@ Deno.test("a new leader's first heartbeat is due well before its command would b
       const write = { sentAt, acknowledgedAt: sentAt };
       lease = acknowledged(acknowledged(lease, write), write);
     }
-    const graceMs = sessionTimeoutMs / 4;
     const spareMs = lease.deadline - graceMs - (electedAt + beatIntervalMs);
     assert.ok(spareMs >= (heldMs - graceMs) / 2, `${spareMs} ms of ${sessionTimeoutMs}`);
   }
