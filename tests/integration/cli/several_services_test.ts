@@ -9,13 +9,17 @@ import { MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
 // Two names of this machine stand for two hosts.
 const [A, B] = ["localhost", "127.0.0.1"];
 
-/** A service that A leads. Its command fails on B while the file `broken` exists. */
+/**
+ * A service that A leads. Its command fails on B while the file `broken` exists. It asks for the session that the
+ * server grants: the stop grace period of a longer one would leave heartbeats only a second of the lease.
+ */
 async function startService(id: string, quorum: string, stack: AsyncDisposableStack) {
   const [a, b] = freePorts(2);
   const home = stack.use(
     await MasterdHome.create({
       "conf/flink-conf.yaml": `high-availability: zookeeper
 high-availability.zookeeper.quorum: ${quorum}
+high-availability.zookeeper.client.session-timeout: 10 s
 high-availability.cluster-id: ${id}
 high-availability.storageDir: "zookeeper:"
 env.pid.dir: run
@@ -37,9 +41,7 @@ masterd.jobmanager.cool-down: 1 s
 
 Deno.test("several services on the same hosts", async (test) => {
   await using stack = new AsyncDisposableStack();
-  // The steps rely on who leads, which a stall of the machine must not change.
-  const settings = { maxSessionTimeoutMs: 60_000 };
-  const { address } = stack.use(await EmbeddedServer.start({ settings }));
+  const { address } = stack.use(await EmbeddedServer.start());
   const one = await startService("one", address, stack);
   const two = await startService("two", address, stack);
   const masterd = async (expected: number, words: string, { home } = one) => {
