@@ -5,7 +5,7 @@ import { freePort } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import { SESSION_TIMEOUT_MS, stateClient, stateCluster } from "../../support/daemons/state_api.ts";
+import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 import { PersistentConnection } from "./persistent_connection.ts";
 import { PrometheusServer } from "./prometheus_server.ts";
 import { promtool } from "../../support/promtool.ts";
@@ -62,13 +62,16 @@ rest.bind-address: localhost
 });
 
 Deno.test("metrics describe a leadership, its command and the failover to the next leader", async () => {
-  // A master that sees both changes of the leader at once measures no gap. The hook separates them.
+  // Nothing here waits for an expiry. With a short session, slow heartbeats stop the command, which counts as a
+  // restart, or make the standby reconnect, which leaves the failover unmeasured.
+  const sessionTimeoutS = 20;
   await using cluster = await stateCluster(`masterd.jobmanager.command: sleep 1000
-masterd.jobmanager.before-start: sleep 1
+masterd.jobmanager.before-start: sh -c 'while [ -e hold ]; do sleep 0.1; done'
+high-availability.zookeeper.client.session-timeout: ${sessionTimeoutS} s
 masterd.jobmanager.restart-delay: 100 ms
 `);
   const [first, second] = cluster.ports;
-  const leader = cluster.master(first);
+  const leader = await cluster.leader(first);
   const { command } = await cluster.untilStatus(
     first,
     ({ command }) => command?.kind === "running",
@@ -84,7 +87,6 @@ masterd.jobmanager.restart-delay: 100 ms
   );
   assert.equal(leading.get('masterd_role{state="leader"}'), 1);
   assert.equal(leading.get("masterd_leaderships_total"), 1);
-  const sessionTimeoutS = SESSION_TIMEOUT_MS / 1000;
   assert.equal(leading.get("masterd_session_timeout_seconds"), sessionTimeoutS);
   const leaseLeft = leading.get("masterd_lease_left_seconds")!;
   assert.ok(leaseLeft > 0 && leaseLeft < sessionTimeoutS, String(leaseLeft));
@@ -97,7 +99,11 @@ masterd.jobmanager.restart-delay: 100 ms
   assert.equal(waiting.values.has("masterd_lease_left_seconds"), false);
   await assertContent(["check", "metrics"], waiting.text);
   await untilHeartbeats(first, second);
+  // A master that sees both changes of the leader at once measures no gap. The hook separates them.
+  await Deno.writeTextFile(cluster.path("hold"), "");
   await leader.kill();
+  await untilMeasured(second, (now) => !now.has("masterd_leader_epoch"));
+  await Deno.remove(cluster.path("hold"));
   const next = await untilMeasured(second, (now) =>
     now.get('masterd_role{state="leader"}') === 1 &&
     now.get("masterd_leader_changes_total") === 1);
