@@ -3,6 +3,7 @@ import { decodeConfText } from "../../../src/config/syntax/conf_text.ts";
 import { parseConfigYaml, parseFlinkConf } from "../../../src/config/syntax/flink_conf.ts";
 import { parseYamlFragment } from "../../../src/config/syntax/yaml_fragment.ts";
 import { seeded } from "../../support/random_source.ts";
+import { processorMs } from "../../support/processor_time.ts";
 
 function pickFrom(random: () => number): <T>(values: readonly T[]) => T {
   return (values) => values[Math.floor(random() * values.length)]!;
@@ -137,11 +138,11 @@ const LONG: Readonly<Record<string, string>> = {
 
 for (const [name, text] of Object.entries(LONG)) {
   Deno.test(`parseFlinkConf() and parseConfigYaml() read ${name} in linear time`, async () => {
-    const start = performance.now();
+    const start = processorMs();
     const clean = decodeConfText(new TextEncoder().encode(text));
     await parseFlinkConf(clean, "f");
     await parseConfigYaml(clean, "f");
     // Usually some milliseconds; with quadratic time it would take minutes.
-    assert.ok(performance.now() - start < 20_000);
+    assert.ok(processorMs() - start < 20_000);
   });
 }

@@ -4,6 +4,7 @@ import type { Key } from "../../../src/config/key.ts";
 import { lookUpKey } from "../../../src/config/key_lookup.ts";
 import { KEYS } from "../../../src/config/keys.ts";
 import { NAMES_WITHOUT_EFFECT } from "../../../src/config/keys_without_effect.ts";
+import { processorMs } from "../../support/processor_time.ts";
 
 const ALL: readonly Key<unknown>[] = Object.values(KEYS);
 
@@ -179,10 +180,10 @@ Deno.test("lookUpKey() finds the nearest of 20,000 unknown keys without a notice
     "rest.",
     "x",
   ];
-  const start = performance.now();
+  const start = processorMs();
   for (let index = 0; index < 20_000; index++) {
     lookUpKey(`${beginnings[index % beginnings.length]}key-${index}`);
   }
   // Ten times the usual duration; comparing each key with every name took more than ten seconds.
-  assert.ok(performance.now() - start < 5000);
+  assert.ok(processorMs() - start < 5000);
 });

@@ -6,6 +6,7 @@ import {
   testProblems,
   testResults,
 } from "../../../support/config_problems.ts";
+import { processorMs } from "../../../support/processor_time.ts";
 
 testResults("parseQuorum() reads", (text) => parseQuorum(text).connectString, [
   ["localhost:2181", "localhost:2181"],
@@ -24,9 +25,9 @@ testResults("parseQuorum() reads", (text) => parseQuorum(text).connectString, [
 ]);
 
 Deno.test("parseQuorum() refuses a very long text without a suggestion", () => {
-  const start = performance.now();
+  const start = processorMs();
   assert.match(problemsOf(() => parseQuorum("a".repeat(2_000_000))).join(), /at most 253/);
-  assert.ok(performance.now() - start < 5000);
+  assert.ok(processorMs() - start < 5000);
 });
 
 Deno.test("parseQuorum() lists the servers", () => {
