@@ -7,6 +7,7 @@ import { freePort } from "../../../support/ports.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
 import { failedAttempts, reached } from "../../../support/session_trace.ts";
+import { HeldTimeouts } from "./held_timeouts.ts";
 
 const PASSWORD = new Uint8Array(16).fill(3);
 
@@ -105,12 +106,15 @@ Deno.test("the next server is tried if one closes the connection without a respo
 });
 
 Deno.test("the next server is tried in time if one does not answer", async () => {
+  using timeouts = new HeldTimeouts(200);
   await using silent = FakeServer.start();
   await using good = FakeServer.start();
   await using started = startSession(`${silent.address},${good.address}`, {
     connectTimeoutMs: 200,
   });
   const connection = await silent.accept();
+  await connection.connectRequest;
+  timeouts.expire();
   await good.establish();
   await started.zk.connected({ signal: testTimeout() });
   assert.deepEqual(failedAttempts(started.events), [
@@ -191,6 +195,7 @@ Deno.test("all addresses of a host name are tried in order", async () => {
 });
 
 Deno.test("a silent address leaves time for the host's other address", async () => {
+  using timeouts = new HeldTimeouts(250, 500);
   await using silent = FakeServer.start();
   await using server = FakeServer.start();
   await using started = startSession("zk:1", {
@@ -201,6 +206,8 @@ Deno.test("a silent address leaves time for the host's other address", async () 
       return openTcpSocket({ hostname: "127.0.0.1", port }, options);
     },
   });
+  await (await silent.accept()).connectRequest;
+  timeouts.expire();
   await server.establish();
   await started.zk.connected({ signal: testTimeout() });
   assert.equal(silent.acceptedCount, 1);
@@ -208,6 +215,7 @@ Deno.test("a silent address leaves time for the host's other address", async () 
 });
 
 Deno.test("a DNS lookup that never ends is limited by a timeout", async () => {
+  using timeouts = new HeldTimeouts(200);
   await using server = FakeServer.start();
   let isFirst = true;
   await using started = startSession(`zk:${server.port}`, {
@@ -215,6 +223,7 @@ Deno.test("a DNS lookup that never ends is limited by a timeout", async () => {
     resolveHost: () => {
       if (!isFirst) return Promise.resolve(["127.0.0.1"]);
       isFirst = false;
+      queueMicrotask(() => timeouts.expire());
       return new Promise(() => {});
     },
   });
@@ -224,12 +233,13 @@ Deno.test("a DNS lookup that never ends is limited by a timeout", async () => {
 });
 
 Deno.test("a socket that opens after its timeout is closed", async () => {
+  using timeouts = new HeldTimeouts(200);
   await using server = FakeServer.start();
   let isFirst = true;
   await using started = startSession(server, {
     connectTimeoutMs: 200,
     openSocket: async (address, options) => {
-      if (isFirst) await aborted(options.signal);
+      if (isFirst) timeouts.expire();
       isFirst = false;
       return await openTcpSocket(address, { ...options, signal: testTimeout() });
     },

@@ -3,17 +3,24 @@ import { openTcpSocket } from "../../../../src/zookeeper/mod.ts";
 import { type FakeConnection, FakeServer } from "../../../support/wire/fake_server.ts";
 import { type OpenedSession, serverAndSession, startSession } from "./opened_session.ts";
 import { failedAttempts, reached } from "../../../support/session_trace.ts";
+import { HeldTimeouts } from "./held_timeouts.ts";
 
-/** Long enough for a response of this process on a busy machine. */
 const LIMIT = { connectTimeoutMs: 250 };
 const OTHER_ID = 0x99n;
 
+/** Lets the client give up on its connect request. */
+async function timeOut(attempt: FakeConnection, timeouts: HeldTimeouts): Promise<void> {
+  await attempt.connectRequest;
+  timeouts.expire();
+  await attempt.ended;
+}
+
 /** Closes the first connection, and does not answer the following reconnect. */
-async function leaveUnanswered({ server, zk, connection }: OpenedSession) {
+async function leaveUnanswered({ server, zk, connection }: OpenedSession, timeouts: HeldTimeouts) {
   connection.close();
   const attempt = await server.accept();
   assert.equal((await attempt.connectRequest).sessionId, zk.credentials.id);
-  await attempt.ended;
+  await timeOut(attempt, timeouts);
 }
 
 /** Accepts a connect request, which must be for a test session. */
@@ -26,11 +33,12 @@ async function acceptProbe(server: FakeServer): Promise<FakeConnection> {
 }
 
 Deno.test("after an unanswered reconnect, the session is not renewed until another session is answered", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using opened = await serverAndSession(LIMIT);
   const { server, zk } = opened;
   const { credentials } = zk;
-  await leaveUnanswered(opened);
-  for (let attempt = 0; attempt < 3; attempt++) await (await acceptProbe(server)).ended;
+  await leaveUnanswered(opened, timeouts);
+  for (let attempt = 0; attempt < 3; attempt++) await timeOut(await acceptProbe(server), timeouts);
   assert.equal(zk.state.kind, "suspended");
 
   const probe = await server.establish({ sessionId: OTHER_ID });
@@ -50,8 +58,9 @@ Deno.test("after an unanswered reconnect, the session is not renewed until anoth
 });
 
 Deno.test("a session that expired meanwhile is reported once servers answer again", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using opened = await serverAndSession(LIMIT);
-  await leaveUnanswered(opened);
+  await leaveUnanswered(opened, timeouts);
   const probe = await opened.server.establish({ sessionId: OTHER_ID });
   await probe.answer("closeSession");
   await opened.server.establish({ timeoutMs: 0, sessionId: 0n });
@@ -59,19 +68,21 @@ Deno.test("a session that expired meanwhile is reported once servers answer agai
 });
 
 Deno.test("after an unanswered reconnect, the next server is first tested with another session", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using silent = FakeServer.start();
   await using good = FakeServer.start();
   await using started = startSession(`${good.address},${silent.address}`, LIMIT);
   const first = await good.establish();
   await reached(started.zk, "connected");
   first.close();
-  await silent.accept();
+  await timeOut(await silent.accept(), timeouts);
   await (await good.establish({ sessionId: OTHER_ID })).answer("closeSession");
   await good.establish();
   await reached(started.zk, "connected");
 });
 
 Deno.test("no test session is needed if the server closed the connection", async () => {
+  using _ = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using opened = await serverAndSession(LIMIT);
   const { server, zk, connection } = opened;
   connection.close();
@@ -85,6 +96,7 @@ Deno.test("no test session is needed if the server closed the connection", async
 });
 
 Deno.test("no test session is needed if the socket did not open", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   let blocked = 0;
   await using opened = await serverAndSession({
     ...LIMIT,
@@ -93,6 +105,7 @@ Deno.test("no test session is needed if the socket did not open", async () => {
       blocked--;
       return new Promise((_, reject) => {
         options.signal.addEventListener("abort", () => reject(options.signal.reason));
+        timeouts.expire();
       });
     },
   });
@@ -106,6 +119,7 @@ Deno.test("no test session is needed if the socket did not open", async () => {
 });
 
 Deno.test("a test session is needed if one address did not answer and another was refused", async () => {
+  using timeouts = new HeldTimeouts(250, 500);
   let addresses = ["127.0.0.1"];
   await using opened = await serverAndSession({
     connectTimeoutMs: 500,
@@ -113,32 +127,36 @@ Deno.test("a test session is needed if one address did not answer and another wa
   });
   // The port is closed on the second address.
   addresses = ["127.0.0.1", "127.0.0.2"];
-  await leaveUnanswered(opened);
+  await leaveUnanswered(opened, timeouts);
   await acceptProbe(opened.server);
 });
 
 Deno.test("a new session needs no test session, whether or not the last attempt was answered", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using server = FakeServer.start();
   await using started = startSession(server, { ...LIMIT, sessionTimeoutMs: 7000 });
-  await (await server.accept()).ended;
+  await timeOut(await server.accept(), timeouts);
   const again = await server.establish();
   assert.equal((await again.connectRequest).timeoutMs, 7000);
   await reached(started.zk, "connected");
 });
 
 Deno.test("a test session that the server does not close is left to expire", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using opened = await serverAndSession(LIMIT);
-  await leaveUnanswered(opened);
+  await leaveUnanswered(opened, timeouts);
   const probe = await opened.server.establish({ sessionId: OTHER_ID });
   await probe.request();
+  timeouts.expire();
   await opened.server.establish();
   await reached(opened.zk, "connected");
   await probe.ended;
 });
 
 Deno.test("close() aborts the opening of a test session", async () => {
+  using timeouts = new HeldTimeouts(LIMIT.connectTimeoutMs);
   await using opened = await serverAndSession(LIMIT);
-  await leaveUnanswered(opened);
+  await leaveUnanswered(opened, timeouts);
   const probe = await acceptProbe(opened.server);
   await opened.zk.close();
   await probe.ended;
