@@ -40,7 +40,7 @@ export type PlannedSwitchover =
   | { kind: "leads-already"; leader: LeaderInformation }
   | { kind: "refused"; refusal: SwitchoverRefusal }
   | { kind: "session-lost"; plan: SwitchoverPlan; error: Error }
-  | { plan: SwitchoverPlan; filesProblem?: string; wasKilled?: boolean }
+  | { plan: SwitchoverPlan; filesProblem?: string; wasKilled?: boolean; isUnconfirmed?: boolean }
     & Exclude<SwitchoverOutcome, { kind: "refused" }>;
 
 const REQUEST_LIMIT_MS = 10_000;
@@ -106,7 +106,10 @@ export async function planAndSwitchOver(
       if (!isAutomatic) await forgetMoves(zk, { layout, signal });
       return await readNewestHistory(zk, layout.history, { signal });
     }, limit).catch(() => []);
-    const { wasKilled } = history.find(({ epoch }) => epoch === String(plan.from.czxid)) ?? {};
+    const { wasKilled, ending } = history.find(({ epoch }) => epoch === String(plan.from.czxid)) ??
+      {};
+    // A leader that fails records no ending, and stays published long after it has stopped serving.
+    if (ending === null) return { plan, ...outcome, gapMs: undefined, isUnconfirmed: true };
     return { plan, ...outcome, wasKilled };
   } catch (error) {
     if (signal.aborted || !isFinal(zk.state)) throw error;

@@ -19,8 +19,12 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
     case "switched": {
       const { plan, leader, gapMs, totalMs } = result;
       const gap = gapMs === undefined ? "not measured" : milliseconds(gapMs);
+      const warning = result.isUnconfirmed
+        ? `; warning: ${plan.from.participant} did not confirm the handover and may have failed: ` +
+          "see `masterd history` for the time without service"
+        : killWarning(result);
       return `switched over from ${named(plan.leader)} to ${named(leader)}: ` +
-        `gap ${gap}, total ${milliseconds(totalMs)}${killWarning(result)}`;
+        `gap ${gap}, total ${milliseconds(totalMs)}${warning}`;
     }
     case "failed": {
       if (result.hold?.isCancelled) {

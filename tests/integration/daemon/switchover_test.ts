@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import type { ZooKeeper } from "zookeeper";
+import { readCandidates } from "../../../src/election/candidates.ts";
+import { electionLayout } from "../../../src/election/layout.ts";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { freePort } from "../../support/ports.ts";
@@ -47,6 +49,16 @@ async function join(
 
 async function queued(zk: ZooKeeper, count: number): Promise<void> {
   await until(() => zk.exists(LATCH), (stat) => stat?.numChildren === count);
+}
+
+/** Deletes what the expiry of the leader's session would. */
+async function evictLeader(zk: ZooKeeper): Promise<void> {
+  const layout = electionLayout(NAMESPACE);
+  const [leader] = await readCandidates(zk, layout, {
+    signal: AbortSignal.timeout(MASTER_SESSION_MS),
+  });
+  const paths = [layout.connectionInfo, layout.details, `${LATCH}/${leader!.name}`];
+  await zk.multi(paths.map((path) => ({ kind: "delete", path })));
 }
 
 function switchover({ home }: LocalCluster, ...args: string[]) {
@@ -163,6 +175,20 @@ Deno.test("masterd switchover to a frozen master changes nothing, exit code 75",
     cluster.masters.get(cluster.ports[0])!.text,
     /releasing leadership on request/,
   );
+});
+
+Deno.test("masterd switchover reports no gap if the leader fails instead of handing over", async () => {
+  await using cluster = await startCluster({ masters: 2 });
+  await using zk = await cluster.connect();
+  const [first] = cluster.names;
+  await until(() => zk.exists(`${NAMESPACE}/masterd/history`), (stat) => Boolean(stat?.dataLength));
+  cluster.masters.get(cluster.ports[0])!.signal("SIGSTOP");
+  const output = switchover(cluster, "--json");
+  await until(() => zk.exists(`${NAMESPACE}/masterd/switchover/ready`), Boolean);
+  await evictLeader(zk);
+  const { outcome, gapMs, message } = JSON.parse((await output).out.join("\n"));
+  assert.deepEqual([outcome, gapMs], ["switched", undefined]);
+  assert.match(message, new RegExp(`gap not measured, .*; warning: ${first} did not confirm`));
 });
 
 Deno.test("masterd switchover rolls back when the new leader's command is not ready in time", async () => {
