@@ -14,7 +14,7 @@ import { cpuMs, residentMegabytes } from "../resource_usage.ts";
 
 const MIB = 1024 * 1024;
 /** As the start scripts run Apache ZooKeeper. */
-const SERVER = { tickTimeMs: 2000, jvmOptions: memoryOptions("256", {}) };
+const SERVER = { tickTimeMs: 2000, jvmOptions: memoryOptions({ ZK_HEAP: "256" }) };
 const CHANGE_EVERY_MS = 20;
 const REWRITES = 50;
 

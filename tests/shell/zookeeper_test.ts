@@ -73,6 +73,26 @@ Deno.test("zookeeper.sh start uses ZOOKEEPER_HOME, ZK_HEAP and JVMFLAGS", async 
 });
 
 for (
+  const [what, environment, expected] of [
+    ["raises the default heap to the initial one", { JVMFLAGS: "-Xms1g" }, ["-Xmx1024m", "-Xms1g"]],
+    [
+      "prefers ZK_HEAP to the options for all Java programs",
+      { ZK_HEAP: "512", JAVA_TOOL_OPTIONS: "-Xmx64m" },
+      ["-Xmx512m", "-Xms8m"],
+    ],
+  ] as const
+) {
+  Deno.test(`zookeeper.sh start ${what}`, async () => {
+    await using installation = await configured(await Installation.create());
+    const java = await fakeJava(installation);
+    await installation.run("zookeeper.sh", ["start", "7"], {
+      environment: { ...java.environment, ...environment },
+    });
+    assert.deepEqual((await java.arguments()).filter((arg) => arg.startsWith("-Xm")), expected);
+  });
+}
+
+for (
   const [what, environment, code, message] of [
     ["an invalid heap size", { ZK_HEAP: "1g" }, 78, /ZK_HEAP=1g is not a number of megabytes/],
     ["no Java", { JAVA_HOME: "/nowhere" }, 1, /Cannot run \/nowhere\/bin\/java: set JAVA_HOME/],

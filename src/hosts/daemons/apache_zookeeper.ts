@@ -58,8 +58,8 @@ export async function apacheStart(
     flinkDir?: string;
   },
 ): Promise<StartRequest> {
-  const heap = environment.ZK_HEAP || "256";
-  if (!/^[1-9]\d*$/.test(heap)) {
+  const heap = environment.ZK_HEAP;
+  if (heap && !/^[1-9]\d*$/.test(heap)) {
     throw new OperationError(`ZK_HEAP=${heap} is not a number of megabytes.`, {
       exitCode: EXIT_CONFIGURATION,
     });
@@ -72,7 +72,7 @@ export async function apacheStart(
     ...["env", "LC_ALL=C.UTF-8"],
     ...Object.entries(MALLOC_DEFAULTS).map(([name, own]) => `${name}=${environment[name] || own}`),
     await findJava(environment),
-    ...memoryOptions(heap, environment),
+    ...memoryOptions(environment),
     APACHE_CONF_OPTION + confDir,
     ...LOG_OPTIONS,
     ...javaOptions,
@@ -90,11 +90,13 @@ export async function apacheStart(
  * An election needs 5 MB of heap and no optimizing compiler. An option is omitted if the operator has one of its kind:
  * Java refuses two collectors, and prefers the command line to its own variables.
  */
-export function memoryOptions(heap: string, environment: Environment): string[] {
-  const { JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS } = environment;
-  const own = [JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS].join(" ");
+export function memoryOptions(environment: Environment): string[] {
+  const { ZK_HEAP, JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS } = environment;
+  const heap = ZK_HEAP ? [`-Xmx${ZK_HEAP}m`] : [];
+  const own = [...heap, JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS, _JAVA_OPTIONS].join(" ");
   const defaults: [option: string, kind: RegExp][] = [
-    [`-Xmx${heap}m`, /-Xmx|MaxHeapSize|MaxRAM/],
+    // Java refuses to start with a maximum below the initial size.
+    [`-Xmx${Math.max(256, ...initialHeapsMb(own))}m`, /-Xmx|MaxHeapSize|MaxRAM/],
     ["-Xms8m", /-Xm[sn]|Initial(HeapSize|RAM)|MinHeapSize/],
     ["-XX:MinHeapFreeRatio=20", /HeapFreeRatio|-Xm(in|ax)f/],
     ["-XX:MaxHeapFreeRatio=40", /HeapFreeRatio|-Xm(in|ax)f/],
@@ -102,7 +104,13 @@ export function memoryOptions(heap: string, environment: Environment): string[] 
     ["-XX:TieredStopAtLevel=1", /Tiered/],
     ["-XX:CICompilerCount=1", /Tiered|CICompilerCount/],
   ];
-  return defaults.filter(([, kind]) => !kind.test(own)).map(([option]) => option);
+  return [...heap, ...defaults.filter(([, kind]) => !kind.test(own)).map(([option]) => option)];
+}
+
+function initialHeapsMb(options: string): number[] {
+  return [...options.matchAll(/(?:-Xms|InitialHeapSize=)(\d+)([kmg]?)/gi)].map(([, size, unit]) =>
+    Math.ceil(Number(size) * 1024 ** ["", "k", "m", "g"].indexOf(unit!.toLowerCase()) / 1024 ** 2)
+  );
 }
 
 async function findJava({ JAVA_HOME }: Environment): Promise<string> {
