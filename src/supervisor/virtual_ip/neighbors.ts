@@ -64,11 +64,13 @@ export class Neighbors {
   }
 
   async #repeatAnnouncements(ips: readonly PlacedIp[], signal: AbortSignal): Promise<never> {
-    const { system, logger } = this.#options;
+    const { lease, system, logger } = this.#options;
     for (let round = 0;; round++) {
       let problem: string | undefined;
       for (let at = 0; at < ips.length; at += BURST.size) {
         if (at > 0) await delay(BURST.pauseMs, { signal });
+        // After a freeze, this timer fires before that of the lease, and would draw clients away from the next leader.
+        if (!isHeld(lease)) break;
         await Promise.all(
           ips.slice(at, at + BURST.size).map((ip) =>
             system.announceAddress(ip, signal).catch((error) => problem ??= describeError(error))
