@@ -192,7 +192,7 @@ export const MASTER_RULES: readonly Rule[] = [
         answering(snapshot).filter(({ status }) => status.node.version === version)
           .map(({ name }) => name);
       const texts = versions.map((version) => `${version} on ${listed(mastersWith(version))}`);
-      return `Masters of different versions are running: ${listed(texts)}`;
+      return `Masters of different versions are running: ${texts.join("; ")}`;
     },
     advice: () =>
       "This is normal during a rolling upgrade; otherwise finish the upgrade " +

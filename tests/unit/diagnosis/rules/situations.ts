@@ -684,7 +684,7 @@ export const SITUATIONS: readonly [
   [
     "different-versions",
     withStandby({ version: "0.2.0" }),
-    /^Masters of different versions are running: 0\.1\.0 on a:8081 and 0\.2\.0 on b:8081$/,
+    /^Masters of different versions are running: 0\.1\.0 on a:8081; 0\.2\.0 on b:8081$/,
   ],
   [
     "configuration-differs",
