@@ -9,17 +9,13 @@ import { MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
 // Two names of this machine stand for two hosts.
 const [A, B] = ["localhost", "127.0.0.1"];
 
-/**
- * A service that A leads. Its command fails on B while the file `broken` exists. It asks for the session that the
- * server grants: the stop grace period of a longer one would leave heartbeats only a second of the lease.
- */
+/** A service that A leads. Its command fails on B while the file `broken` exists. */
 async function startService(id: string, quorum: string, stack: AsyncDisposableStack) {
   const [a, b] = freePorts(2);
   const home = stack.use(
     await MasterdHome.create({
       "conf/flink-conf.yaml": `high-availability: zookeeper
 high-availability.zookeeper.quorum: ${quorum}
-high-availability.zookeeper.client.session-timeout: 10 s
 high-availability.cluster-id: ${id}
 high-availability.storageDir: "zookeeper:"
 env.pid.dir: run
@@ -41,7 +37,10 @@ masterd.jobmanager.cool-down: 1 s
 
 Deno.test("several services on the same hosts", async (test) => {
   await using stack = new AsyncDisposableStack();
-  const { address } = stack.use(await EmbeddedServer.start());
+  // The steps rely on who leads, and one stop of a command moves the leadership. If the server shortened the
+  // default session to 10 s, the stop grace period would leave a late heartbeat only a second of the lease.
+  const settings = { maxSessionTimeoutMs: 60_000 };
+  const { address } = stack.use(await EmbeddedServer.start({ settings }));
   const one = await startService("one", address, stack);
   const two = await startService("two", address, stack);
   const masterd = async (expected: number, words: string, { home } = one) => {
@@ -88,7 +87,9 @@ Deno.test("several services on the same hosts", async (test) => {
       await masterd(1, `maintenance on ${B} --all`),
       /\/one: no other .*\/two: no other/,
     );
-    assert.match(await masterd(0, `maintenance off ${A} --all`), /has ended for \/one and \/two$/m);
+    // The command waits only briefly for the masters to join, and remarks on those that are late.
+    assert.match(await masterd(0, `maintenance off ${A} --all`), /ended for \/one .*and \/two/);
+    await untilCheck(0);
   });
 
   await test.step("--check follows the worst service", async () => {

@@ -62,8 +62,8 @@ rest.bind-address: localhost
 });
 
 Deno.test("metrics describe a leadership, its command and the failover to the next leader", async () => {
-  // Nothing here waits for an expiry. With a short session, slow heartbeats stop the command, which counts as a
-  // restart, or make the standby reconnect, which leaves the failover unmeasured.
+  // Nothing here waits for an expiry. With a short session, slow heartbeats end the leadership,
+  // or make the standby reconnect, which leaves the failover unmeasured.
   const sessionTimeoutS = 20;
   await using cluster = await stateCluster(`masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.before-start: sh -c 'while [ -e hold ]; do sleep 0.1; done'
@@ -81,9 +81,15 @@ masterd.jobmanager.restart-delay: 100 ms
   const leading = await untilMeasured(
     first,
     (now) =>
-      now.get("masterd_command_restarts_total") === 1 &&
+      now.get("masterd_command_restarts_total")! >= 1 &&
       now.get('masterd_command_state{state="running"}') === 1 &&
       now.get('masterd_state_health{state="healthy"}') === 1,
+  );
+  // A stall of the machine can cause further restarts.
+  await until(
+    () => Promise.all([scrape(first), cluster.status(first)]),
+    ([{ values }, { command }]) =>
+      values.get("masterd_command_restarts_total") === command?.restarts,
   );
   assert.equal(leading.get('masterd_role{state="leader"}'), 1);
   assert.equal(leading.get("masterd_leaderships_total"), 1);
