@@ -198,6 +198,13 @@ export class FailsafeMember implements Member {
     return [given, forgotten].find((one) => one !== undefined && monotonicNow() < one.until);
   }
 
+  /** The end of a promise that the leader's release would not cancel, such as one of an earlier process. */
+  get boundUntil(): number | undefined {
+    const [promise, record] = [this.#promise, this.#lastRecord];
+    if (promise === undefined || monotonicNow() >= promise.until) return undefined;
+    return record && cancels({ ...record, serial: Infinity }, promise) ? undefined : promise.until;
+  }
+
   /** The last `elect()` has found no obstacle, and ZooKeeper has confirmed the latch node. */
   lead(): void {
     invariant(this.#state.kind === "elected", "a master leads only after its election");

@@ -1,6 +1,7 @@
 import { type Acl, isFinal, isZkError, type TransactionStep, type ZooKeeper } from "zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import type { FailsafeMember } from "../failsafe/member.ts";
 import type { Heartbeat } from "../heartbeat.ts";
 import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
@@ -26,6 +27,8 @@ export interface SwitchoverCandidateOptions {
   reader: SwitchoverReader;
   /** A candidate is only ready to lead while its session has a lease. */
   heartbeat: Pick<Heartbeat, "confirm">;
+  /** Nor is it ready while it is bound: the leader would stop its command only to be elected again. */
+  member?: Pick<FailsafeMember, "boundUntil">;
   eligibility?: Eligibility;
   /** Whether it still leads in failsafe mode, although it has a new latch node. */
   isContinued?: boolean;
@@ -113,9 +116,12 @@ export class SwitchoverCandidate implements AsyncDisposable {
     if (state === undefined) return;
     const isLeading = this.#stage !== "waiting";
     switch (decideAction({ participant, latchName: node.name, isLeading }, state)) {
-      case "confirm":
-        await this.#confirm(state, signal);
+      case "confirm": {
+        const boundUntil = this.#options.member?.boundUntil;
+        if (boundUntil === undefined) await this.#confirm(state, signal);
+        else wakeAt(boundUntil);
         break;
+      }
       case "step-aside":
         this.#abort(this.#stepAside, state.request, "leaving the queue for a switchover");
         break;

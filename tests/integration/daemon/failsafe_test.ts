@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
+import { MemberFile } from "../../../src/election/failsafe/member_store.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
@@ -49,6 +50,29 @@ Deno.test("in failsafe mode, the same command outlasts ZooKeeper and the leader'
   const switched = await home.run("switchover");
   assert.equal(switched.code, 0, switched.text);
   assert.equal((await (await stateClient(cluster, second)).get("entry")).text, "after");
+});
+
+Deno.test("a switchover waits for the promise that its target gave before a restart", async () => {
+  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
+  const { home, ports: [first, second] } = cluster;
+  await cluster.leader(first);
+  const { clusterId } = await cluster.status(first);
+  const identity = [...Deno.readDirSync(cluster.path("state"))].find(({ name }) =>
+    name.endsWith(".id")
+  )!;
+  const path = cluster.path(`state/${identity.name.replace(/id$/, `${second}.failsafe`)}`);
+  const promised = { leader: `localhost:${first}`, promiseMs: 8000 };
+  await new MemberFile(path, `/flink${clusterId}`).write({ promised });
+
+  const startedAt = performance.now();
+  cluster.master(second);
+  // It is refused until the standby is in the queue.
+  const { code, text } = await until(
+    () => home.run("switchover", "--to", `localhost:${second}`),
+    ({ text }) => text.includes("switching over"),
+  );
+  assert.equal(code, 0, text);
+  assert.ok(performance.now() - startedAt >= promised.promiseMs);
 });
 
 Deno.test("a master that the dead leader did not know leads only after reset-failsafe --force", async () => {
