@@ -15,9 +15,10 @@ import type { ProgramService } from "./program/service.ts";
 import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
 import { openStateService } from "./state/open_state.ts";
 import type { StateService } from "./state/state_service.ts";
-import { addressRemovalOf } from "../diagnosis/preflight/lease_check.ts";
+import { addressRemovalOf, cleanupMsOf } from "../diagnosis/preflight/lease_check.ts";
 import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
+import { resetWithinMs } from "../supervisor/watchdog/timing.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import { openWatchdog } from "./open_watchdog.ts";
 import type { MasterOptions } from "./options.ts";
@@ -71,7 +72,6 @@ export async function openComponents(
   const recorder = configuration.highAvailability.mode.kind === "zookeeper"
     ? stack.use(await openSessionRecorder(options, { webuiPort, signal }))
     : undefined;
-  const { stopGraceMs = 0, afterStop } = configuration.jobmanager.command ?? {};
   const services = stack.use(
     await openServices({
       logger,
@@ -82,7 +82,7 @@ export async function openComponents(
       eligibility: master.standing,
       controlsProgram: true,
       bootId: bootId(),
-      stopMs: stopGraceMs + (afterStop?.timeoutMs ?? 0),
+      stopMs: cleanupMsOf(configuration) + resetWithinMs(configuration.watchdog?.timeoutMs ?? 0),
       startedAt,
     }),
   );
