@@ -7,7 +7,6 @@ import { LeaderClient } from "../src/worker/leader_client.ts";
 import { ZooKeeperServer } from "../tests/support/zookeeper_server.ts";
 import { StateMaster, TOKEN } from "./state/state_master.ts";
 import { percentile } from "./statistics.ts";
-import { LeaseWatch } from "./status/lease_watch.ts";
 
 const INTERVAL_MS = 10_000;
 /** Together longer than the timeout after which the leader removes a worker. */
@@ -27,7 +26,6 @@ export async function printWorkers(program: string): Promise<void> {
     conf: ["high-availability.zookeeper.client.session-timeout: 3300 ms"],
   });
   const before = await statusOf(master);
-  using lease = LeaseWatch.start(master.webuiPort);
   const [startMs, startCpuMs] = [performance.now(), await master.cpuMs()];
   const workers = Array.from({ length: MAX_WORKERS }, (_, index) => runWorker(index, before));
   const tookMs = (await Promise.all(workers)).flat();
@@ -38,7 +36,7 @@ export async function printWorkers(program: string): Promise<void> {
       percentile(tookMs, 0.99).toFixed(0)
     } ms; leader: ${(100 * cpuShare).toFixed(0)} % of a core, at most ${
       (await master.memory()).peakMegabytes.toFixed(0)
-    } MB resident, shortest remaining lease ${lease.shortestMs.toFixed(0)} ms`,
+    } MB resident`,
   );
 }
 
