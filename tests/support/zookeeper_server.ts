@@ -198,7 +198,7 @@ export class ZooKeeperServer implements AsyncDisposable {
 }
 
 /** The archive written by tests/support/class_archive.ts. */
-function classArchive(): string[] {
+export function classArchive(): string[] {
   const file = Deno.env.get("MASTERD_TEST_CLASS_ARCHIVE");
   return file ? [`-XX:SharedArchiveFile=${file}`] : [];
 }

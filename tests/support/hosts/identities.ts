@@ -1,4 +1,4 @@
-import { QUICK_JVM } from "../zookeeper_server.ts";
+import { classArchive } from "../zookeeper_server.ts";
 import { rights, success } from "./namespaces.ts";
 
 /** Names and addresses of a host. */
@@ -91,11 +91,11 @@ async function equip(
   await Deno.chmod(`${host}/home/.ssh/id_ed25519`, 0o600);
 }
 
-// Environment of a login shell on the hosts; the JVM options make ZooKeeper start faster.
+// Environment of a login shell on the hosts; the class archive makes ZooKeeper start faster.
 function profile(): string {
   const names = ["JAVA_HOME", "ZOOKEEPER_HOME"].filter((name) => Deno.env.get(name));
   const lines = names.map((name) => `export ${name}='${Deno.env.get(name)}'\n`);
-  return `export JVMFLAGS="${QUICK_JVM.join(" ")}"\n${lines.join("")}`;
+  return `export JVMFLAGS="${classArchive().join(" ")}"\n${lines.join("")}`;
 }
 
 /** The user account on all hosts. */
