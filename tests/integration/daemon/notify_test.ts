@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { NotifyEvent } from "../../../src/master/notify/event.ts";
 import { decodeRecord } from "../../../src/master/notify/shared_record.ts";
+import { isAlive } from "../../support/process_tree.ts";
 import { until } from "../../support/until.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
@@ -86,8 +87,8 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   await cluster.bothQueued();
   Deno.kill(a.process.pid, "SIGKILL");
   await b.becomes("leader");
-  // It is not a process of the leader's command, so the failover has neither killed nor awaited it.
-  Deno.kill(pid, "SIGKILL");
+  // The notify command ends with its daemon.
+  await until(() => isAlive(pid), (alive) => !alive);
   await hasVerdict(({ finding, leader }) =>
     finding === "masters-missing" && leader === `localhost:${b.port}`
   );
