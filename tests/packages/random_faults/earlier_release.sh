@@ -2,7 +2,7 @@
 # Prints the path of the tarball of the previous release, after building it from the history unless it exists.
 set -euo pipefail
 
-readonly COMMIT=85bc3fd5
+readonly COMMIT=e21fafbc
 readonly tarball="${PWD}/.cache/masterd-${COMMIT}.tar.gz" work="${PWD}/.cache/release.unfinished"
 if [[ ! -e "${tarball}" ]]; then
   rm -rf -- "${work}"

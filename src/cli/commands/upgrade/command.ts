@@ -29,8 +29,8 @@ export const UPGRADE: Declaration = {
     ...COMMON,
   },
   examples: [
-    ["upgrade masterd-0.2.0-linux-x86_64.tar.gz", "Upgrade a running cluster"],
-    ["upgrade --no-restart masterd-0.2.0-linux-x86_64.tar.gz", "Upgrade a stopped cluster"],
+    ["upgrade masterd-0.3.0-linux-x86_64.tar.gz", "Upgrade a running cluster"],
+    ["upgrade --no-restart masterd-0.3.0-linux-x86_64.tar.gz", "Upgrade a stopped cluster"],
   ],
   permissions: HOST_ACCESS,
   load: async () => (await import("./upgrade.ts")).upgrade,
