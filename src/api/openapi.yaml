@@ -664,6 +664,10 @@ components:
           properties:
             kind: { enum: [able, impaired, barred] }
             level: { enum: [recovering, partial, failing, down, barred] }
+            code:
+              type: string
+              description: The kind of the reason, such as host-check, command, address, storage, host, state-access or newer-files
+            awaits: { type: string, description: The master that has newer files }
             reason: { type: string }
         moves:
           type: object
@@ -691,6 +695,10 @@ components:
               description: Whether it could continue without ZooKeeper, does so now, could not, or has taken over without it
             members: { type: array, items: { type: string } }
             problem: { type: string }
+            code: { enum: [unsupported], description: A candidate gives no promises }
+        possibleLeader:
+          type: string
+          description: The master for which this one waits, because it may still lead in failsafe mode
         unconfirmedLeader:
           type: object
           description: Present if this master waits for `masterd reset-failsafe --force`
@@ -715,6 +723,10 @@ components:
             epoch: { type: string }
             until: { $ref: "#/components/schemas/Time" }
             own: { type: boolean, description: Whether this master was that leader }
+        execChecks:
+          type: object
+          description: Whether the health check and the host check are commands; only with `hidesProcesses`
+          properties: { ready: { type: boolean }, host: { type: boolean } }
         hidesProcesses:
           type: boolean
           description: True if /proc hides the processes of other users from checks; otherwise absent
@@ -887,6 +899,7 @@ components:
             bytes: { type: integer }
             saveAgeMs: { type: integer, description: A crash loses the changes of this time }
             limitPercent: { type: integer, description: Use of the nearest limit }
+            isFailing: { const: true, description: Saves fail for the reason in lastError }
     StateAccess:
       type: object
       description: Whether this standby can read the state; absent if it does not know
@@ -942,7 +955,7 @@ components:
       items: { type: string }
     CannotLead:
       type: string
-      description: Why this standby could not take over, apart from its connection; absent if it could
+      description: Why this standby is not ready, apart from its connection; if its fitness is impaired, it still takes over
     Readiness:
       type: object
       required: [ready, role, connection]

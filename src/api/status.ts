@@ -45,6 +45,8 @@ export interface NodeStatus {
   lastService?: LastService;
   /** True if /proc hides the processes of other users from checks; otherwise absent. */
   hidesProcesses?: boolean;
+  /** Whether the health check and the host check are commands; only with `hidesProcesses`. */
+  execChecks?: { ready: boolean; host: boolean };
   /** The stored state; null if this node is not the leader, or stores no state. */
   state: StateStatus | null;
   /** Whether this standby can read the state; absent if it is not a standby, or does not know. */
@@ -59,7 +61,7 @@ export interface NodeStatus {
   virtualIpProblem?: string;
   /** Other machines that answer for an address that this leader holds; absent if there are none. */
   virtualIpConflicts?: readonly VirtualIpConflict[];
-  /** Why this standby could not take over, apart from its connection; absent if it could. */
+  /** Why this standby is not ready, apart from its connection. If it is only impaired, it still takes over. */
   cannotLead?: string;
   /** What to do about `cannotLead`; absent if this master does not know. */
   cannotLeadAdvice?: string;
@@ -69,6 +71,8 @@ export interface NodeStatus {
   notifyProblem?: string;
   /** How many lines of its log this master has dropped; absent if none. */
   droppedLogLines?: number;
+  /** The master for which this one waits, because it may still lead in failsafe mode. */
+  possibleLeader?: string;
   /** Present if this master does not lead until an operator confirms that the former leader is stopped. */
   unconfirmedLeader?: UnconfirmedLeader;
   /** Absent unless this node leads with masterd.failsafe. */

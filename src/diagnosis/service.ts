@@ -124,16 +124,14 @@ function unaskedFormerLeader({ election, masters }: ClusterSnapshot): string | u
   )?.name;
 }
 
-/** Such a leader outlasts its publication. The next candidate waits for it, and says so only as text. */
+/** Such a leader outlasts its publication. The next candidate waits for it. */
 function possibleFailsafeLeader(
   snapshot: ClusterSnapshot,
   silent: readonly { name: string }[],
 ): string | undefined {
-  return answering(snapshot).flatMap(({ status: { unconfirmedLeader, cannotLead } }) =>
+  return answering(snapshot).flatMap(({ status: { unconfirmedLeader, possibleLeader } }) =>
     unconfirmedLeader?.leader ??
-      silent.find(({ name }) =>
-        ["may ", "still leads"].some((verb) => cannotLead?.startsWith(`${name} ${verb}`))
-      )?.name ?? []
+      silent.find(({ name }) => name === possibleLeader)?.name ?? []
   )[0];
 }
 

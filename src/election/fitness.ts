@@ -30,9 +30,17 @@ export const MOVE_CAUSES = [
 ] as const;
 export type MoveCause = typeof MOVE_CAUSES[number];
 
+/** What rules read instead of the reason: the part that has the defect, or a case that they treat specially. */
+export const DEFECT_CODES = [...MOVE_CAUSES, "state-access", "newer-files"] as const;
+export type DefectCode = typeof DEFECT_CODES[number];
+
 export interface Defect {
   level: Level;
   cause: Exclude<MoveCause, "failback">;
+  /** By default, the cause. */
+  code?: DefectCode;
+  /** With `newer-files`, the master that has them. */
+  awaits?: string;
   /** A clause about the master: `its command keeps exiting`. */
   reason: string;
   advice?: string;
@@ -46,6 +54,8 @@ export interface Defect {
 export interface Fitness {
   kind: "able" | "impaired" | "barred";
   level?: Level;
+  code?: DefectCode;
+  awaits?: string;
   reason?: string;
 }
 
@@ -56,9 +66,9 @@ export function worstOf(defects: readonly Defect[]): Defect | undefined {
 
 export function fitnessOf(defect: Defect | undefined): Fitness {
   if (defect === undefined) return { kind: "able" };
-  const { level, reason } = defect;
+  const { level, reason, cause, code = cause, awaits } = defect;
   const kind = level === "barred" ? level : level === "recovering" ? "able" : "impaired";
-  return { kind, level, reason };
+  return { kind, level, code, reason, ...(awaits && { awaits }) };
 }
 
 /** Ends the steps of a leader that gives up. */

@@ -65,6 +65,8 @@ export interface FailsafeStatus {
   /** The leader and the masters whose promises it needs. */
   members: string[];
   problem?: string;
+  /** Set if the problem is a candidate that gives no promises: an older master, or another program. */
+  code?: "unsupported";
 }
 
 /**

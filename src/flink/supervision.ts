@@ -328,15 +328,15 @@ class FlinkProcess implements AsyncDisposable {
   #resumed(gapMs: number): void {
     if (!this.isFrozen()) return;
     this.#options.logger.warn("the JobManager continues", { frozenMs: Math.round(gapMs) });
-    this.#interrupted(`frozen for ${duration(gapMs)} without a lease`);
+    this.#interrupted(`frozen for ${duration(gapMs)} without a lease`, { isFreeze: true });
   }
 
-  #interrupted(how: string): void {
+  #interrupted(how: string, { isFreeze = false } = {}): void {
     if (this.report.value.kind !== "jobmanager") return;
     const gapMs = monotonicNow() - (this.lease?.deadline() ?? Infinity);
     const toMs = Date.now();
     const fromMs = gapMs > 0 && gapMs < Infinity ? toMs - Math.round(gapMs) : toMs;
-    this.#update({ interruption: { what: `${how} at ${timeText()}`, fromMs, toMs } });
+    this.#update({ interruption: { what: `${how} at ${timeText()}`, fromMs, toMs, isFreeze } });
   }
 
   async #killEvicted(signal: AbortSignal): Promise<void> {

@@ -25,6 +25,20 @@ const StorageCheck = v.object({
   problem: orAbsent(Printable),
 });
 
+const Interruption = v.pipe(
+  v.object({
+    what: Printable,
+    fromMs: v.number(),
+    toMs: v.number(),
+    isFreeze: orAbsent(v.boolean()),
+  }),
+  // Supervisors before 0.3.0 say it only in the text.
+  v.transform((one): { what: string; fromMs: number; toMs: number; isFreeze?: boolean } => ({
+    ...one,
+    isFreeze: one.isFreeze ?? one.what.startsWith("frozen for "),
+  })),
+);
+
 /** What the supervisor of a Flink daemon publishes in an ephemeral node. Flink's own nodes do not name standbys. */
 export type SupervisorReport = v.InferOutput<typeof SupervisorReport>;
 const SupervisorReport = v.object({
@@ -55,7 +69,7 @@ const SupervisorReport = v.object({
   /** The length of the lease that is published for them. */
   leaseMs: orAbsent(v.number()),
   /** How masterd last froze or killed a JobManager, and the period without it on the wall clock. */
-  interruption: orAbsent(v.object({ what: Printable, fromMs: v.number(), toMs: v.number() })),
+  interruption: orAbsent(Interruption),
   /** The ID with which the current run of a TaskManager registers. */
   resourceId: orNull(Printable),
   /** Whether its unit was enabled when it started; absent under an unknown service manager. */

@@ -136,6 +136,11 @@ export class BoundMaster {
       missingVirtualIps: this.#components?.virtualIps?.missing,
       lastService: this.witness.lastService,
       hidesProcesses: this.#hidesProcesses,
+      execChecks: {
+        ready: command?.settings.ready?.kind === "command",
+        host: this.#checkSettings?.target.kind === "command",
+      },
+      possibleLeader: this.#options.member?.possibleLeader,
       cannotLead: obstacle?.reason,
       cannotLeadAdvice: obstacle?.advice,
       hostProblems: this.#host.problems,

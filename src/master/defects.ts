@@ -58,7 +58,9 @@ function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports
   if (runDirectory) defects.push({ level: "down", cause: "host", ...runDirectory });
   if (requiredFile) defects.push({ level: "down", cause: "command", ...requiredFile });
   if (lease) defects.push({ level: "down", cause: "host", reason: lease });
-  if (storage) defects.push({ level: "down", cause: "storage", reason: storage });
+  if (storage) {
+    defects.push({ level: "down", cause: "storage", code: "state-access", reason: storage });
+  }
   return defects;
 }
 

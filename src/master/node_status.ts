@@ -41,6 +41,8 @@ export interface NodeFacts extends LeaderAddress {
   virtualIpConflicts?: NodeStatus["virtualIpConflicts"];
   lastService?: NodeStatus["lastService"];
   hidesProcesses?: boolean;
+  execChecks?: NodeStatus["execChecks"];
+  possibleLeader?: string;
   cannotLead?: string;
   cannotLeadAdvice?: string;
   hostProblems?: NodeStatus["hostProblems"];
@@ -87,7 +89,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.missingVirtualIps?.length ? { missingVirtualIps: facts.missingVirtualIps } : {}),
     ...(facts.virtualIpConflicts?.length ? { virtualIpConflicts: facts.virtualIpConflicts } : {}),
     ...(facts.lastService && { lastService: facts.lastService }),
-    ...(facts.hidesProcesses && { hidesProcesses: true }),
+    ...(facts.hidesProcesses && { hidesProcesses: true, execChecks: facts.execChecks }),
+    ...(facts.possibleLeader && { possibleLeader: facts.possibleLeader }),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
     ...(facts.cannotLeadAdvice && { cannotLeadAdvice: facts.cannotLeadAdvice }),
     ...(facts.hostProblems?.length ? { hostProblems: facts.hostProblems } : {}),

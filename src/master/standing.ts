@@ -58,10 +58,18 @@ export class Standing implements Eligibility {
       defects.unshift({ level: "barred", cause: "host", reason });
     }
     if (this.#failure) {
-      const { defect: { cause, reason, advice }, barredUntil, expiresAt } = this.#failure;
+      const { defect: { cause, code, awaits, reason, advice }, barredUntil, expiresAt } =
+        this.#failure;
       const now = monotonicNow();
       const level = now < barredUntil ? "barred" : now < expiresAt ? "down" : "recovering";
-      defects.push({ level, cause, reason: `it gave up leadership: ${reason}`, advice });
+      defects.push({
+        level,
+        cause,
+        code,
+        awaits,
+        reason: `it gave up leadership: ${reason}`,
+        advice,
+      });
     }
     if (error) defects.push({ level: "down", cause: "host", reason: error });
     return defects;

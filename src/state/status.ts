@@ -38,4 +38,6 @@ export interface FilesStatus {
   saveAgeMs: number;
   /** How close the files are to the nearest limit; absent before the first save of this leader. */
   limitPercent?: number;
+  /** Set while saves fail; `lastError` of the state says why. */
+  isFailing?: boolean;
 }

@@ -89,7 +89,9 @@ function refusalMessage(refusal: SwitchoverRefusal): string {
     case "files":
       return `${refusal.problem}. Fix this first, or accept the loss of files with \`masterd switchover --force\``;
     case "unable":
-      return `${refusal.target} cannot lead: ${refusal.problem}`;
+      return `${refusal.target} ${
+        refusal.isImpaired ? "is impaired" : "cannot lead"
+      }: ${refusal.problem}`;
     case "paused":
       return "Failovers and switchovers are paused: run `masterd resume` first";
     case "under-way":

@@ -4,7 +4,7 @@ import { delay } from "../base/async/delay.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { parseHostPort } from "../config/values/host_port.ts";
 import { askMaster } from "../diagnosis/collect/ask_master.ts";
-import type { MasterStatus } from "../diagnosis/collect/master_status.ts";
+import { isOnlyImpaired, type MasterStatus } from "../diagnosis/collect/master_status.ts";
 import { filesProblem } from "../diagnosis/rules/files_rules.ts";
 import { describePause } from "../diagnosis/text.ts";
 import { monotonicNow } from "../base/clock.ts";
@@ -55,7 +55,9 @@ export async function checkSwitchover(
       cause !== "address" && leader && leader.fitness?.kind === "impaired";
     const neededRank = isImpaired ? RANKS.partial : RANKS.recovering;
     const isAccepted = isPartial && isImpaired;
-    if (status?.cannotLead && !isAccepted) return unable(participant, status.cannotLead);
+    if (status?.cannotLead && !isAccepted) {
+      return unable(participant, status.cannotLead, { isImpaired: isOnlyImpaired(status) });
+    }
     const isUnfit = rankOf(name) < neededRank;
     if (status === undefined) return isUnfit ? unable(participant, "its own checks fail") : check;
     const reason = reasonToWait(status, { isUnfit });
@@ -123,6 +125,6 @@ async function askStatus(
   }
 }
 
-function unable(target: string, problem: string): SwitchoverCheck {
-  return { kind: "refused", refusal: { kind: "unable", target, problem } };
+function unable(target: string, problem: string, more?: { isImpaired: boolean }): SwitchoverCheck {
+  return { kind: "refused", refusal: { kind: "unable", target, problem, ...more } };
 }

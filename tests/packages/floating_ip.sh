@@ -111,7 +111,7 @@ lose_client_network() {
   a="$(leader)"
   on "${a}" "ip neighbour replace ${GATEWAY} lladdr 02:00:00:00:00:99 dev eth0"
   wait_for 60 is_served_by $((3 - a))
-  wait_for 60 reports "host${a}:8081 cannot lead: it fails its host check"
+  wait_for 60 reports "host${a}:8081 is impaired, and leads only if no better master can: it fails its host check"
   power_off 4
   wait_for 60 reports "critical: The leader host$((3 - a))"
   wait_for 10 is_served_by $((3 - a))

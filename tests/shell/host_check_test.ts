@@ -54,8 +54,11 @@ Deno.test("a host check without a command moves leadership", async (test) => {
   await test.step("a standby that fails says why, and is no target", async () => {
     await setCheck(b, "echo no gateway; false");
     await untilCheck(b, /failing/);
-    assert.match(await masterd(1, "doctor"), /cannot lead: it fails its host check .*no gateway/);
-    assert.match(await masterd(1, "switchover"), /cannot lead: it fails its host check/);
+    assert.match(
+      await masterd(1, "doctor"),
+      /is impaired, .*: it fails its host check .*no gateway/,
+    );
+    assert.match(await masterd(1, "switchover"), /is impaired: it fails its host check/);
   });
 
   await test.step("a leader whose check hangs stays while no standby passes", async () => {

@@ -149,7 +149,7 @@ function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: 
   const hasLeases = jobManagers.some(({ supervisor }) => supervisor?.leaseMs);
   // A kill is the last exit.
   const freezeOf = (report?: SupervisorReport) =>
-    report?.interruption?.what.match(/^frozen for (.*)/)?.[1];
+    report?.interruption?.isFreeze ? report.interruption.what : undefined;
   const hasFreezes = jobManagers.some(({ supervisor }) => freezeOf(supervisor));
   const runTitles = ["PID", "RESTARTS", "LAST EXIT"];
   return [

@@ -22,6 +22,8 @@ import {
 } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
 import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
+import { DEFECT_CODES } from "../../election/fitness.ts";
+import { withReasonCodes } from "./earlier_releases.ts";
 
 type OwnFields = Pick<
   NodeStatus,
@@ -54,6 +56,11 @@ export function ownStatus(
   { status, workersCount }: { status: NodeStatus; workersCount: number },
 ): MasterStatus {
   return { ...status, workersCount };
+}
+
+/** Whether a standby with a defect still takes over if no better master can. */
+export function isOnlyImpaired({ fitness, possibleLeader }: MasterStatus): boolean {
+  return fitness?.kind === "impaired" && possibleLeader === undefined;
 }
 
 const LIMIT_MS = 1000;
@@ -144,7 +151,13 @@ const State = v.object({
   brokenCount: orNull(Amount),
   lastError: orAbsent(Printable),
   files: orAbsent(
-    v.object({ count: OrZero, bytes: OrZero, saveAgeMs: OrZero, limitPercent: orAbsent(Finite) }),
+    v.object({
+      count: OrZero,
+      bytes: OrZero,
+      saveAgeMs: OrZero,
+      limitPercent: orAbsent(Finite),
+      isFailing: orAbsent(v.boolean()),
+    }),
   ),
 });
 const StateAccess = v.object({
@@ -157,6 +170,7 @@ const Failsafe = v.object({
   kind: v.picklist(["ready", "active", "off", "forced"]),
   members: v.fallback(validItems(Printable, MAX_DETAILS), () => []),
   problem: orAbsent(Problem),
+  code: orAbsent(v.literal("unsupported")),
 });
 const HostProblem = v.object({
   resource: v.picklist(HOST_RESOURCES),
@@ -178,6 +192,8 @@ const Status = v.object({
   missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),
   hidesProcesses: orAbsent(v.boolean()),
+  execChecks: orAbsent(v.object({ ready: Flag, host: Flag })),
+  possibleLeader: orAbsent(Printable),
   state: orNull(State),
   stateAccess: orAbsent(StateAccess),
   virtualIpProblem: orAbsent(Problem),
@@ -198,7 +214,13 @@ const Status = v.object({
   priority: orAbsent(Amount),
   isStandbyStarting: orAbsent(v.boolean()),
   fitness: orAbsent(
-    v.object({ kind: Printable, level: orAbsent(Printable), reason: orAbsent(Problem) }),
+    v.object({
+      kind: Printable,
+      level: orAbsent(Printable),
+      code: orAbsent(v.picklist(DEFECT_CODES)),
+      awaits: orAbsent(Printable),
+      reason: orAbsent(Problem),
+    }),
   ),
   moves: orAbsent(
     v.object({ count: Amount, reason: orAbsent(Problem), nextInMs: orAbsent(Amount) }),
@@ -216,13 +238,13 @@ export function parseMasterStatus(
   const status = tryParse(Status, document);
   if (status === undefined) return undefined;
   const { workers, command, state } = status;
-  return {
+  return withReasonCodes({
     ...status,
     workers: workers.slice(0, maxWorkers).map((worker) => v.parse(Worker, fields(worker))),
     workersCount: workers.length,
     command: command === null ? null : parseCommand(fields(command)),
     state: state && { ...state, brokenCount: state.brokenCount ?? state.broken.length },
-  };
+  });
 }
 
 function parseCommand(command: Record<string, unknown>): MasterCommand | undefined {

@@ -14,7 +14,12 @@ import {
 import { describePause, isSameName } from "../text.ts";
 import { commandAdvice } from "./command.ts";
 import { type Finding, printable, WAIT } from "./finding.ts";
-import { obstacleAdvice, VIRTUAL_IP_ADVICE, virtualIpFailure } from "./master_rules.ts";
+import {
+  obstacleAdvice,
+  obstacleSentence,
+  VIRTUAL_IP_ADVICE,
+  virtualIpFailure,
+} from "./master_rules.ts";
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, isSilent } from "./silent_hosts.ts";
@@ -140,7 +145,7 @@ function placeInQueue(snapshot: ClusterSnapshot, { name, answer }: MasterSnapsho
   }
   const place = queue.findIndex(({ participant }) => isSameName(participant, name));
   if (answer.kind === "master" && answer.status.cannotLead) {
-    const sentence = `${name} cannot lead: ${answer.status.cannotLead}`;
+    const sentence = obstacleSentence({ name, status: answer.status });
     return no(
       place < 0 ? "not-queued" : "not-ready",
       sentence,

@@ -21,7 +21,7 @@ export interface CommandCondition {
 }
 
 /** The end of a command that did not fail by itself. */
-export const STOPPED_FOR_LEASE = "stopped because the lease was not renewed in time";
+const STOPPED_FOR_LEASE = "stopped because the lease was not renewed in time";
 
 /** Null if no command is configured; undefined if the master does not report it. */
 export function commandOf(
@@ -76,8 +76,8 @@ export const RAISE_READY_TIMEOUT = "If the command needs longer to start, raise 
 
 /** What to do about a command that fails. Never to start it: a master may do so at any moment, on the same data. */
 export function commandAdvice({ name, status }: { name: string; status: MasterStatus }): string {
-  const { lastEnd, reason, checkError } = commandOf(status) ?? {};
-  if (lastEnd === STOPPED_FOR_LEASE) {
+  const { reason } = commandOf(status) ?? {};
+  if (fields(status.command?.lastEnd).cause === "deadline") {
     return "Check that this master reaches ZooKeeper, and that ZooKeeper writes fast enough (masterd quorum-status)";
   }
   const advice = reason === "not-ready"
@@ -85,12 +85,13 @@ export function commandAdvice({ name, status }: { name: string; status: MasterSt
       commandLog(name)
     }`
     : `Read ${commandLog(name)}, and fix the cause; masterd starts the command again by itself`;
-  return advice + sandboxHint(status, checkError);
+  return advice + sandboxHint(status, "ready");
 }
 
-/** Continues the advice about a failed check. Only an `exec:` check has an exit code. */
-export function sandboxHint({ hidesProcesses }: MasterStatus, checkError = ""): string {
-  return hidesProcesses && checkError.includes("exit code")
+/** Continues the advice about a failed check. Only an `exec:` check can look for processes. */
+export function sandboxHint(status: MasterStatus, check: "ready" | "host"): string {
+  const error = check === "ready" ? status.command?.checkError : status.hostCheck?.error;
+  return error !== undefined && status.hidesProcesses && status.execChecks?.[check]
     ? ". Its sandbox hides the processes of other users from pidof, pgrep and ps: check a port " +
       "instead, or set ProtectProc=default in its unit and mount /proc without hidepid"
     : "";

@@ -78,9 +78,6 @@ function formerHost(leader: string, snapshot: ClusterSnapshot): string {
   return isReplaced ? `the former host of ${leader}` : leader;
 }
 
-/** Leaders of all releases report this cause only as text. */
-const UNSUPPORTED = /^it is not supported by |has not registered as a master$/;
-
 export const FAILSAFE_OFF: Rule = rule({
   name: "failsafe-off",
   severity: "warning",
@@ -89,8 +86,8 @@ export const FAILSAFE_OFF: Rule = rule({
   when: (snapshot) => isDownForMaintenance(snapshot) ? undefined : failsafeLeader(snapshot, "off"),
   sentence: ({ name, problem }) =>
     `Failsafe mode is off, so ${name} stops leading if ZooKeeper fails: ${problem}`,
-  advice: ({ members, problem = "" }, snapshot) => {
-    if (UNSUPPORTED.test(problem)) {
+  advice: ({ members, code }, snapshot) => {
+    if (code === "unsupported") {
       return "Run all masters with this version. If an older master or another program is gone " +
         "for good, run `masterd reset-failsafe`";
     }
@@ -105,6 +102,6 @@ export const FAILSAFE_OFF: Rule = rule({
         "The leader removes a dead master by itself"
       : `${WAIT} check that each master of conf/masters runs once and is connected to ZooKeeper`;
   },
-  causedBy: ({ problem = "" }, snapshot) =>
-    UNSUPPORTED.test(problem) ? undefined : hostDownOf(missingMasters(snapshot), snapshot),
+  causedBy: ({ code }, snapshot) =>
+    code === "unsupported" ? undefined : hostDownOf(missingMasters(snapshot), snapshot),
 });

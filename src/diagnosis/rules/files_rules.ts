@@ -10,19 +10,13 @@ const WARNING_PERCENT = 75;
 
 /** Why a change of the leader would lose files of this master, or fail. Switchovers ask only this. */
 export function filesProblem({ name, status: { state, stateAccess } }: Master): string | undefined {
-  // Earlier releases report a failed save only like this.
-  const problem = state?.files && state.lastError?.startsWith("Cannot save the files")
-    ? state.lastError
-    : stateAccess?.files?.problem;
+  const problem = state?.files?.isFailing ? state.lastError : stateAccess?.files?.problem;
   return problem && `${name}: ${problem}`;
 }
 
-/** Masters of all releases report it only in this text. */
 function awaitedMaster(snapshot: ClusterSnapshot): string | undefined {
   return answering(snapshot)
-    .map(({ status }) =>
-      /(\S+) has newer files, which it could not save/.exec(status.cannotLead ?? "")?.[1]
-    )
+    .map(({ status }) => status.fitness?.awaits)
     .find((name) => name !== undefined);
 }
 

@@ -6,7 +6,7 @@ import { type Rule, rule } from "./finding.ts";
 export const HOST_CHECK_ADVICE =
   "Repair what masterd.jobmanager.check tests on that host; its master notices that by itself";
 
-/** A standby that fails the check is reported as one that cannot lead. */
+/** A standby that fails the check is reported by `cannot-lead`. */
 export const HOST_CHECK_FAILING: Rule = rule({
   name: "host-check-failing",
   severity: "critical",
@@ -15,7 +15,7 @@ export const HOST_CHECK_FAILING: Rule = rule({
     reportedLeaders(snapshot).find(({ status }) => status.hostCheck?.kind === "failing"),
   sentence: ({ name, status }, snapshot) =>
     `The leader ${name} fails its host check (${status.hostCheck?.error}), ${outlook(snapshot)}`,
-  advice: ({ status }) => HOST_CHECK_ADVICE + sandboxHint(status, status.hostCheck?.error),
+  advice: ({ status }) => HOST_CHECK_ADVICE + sandboxHint(status, "host"),
 });
 
 function outlook(snapshot: ClusterSnapshot): string {

@@ -1,4 +1,4 @@
-import type { MasterStatus } from "../collect/master_status.ts";
+import { isOnlyImpaired, type MasterStatus } from "../collect/master_status.ts";
 import {
   answering,
   type AnsweringMaster,
@@ -74,10 +74,10 @@ export const MASTER_RULES: readonly Rule[] = [
     sentence: ({ name, readyTimeoutMs, checkError = "unknown" }) =>
       `The command on ${name} is still not ready, and will be stopped when it has used up ` +
       `masterd.jobmanager.ready-timeout (${duration(readyTimeoutMs!)}); last check: ${checkError}`,
-    advice: ({ name, status, checkError }) =>
+    advice: ({ name, status }) =>
       `${RAISE_READY_TIMEOUT}. Otherwise check masterd.jobmanager.ready, and read ${
         commandLog(name)
-      }` + sandboxHint(status, checkError),
+      }` + sandboxHint(status, "ready"),
     explains: ["no-leader"],
   }),
   rule({
@@ -174,8 +174,7 @@ export const MASTER_RULES: readonly Rule[] = [
     severity: "warning",
     isTransient: true,
     when: (snapshot) => some(answering(snapshot).filter(hasOtherObstacle)),
-    sentence: (masters) =>
-      listed(masters.map(({ name, status }) => `${name} cannot lead: ${status.cannotLead}`)),
+    sentence: (masters) => listed(masters.map(obstacleSentence)),
     advice: (masters) =>
       [...new Set(masters.map(({ status }) => obstacleAdvice(status)))].join(". "),
   }),
@@ -210,21 +209,30 @@ export function virtualIpFailure({ virtualIpProblem }: MasterStatus): string | u
   return virtualIpProblem && `cannot use the virtual IP address: ${virtualIpProblem}`;
 }
 
+/** Says why a standby is not ready, and whether it would take over nevertheless. */
+export function obstacleSentence(
+  { name, status }: Pick<AnsweringMaster, "name" | "status">,
+): string {
+  const fact = isOnlyImpaired(status)
+    ? "is impaired, and leads only if no better master can"
+    : "cannot lead";
+  return `${name} ${fact}: ${status.cannotLead}`;
+}
+
 /** What to do about a standby that cannot lead. */
 export function obstacleAdvice(status: MasterStatus): string {
   const advice = status.cannotLeadAdvice ??
     "Fix that on its host; its log and `masterd check-config` there have details";
-  return advice + sandboxHint(status, status.hostCheck?.error);
+  return advice + sandboxHint(status, "host");
 }
 
 /** Whether a standby cannot take over for a reason that has no rule of its own. */
 function hasOtherObstacle(master: AnsweringMaster): boolean {
-  const { cannotLead, virtualIpProblem, stateAccess, command } = master.status;
+  const { cannotLead, virtualIpProblem, fitness, command } = master.status;
   return isConnected(master.status) && !isCoolingDown(master) && command?.reason === undefined &&
     !hasUnusableRunDirectory(master.status.hostProblems) &&
-    ![undefined, virtualIpProblem, stateAccess?.problem, stateAccess?.files?.problem].includes(
-      cannotLead,
-    );
+    cannotLead !== undefined && fitness?.code !== "state-access" &&
+    !(fitness?.code === "address" && virtualIpProblem !== undefined);
 }
 
 function absence({ name, answer }: MasterSnapshot): string {

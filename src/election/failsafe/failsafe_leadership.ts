@@ -114,7 +114,8 @@ export class FailsafeLeadership implements Leadership {
     const members = this.#promises.members.map(({ participant }) => participant);
     const problem = this.#keeper.problem ?? this.#promises.problem;
     if (this.unconfirmed.aborted) return { kind: "active", members, problem };
-    if (problem !== undefined) return { kind: "off", members, problem };
+    const { code } = this.#keeper;
+    if (problem !== undefined) return { kind: "off", members, problem, ...(code && { code }) };
     return members.length > 0 ? { kind: "ready", members } : undefined;
   }
 

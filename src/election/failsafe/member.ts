@@ -48,8 +48,8 @@ export interface MemberOptions {
 
 type MemberState =
   | { kind: "standby" | "leading" }
-  | { kind: "elected"; reason?: string }
-  | { kind: "excluded"; reason: string; unconfirmed?: UnconfirmedLeader };
+  | { kind: "elected"; reason?: string; leader?: string }
+  | { kind: "excluded"; reason: string; leader: string; unconfirmed?: UnconfirmedLeader };
 
 const SEARCH_INTERVAL_MS = 1000;
 
@@ -93,6 +93,11 @@ export class FailsafeMember implements Member {
   /** Why this master does not take over, although it is first in the queue. */
   get problem(): string | undefined {
     return "reason" in this.#state ? this.#state.reason : undefined;
+  }
+
+  /** The master for which this one waits, because it may still lead without ZooKeeper. */
+  get possibleLeader(): string | undefined {
+    return "leader" in this.#state ? this.#state.leader : undefined;
   }
 
   /** Set if only an operator can let this master lead. */
@@ -173,13 +178,14 @@ export class FailsafeMember implements Member {
     if (leader !== undefined) {
       const until = monotonicNow() + SEARCH_INTERVAL_MS;
       const reason = `${leader} still leads, although ZooKeeper does not know it`;
-      this.#state = { kind: "elected", reason };
+      this.#state = { kind: "elected", reason, leader };
       return { reason, yieldsTo: [{ participant: leader }], until };
     }
     this.#state = { kind: "elected" };
     // The guard of a leader's previous process has stopped the command before this one joined.
     const bond = this.bond(record, { wasLeader: record?.leader === this.participant });
     if (bond === undefined) return undefined;
+    this.#state = { kind: "elected", leader: bond.leader };
     const known = record?.members.find(({ participant }) => participant === bond.leader);
     return {
       reason: `${bond.leader} may rely on a promise of this master`,
@@ -241,7 +247,7 @@ export class FailsafeMember implements Member {
     const reason = `${former} may still lead in failsafe mode, and does not know this master` +
       (isAlone ? "; see `masterd reset-failsafe --help`" : "");
     const unconfirmed = { leader, members: names.filter((name) => name !== leader) };
-    this.#state = { kind: "excluded", reason, ...(isAlone && { unconfirmed }) };
+    this.#state = { kind: "excluded", reason, leader, ...(isAlone && { unconfirmed }) };
     return { reason, yieldsTo: members };
   }
 

@@ -130,7 +130,7 @@ export function planMembership(
     queue: readonly Candidate[];
     masterCount: number;
   },
-): Membership & { problem?: string } {
+): Membership & { problem?: string; code?: "unsupported" } {
   const running = masters.flatMap(({ participant, memberId }) =>
     memberId === undefined ? [] : [{ participant, memberId }]
   );
@@ -150,8 +150,11 @@ export function planMembership(
   ].sort();
   const known = [...new Set([...previous.known, ...names])].slice(-MAX_KNOWN);
   const off = (problem: string) => ({ members: [], incompatible, known, problem });
-  if (incompatible.length > 0) return off(`it is not supported by ${incompatible.join(", ")}`);
-  if (strangers.length > 0) return off(`${strangers[0]} has not registered as a master`);
+  const unsupported = (problem: string) => ({ ...off(problem), code: "unsupported" as const });
+  if (incompatible.length > 0) {
+    return unsupported(`it is not supported by ${incompatible.join(", ")}`);
+  }
+  if (strangers.length > 0) return unsupported(`${strangers[0]} has not registered as a master`);
   if (!members.some((one) => isSameMember(one, leader))) {
     return off("the leader has not registered");
   }

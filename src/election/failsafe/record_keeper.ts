@@ -48,6 +48,7 @@ export class RecordKeeper {
   #wake = (): void => {};
   #written = NOBODY;
   #problem: string | undefined;
+  #code: "unsupported" | undefined;
 
   constructor(options: RecordKeeperOptions) {
     this.#options = options;
@@ -56,6 +57,11 @@ export class RecordKeeper {
   /** Why the mode is off, or the record is outdated. */
   get problem(): string | undefined {
     return this.#problem;
+  }
+
+  /** The kind of the problem, if it needs an operator. */
+  get code(): "unsupported" | undefined {
+    return this.#code;
   }
 
   /** Writes a new revision if promises were requested, so that they cannot delay a failover. */
@@ -112,12 +118,12 @@ export class RecordKeeper {
     if (!isEnabled && stored.members.length === 0) return undefined;
     const { epoch, serial } = promises.terms;
     if (record?.epoch !== epoch) promises.settle([]);
-    const { problem, ...wanted } = await this.#plan(fence, stored, options);
+    const { problem, code, ...wanted } = await this.#plan(fence, stored, options);
     const isLatest = record?.epoch === epoch && record.serial === serial;
     if (problem !== undefined) promises.settle([]);
     else if (isLatest) promises.settle(stored.members);
     if (isLatest && isSame(stored, wanted) && !promises.wereRequested) {
-      this.#report(problem);
+      this.#report(problem, code);
       return this.#removals.size > 0 ? Math.min(...this.#removals.values()) : undefined;
     }
     if (!dropPromises()) return monotonicNow() + RETRY_MS;
@@ -129,7 +135,7 @@ export class RecordKeeper {
     { zk }: LeadershipFence,
     { members, incompatible, known }: Membership,
     options: Watching,
-  ): Promise<Membership & { problem?: string }> {
+  ): Promise<ReturnType<typeof planMembership>> {
     const { layout, isEnabled, own: leader, masterCount: { value: masterCount } } = this.#options;
     if (!isEnabled) return { members: [], incompatible, known };
     const [queue, masters] = await Promise.all([
@@ -169,7 +175,8 @@ export class RecordKeeper {
     await fence.zk.multi([{ kind: "check", path: fence.path }, step], { signal });
   }
 
-  #report(problem: string | undefined): void {
+  #report(problem: string | undefined, code?: "unsupported"): void {
+    this.#code = code;
     this.#problem = problem;
     this.#options.onSettled();
   }

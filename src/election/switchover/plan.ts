@@ -24,7 +24,7 @@ export type SwitchoverRefusal =
    */
   | { kind: "foreign-between"; participant: string; target: string }
   | { kind: "files"; problem: string }
-  | { kind: "unable"; target: string; problem: string }
+  | { kind: "unable"; target: string; problem: string; isImpaired?: boolean }
   | { kind: "paused" }
   | { kind: "under-way"; target: string }
   | { kind: "foreign-request"; path: string };

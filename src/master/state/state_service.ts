@@ -122,7 +122,8 @@ export class StateService implements AsyncDisposable {
     const status = this.#leaderState?.status ?? null;
     const { status: files, error } = this.#files ?? {};
     if (status === null || files === undefined) return status;
-    return { ...status, files, ...(error && { kind: "degraded", lastError: error }) };
+    if (error === undefined) return { ...status, files };
+    return { ...status, files: { ...files, isFailing: true }, kind: "degraded", lastError: error };
   }
 
   /** Whether this master could read the state as the leader; undefined if it leads, or does not know. */
@@ -374,8 +375,9 @@ function nameOf({ host, webuiPort: port }: LeaderAddress): string {
   return formatHostPort({ host, port });
 }
 
-function defectOf({ reason, isHealthy }: RecoveryOutcome & { kind: "refused" }): Defect {
-  return { level: "barred", cause: "storage", reason, needsCoolDown: !isHealthy };
+function defectOf({ reason, isHealthy, awaits }: RecoveryOutcome & { kind: "refused" }): Defect {
+  const code = awaits === undefined ? "storage" : "newer-files";
+  return { level: "barred", cause: "storage", code, awaits, reason, needsCoolDown: !isHealthy };
 }
 
 function stateEnvironment(

@@ -120,7 +120,7 @@ export class LeaderFiles implements AsyncDisposable {
       if (signal.aborted) return { kind: "interrupted" };
       // With newer files elsewhere, this master can lead as soon as the other one or the operator has acted.
       return error instanceof NewerFilesError
-        ? { kind: "refused", reason: error.message, isHealthy: true }
+        ? { kind: "refused", reason: error.message, isHealthy: true, awaits: error.awaits }
         : { kind: "refused", reason: `cannot restore its files: ${explain(error)}` };
     }
   }

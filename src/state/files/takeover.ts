@@ -42,6 +42,11 @@ export interface Takeover extends Lineage {
 /** Leading would replace files that were never saved, and no operator has agreed to that. */
 export class NewerFilesError extends Error {
   override readonly name = "NewerFilesError";
+
+  /** `awaits` is the master that has the files, unless it is this one. */
+  constructor(message: string, readonly awaits?: string) {
+    super(message);
+  }
 }
 
 type Local = ReadonlyMap<LocalPath, readonly LocalFile[]>;
@@ -156,6 +161,7 @@ function newerFilesError({ master }: UnsavedFiles): NewerFilesError {
   return new NewerFilesError(
     `${master} has newer files, which it could not save; start that master, or discard ` +
       "them with `masterd state restore last`",
+    master,
   );
 }
 

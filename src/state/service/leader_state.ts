@@ -50,8 +50,8 @@ export type RecoveryOutcome =
   | { kind: "recovered" }
   /** Leadership has ended, or this master is stopping. */
   | { kind: "interrupted" }
-  /** Another master should try to lead. */
-  | { kind: "refused"; reason: string; isHealthy?: boolean };
+  /** Another master should try to lead. `awaits` names one that has newer files. */
+  | { kind: "refused"; reason: string; isHealthy?: boolean; awaits?: string };
 
 /** How long closing waits for pending writes. The fence rejects those that arrive later. */
 const CLOSE_LIMIT_MS = 2000;

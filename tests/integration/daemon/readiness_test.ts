@@ -77,5 +77,5 @@ Deno.test("a standby is ready only while the user of its command can read the sc
   await Deno.remove(script);
   await untilUnready(cluster, second, /cannot read \/.*\/job.sh: no such file/);
   const { text } = await cluster.home.run("doctor");
-  assert.match(text, new RegExp(`:${second} cannot lead: .*\n.*Copy ${script} to that host`));
+  assert.match(text, new RegExp(`:${second} is impaired, .*\n.*Copy ${script} to that host`));
 });

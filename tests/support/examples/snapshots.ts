@@ -84,7 +84,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
       { workerId: "1", host, pid: 1, millisecondsSinceHeartbeat: 0 }
     )),
     workersCount: workerHosts.length,
-    command: command && { ...command, lastEnd: { error: command.lastEnd } },
+    command: command && { ...command, lastEnd: { cause: command.lastEnd } },
     state: stateProblem === undefined ? null : {
       ...{ kind: "degraded", entries: 1, broken: [], brokenCount: 1 },
       lastError: stateProblem,

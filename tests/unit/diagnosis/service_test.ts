@@ -85,7 +85,7 @@ const CASES: readonly [state: string, Facts, RegExp][] = [
   ["unknown", led({ command: null, hostCheck: FAILING }), /fails its host check$/],
   ["unknown", {
     election: vacant(),
-    masters: [DEAD, saying("b:8081", { cannotLead: "c:8081 may rely on a promise" })],
+    masters: [DEAD, saying("b:8081", { possibleLeader: "c:8081" })],
   }, /c:8081 may still lead/],
 ];
 

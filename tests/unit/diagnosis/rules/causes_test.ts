@@ -38,8 +38,10 @@ function leader(more: Partial<MasterStatus>): MasterSnapshot {
   return master("a:8081", { kind: "master", status: { ...status, ...more } });
 }
 
-function withoutFailsafe(problem = "no other master is running"): MasterSnapshot {
-  return leader({ failsafe: { kind: "off", members: [], problem } });
+function withoutFailsafe(code?: "unsupported"): MasterSnapshot {
+  return leader({
+    failsafe: { kind: "off", members: [], problem: "no other master is running", code },
+  });
 }
 
 function adviceOf(name: string, facts: Partial<ClusterSnapshot>): string {
@@ -106,11 +108,11 @@ Deno.test("A dead host does not hide a stopped master on another host", () => {
 });
 
 Deno.test("Only a master without failsafe mode gets advice about versions", () => {
-  const advice = (problem?: string) =>
-    adviceOf("failsafe-off", { masters: [withoutFailsafe(problem), gone("b:8081", REFUSED)] });
+  const advice = (code?: "unsupported") =>
+    adviceOf("failsafe-off", { masters: [withoutFailsafe(code), gone("b:8081", REFUSED)] });
   assert.match(advice(), /^Start or reconnect b:8081; /);
   assert.doesNotMatch(advice(), /version|reset-failsafe/);
-  assert.match(advice("it is not supported by b:8081"), /version.*reset-failsafe/);
+  assert.match(advice("unsupported"), /version.*reset-failsafe/);
 });
 
 Deno.test("A firewall between running daemons gets no advice to start them", () => {
@@ -143,7 +145,9 @@ Deno.test("A check command that fails in a sandbox gets advice about hidden proc
   ];
   for (const [name, status] of cases) {
     const advice = (hidesProcesses: boolean) =>
-      adviceOf(name, { masters: [leader({ ...status, hidesProcesses })] });
+      adviceOf(name, {
+        masters: [leader({ ...status, hidesProcesses, execChecks: { ready: true, host: true } })],
+      });
     assert.match(advice(true), /ProtectProc=default .* hidepid$/);
     assert.doesNotMatch(advice(false), /sandbox/);
   }

@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { STOPPED_FOR_LEASE } from "../../../../src/diagnosis/rules/command.ts";
 import type { ClusterSnapshot } from "../../../../src/diagnosis/snapshot.ts";
 import { diagnoseCandidate } from "../../../../src/diagnosis/rules/candidate.ts";
 import { applyRules, diagnose, RULES } from "../../../../src/diagnosis/rules/diagnosis.ts";
@@ -94,7 +93,7 @@ Deno.test("A finding contains no control characters, and has a limited length", 
 });
 
 Deno.test("diagnose() points to ZooKeeper if a command was stopped because of its lease", () => {
-  const command = { kind: "waiting", restarts: 1, lastEnd: STOPPED_FOR_LEASE };
+  const command = { kind: "waiting", restarts: 1, lastEnd: "deadline" };
   const { advice } = found({ masters: [master("a:8081", reports({ role: "leader", command }))] });
   assert.match(advice!, /reaches ZooKeeper/);
 });

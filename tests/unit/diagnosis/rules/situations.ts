@@ -254,8 +254,7 @@ export const SITUATIONS: readonly [
           kind: "master",
           status: {
             ...reports().status,
-            cannotLead:
-              "it gave up leadership: a:8081 has newer files, which it could not save; start it",
+            fitness: { kind: "barred", code: "newer-files", awaits: "a:8081" },
           },
         }),
       ],
