@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { Printable, validItems } from "../base/schema.ts";
+import { orAbsent, Printable, validItems } from "../base/schema.ts";
 
 const MAX_NAMES = 200;
 
@@ -19,8 +19,15 @@ export const WorkerChanges = validItems(
 /** What a master says about the configuration on its disk. */
 export type ConfigurationReport = v.InferOutput<typeof ConfigurationReport>;
 export const ConfigurationReport = v.object({
-  /** Of the keys that do not have their default, and of the files that they name. Null if the configuration is invalid. */
-  digests: v.nullable(validItems(v.object({ name: Printable, digest: Printable }), MAX_NAMES)),
+  /** Release 0.2.0 has digests without a key here. It requires the field, and compares nothing with null. */
+  digests: v.fallback(v.null(), null),
+  /** Absent without the key from ZooKeeper, and if the configuration is invalid. */
+  keyedDigests: orAbsent(v.object({
+    /** Only digests with the same key can be compared. */
+    keyId: Printable,
+    /** Of the settings that do not have their default, and of the files that they name. */
+    items: validItems(v.object({ name: Printable, digest: Printable }), MAX_NAMES),
+  })),
   /** The keys and files that may differ between masters. */
   ignored: validItems(Printable, MAX_NAMES),
   unapplied: validItems(UnappliedChange, MAX_NAMES),

@@ -775,10 +775,18 @@ components:
           properties:
             digests:
               type: [array, "null"]
-              description: Of the keys and files of the service, without secrets; null if the configuration is invalid
-              items:
-                type: object
-                properties: { name: { type: string }, digest: { type: string } }
+              description: Always null; only masters of 0.2.0 have digests here
+            keyedDigests:
+              type: object
+              description: Of the settings and files of the service; absent without the key from ZooKeeper, or if the configuration is invalid
+              required: [keyId, items]
+              properties:
+                keyId: { type: string, description: Only digests with the same key are comparable }
+                items:
+                  type: array
+                  items:
+                    type: object
+                    properties: { name: { type: string }, digest: { type: string } }
             ignored: { type: array, items: { type: string } }
             unapplied: { $ref: "#/components/schemas/Unapplied" }
         notifyProblem:

@@ -42,6 +42,8 @@ export function electionLayout(namespace: string) {
     history: joinPath(own, "history"),
     /** What notifications have announced; persistent. Each master with a notify command has an ephemeral child. */
     notify: joinPath(own, "notify"),
+    /** The random key of the digests with which masters compare their configurations; persistent. */
+    digestKey: joinPath(own, "digest-key"),
     /** The parent of the records of what operators have requested; persistent. */
     audit: joinPath(own, "audit"),
   };

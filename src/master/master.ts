@@ -171,6 +171,10 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     (signal) =>
       components.services.zookeeper ? verifyOwnAddress(ownAddress, signal) : aborted(signal),
     (signal) => command && drift ? drift.follow(command.state, signal) : aborted(signal),
+    (signal) => {
+      const source = components.services.zookeeper;
+      return source && drift ? drift.followKey({ source, logger }, signal) : aborted(signal);
+    },
   ], signal);
 }
 

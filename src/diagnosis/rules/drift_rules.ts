@@ -70,14 +70,21 @@ function reports({ masters }: ClusterSnapshot) {
 }
 
 function differences(snapshot: ClusterSnapshot): Difference[] {
-  const all = reports(snapshot).filter(({ digests }) => digests !== null);
+  const all = reports(snapshot);
   const ignored = all.flatMap(({ ignored }) => ignored);
-  const names = new Set(all.flatMap(({ digests }) => digests!.map(({ name }) => name)));
-  return [...names].filter((name) => !covers(ignored, name)).flatMap((name) => {
-    const groups = Map.groupBy(
-      all,
-      ({ digests }) => digests!.find((one) => one.name === name)?.digest,
-    );
+  const keyed = all.flatMap(({ daemon, keyedDigests }) =>
+    keyedDigests ? { daemon, ...keyedDigests } : []
+  );
+  return [...Map.groupBy(keyed, ({ keyId }) => keyId).values()].flatMap(compareDigests)
+    .filter(({ name }) => !covers(ignored, name));
+}
+
+function compareDigests(
+  all: readonly { daemon: string; items: readonly { name: string; digest: string }[] }[],
+): Difference[] {
+  const names = new Set(all.flatMap(({ items }) => items.map(({ name }) => name)));
+  return [...names].flatMap((name) => {
+    const groups = Map.groupBy(all, ({ items }) => items.find((one) => one.name === name)?.digest);
     // A key without a digest has its default, whereas such a file is unknown.
     if (name.startsWith("conf/")) groups.delete(undefined);
     const sides = [...groups.values()].map((group) => listed(group.map(({ daemon }) => daemon)));

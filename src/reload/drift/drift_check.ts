@@ -1,3 +1,4 @@
+import { createHmac } from "node:crypto";
 import { join, resolve } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -8,15 +9,23 @@ import {
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { LatestValue } from "../../base/async/latest_value.ts";
+import type { Logger } from "../../base/log/logger.ts";
 import type { Configuration } from "../../config/configuration.ts";
-import { KEYS } from "../../config/keys.ts";
+import { ALL_KEYS, KEYS } from "../../config/keys.ts";
 import { type CheckedConfiguration, readConfiguration } from "../../config/read_configuration.ts";
 import type { GivenSettings } from "../../config/setting_resolver.ts";
 import type { ConfigurationSource } from "../../config/sources.ts";
+import type { SessionSource } from "../../coordination/services.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import { type DaemonRole, planChanges } from "../changes.ts";
 import { type FileState, MAIN_FILES, NamedFiles, pathsInConf, stampOf } from "./named_files.ts";
-import { serviceSettings, settingDigest, sharedSettings, wordsOf } from "./service_settings.ts";
+import {
+  comparedText,
+  parsedSettings,
+  type ServiceSettings,
+  sharedSettings,
+  wordsOf,
+} from "./service_settings.ts";
 
 export interface DriftOptions {
   role: DaemonRole;
@@ -27,17 +36,25 @@ export interface DriftOptions {
   running: () => GivenSettings;
 }
 
+/** The configuration on the disk at one moment. */
+interface DiskConfiguration extends CheckedConfiguration {
+  shared: ServiceSettings;
+}
+
 /** A slow disk must not make a daemon look unreachable. */
 const PATIENCE_MS = 500;
 /** Keeps the reading of files out of a failover. */
 const AFTER_START_MS = 100;
+/** Enough to tell versions apart, and too little to identify a random secret, even with the key. */
+const DIGEST_DIGITS = 6;
 
 /** Compares a daemon with its disk, and describes that disk for the comparison with other masters. It does not poll. */
 export class DriftCheck {
   readonly #options: DriftOptions;
   readonly #directories: { confDir: string; homeDir: string };
   readonly #files: NamedFiles;
-  #disk: { stamp: string; loaded: CheckedConfiguration } | undefined;
+  #disk: { stamp: string; loaded: DiskConfiguration } | undefined;
+  #key: Uint8Array | undefined;
   #reading: Promise<ConfigurationReport> | undefined;
   #last: ConfigurationReport | undefined;
   /** The files of the running program, as they were at its start or last reload. */
@@ -69,63 +86,89 @@ export class DriftCheck {
     }
   }
 
+  /** Keeps the key of the digests current, until the signal aborts. */
+  async followKey(
+    options: { source: SessionSource; logger: Logger },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { followDigestKey } = await import("./digest_key.ts");
+    const { zookeeper } = this.#options.configuration;
+    await followDigestKey({ ...options, zookeeper, onKey: (key) => this.useKey(key) }, signal);
+  }
+
+  /** Reports contain digests only after this call. */
+  useKey(key: Uint8Array): void {
+    this.#key = key;
+  }
+
   /** The running program has read its files again. */
   programReloaded(): void {
     this.#ofProgram = this.#ofProgram?.then(() => this.#readProgramFiles());
   }
 
   async #read(): Promise<ConfigurationReport> {
-    const { given, configuration, problems: [problem] } = await this.#readDisk();
+    const { given, shared, configuration, problems: [problem] } = await this.#readDisk();
     if (problem !== undefined) {
       const name = problem.key ?? problem.file ?? "conf";
       return { digests: null, ignored: [], unapplied: [{ name, needs: "correction" }] };
     }
     const ignored = configuration.driftIgnored ?? [];
     const isCompared = ({ name }: { name: string }) => !covers(ignored, name);
-    const digests = this.#options.role === "master" ? await this.#digests(given) : [];
     const files = await this.#changedFiles();
     return {
-      digests: digests.filter(isCompared),
+      digests: null,
+      keyedDigests: this.#key && await this.#digests(shared, { key: this.#key, ignored }),
       ignored,
       unapplied: [...this.#changedKeys(given), ...files.filter(isCompared)],
     };
   }
 
-  async #readDisk(): Promise<CheckedConfiguration> {
+  async #readDisk(): Promise<DiskConfiguration> {
+    const { confDir, homeDir } = this.#directories;
     let stamp = "";
     for (const name of MAIN_FILES) {
-      stamp ||= await Deno.stat(join(this.#directories.confDir, name)).then(stampOf, () => "");
+      stamp ||= await Deno.stat(join(confDir, name)).then(stampOf, () => "");
+    }
+    for (const path of secretSources(this.#disk?.loaded.given, homeDir)) {
+      stamp += await Deno.stat(path).then(stampOf, () => "");
     }
     // The cause of a problem may be in another file.
     if (this.#disk?.stamp !== stamp || this.#disk.loaded.problems.length > 0) {
-      this.#disk = { stamp, loaded: await readConfiguration(this.#options.source) };
+      const loaded = await readConfiguration(this.#options.source);
+      this.#disk = { stamp, loaded: { ...loaded, shared: sharedSettings(loaded.given, homeDir) } };
     }
     return this.#disk.loaded;
   }
 
-  async #digests(given: GivenSettings): Promise<{ name: string; digest: string }[]> {
+  /** Masters of different releases compare these, so a change of the calculation looks like drift. */
+  async #digests(
+    settings: ServiceSettings,
+    { key, ignored }: { key: Uint8Array; ignored: readonly string[] },
+  ): Promise<ConfigurationReport["keyedDigests"]> {
     const { homeDir } = this.#directories;
-    const settings = sharedSettings(serviceSettings(given, homeDir));
+    const digestOf = (text: string) =>
+      createHmac("sha256", key).update(text).digest("hex").slice(0, DIGEST_DIGITS);
     const files = await this.#readFiles([...settings.values()]);
-    return [
-      ...[...settings].map(([{ name }, value]) => ({
-        name,
-        digest: settingDigest(value, homeDir),
-      })),
-      ...[...files].flatMap(([name, { digest }]) => digest ? [{ name, digest }] : []),
-    ];
+    const items = [
+      ...[...settings].map(([{ name }, value]) => ({ name, text: comparedText(value, homeDir) })),
+      ...[...files].flatMap(([name, file]) => file.isSecret ? [] : { name, text: file.checksum }),
+    ].filter(({ name }) => !covers(ignored, name))
+      .map(({ name, text }) => ({ name, digest: digestOf(`${name}\0${text}`) }));
+    return { keyId: digestOf(""), items };
   }
 
   #changedKeys(given: GivenSettings): UnappliedChange[] {
     const { role, running } = this.#options;
     const { applied, needsRestart } = planChanges(running(), given, role);
     if (applied.length + needsRestart.length === 0) return [];
-    const before = serviceSettings(running(), this.#directories.homeDir);
-    const now = serviceSettings(given, this.#directories.homeDir);
-    return [...new Set([...before.keys(), ...now.keys()])]
-      .filter((key) => !isDeepStrictEqual(before.get(key), now.get(key)))
-      .filter((key) => role === "master" || key !== KEYS.failsafe)
-      .filter(({ name }) => applied.includes(name) || needsRestart.includes(name))
+    const keys = ALL_KEYS.filter(({ name }) =>
+      applied.includes(name) || needsRestart.includes(name)
+    )
+      // The list of ignored names is always taken from the disk.
+      .filter((key) => key !== KEYS.driftIgnore && (role === "master" || key !== KEYS.failsafe));
+    const before = parsedSettings(running(), keys, this.#directories.homeDir);
+    const now = parsedSettings(given, keys, this.#directories.homeDir);
+    return keys.filter((key) => !isDeepStrictEqual(before.get(key), now.get(key)))
       .map(({ name }) => ({ name, needs: applied.includes(name) ? "reload" : "restart" }));
   }
 
@@ -148,4 +191,12 @@ export class DriftCheck {
     const paths = values.flatMap((value) => pathsInConf(wordsOf(value), this.#directories));
     return this.#files.read(paths, { except });
   }
+}
+
+/** The directory masterd.secrets-dir, and the files that are named like the key whose value they contain. */
+function secretSources(given: GivenSettings | undefined, homeDir: string): string[] {
+  return [...given?.known ?? []].flatMap(([name, { value, place: { file } }]) => {
+    if (name === KEYS.secretsDir.name) return resolve(homeDir, value.trim());
+    return file?.endsWith(`/${name}`) ? file : [];
+  });
 }

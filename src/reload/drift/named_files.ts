@@ -3,14 +3,14 @@ import { readdir } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
 import { covers } from "../../api/configuration_report.ts";
 import type { ConfigurationSource } from "../../config/sources.ts";
-import { digestOf, isSecretOption, publicText } from "./digest.ts";
+import { fileVersion } from "../../os/files.ts";
 
 /** A file or directory in `conf` at one moment. */
 export interface FileState {
   /** Changes with the content. It never leaves this process. */
   readonly checksum: string;
-  /** Undefined if the file may be a secret. */
-  readonly digest?: string;
+  /** Secret files are not compared between masters: each host may have its own. */
+  readonly isSecret?: boolean;
   readonly children?: readonly string[];
 }
 
@@ -20,7 +20,11 @@ export const MAIN_FILES = ["flink-conf.yaml", "config.yaml"];
 const MAX_FILES = 100;
 /** Files are read on the thread of the daemon. Larger ones are compared by size. */
 const MAX_BYTES = 256 * 1024;
-const MISSING: FileState = { checksum: "missing", digest: "missing" };
+const MISSING: FileState = { checksum: "missing" };
+/** Whole words in the name of a file or an option, so that valkey.conf and keycloak.conf are compared. */
+const SECRET_WORD =
+  /(?<![a-z])([a-z]*(passw(or)?d|secret|token|credential)|(pg)?pass(phrase)?|pwd|psk|(api|auth|priv)?key(tab|store)?)(s|file)?(?![a-z])/i;
+const SECRET_FILE = /\.(env|pem|crt|p12|pfx|jks)$|netrc$/i;
 
 /** The paths in `conf` among arguments, also within options and shell commands. */
 export function pathsInConf(words: readonly string[], { confDir, homeDir }: Directories): string[] {
@@ -37,9 +41,14 @@ export function pathsInConf(words: readonly string[], { confDir, homeDir }: Dire
     .filter((path) => !MAIN_FILES.includes(relative(confDir, path)));
 }
 
-/** Differs after each change or replacement of a file. */
-export function stampOf({ ino, size, ctime }: Deno.FileInfo): string {
-  return `${ino} ${size} ${ctime?.getTime()}`;
+/** Whether an option announces a file with a secret, as `--password-file` does. */
+function isSecretOption(word: string): boolean {
+  return word.startsWith("-") && SECRET_WORD.test(word);
+}
+
+/** Differs after each change or replacement of a file, also of its permissions. */
+export function stampOf(info: Deno.FileInfo): string {
+  return [fileVersion(info), info.mode, info.uid, info.gid].join();
 }
 
 /** Reads files in `conf`, each only after a change. */
@@ -89,15 +98,15 @@ async function readState(
     // Editors leave hidden files and backups.
     const children = (await readdir(path)).filter((child) => !/^\.|~$/.test(child)).sort();
     const checksum = children.join("/");
-    return isPrivate ? { checksum } : { checksum, digest: digestOf(checksum), children };
+    return isPrivate ? { checksum, isSecret: true } : { checksum, children };
   }
   const isRead = info.isFile && info.size <= MAX_BYTES;
   const text = isRead
     ? new TextDecoder("latin1").decode(await Deno.readFile(path))
     : `${info.size}`;
-  const shown = isPrivate ? undefined : publicText(name, text);
   return {
     checksum: createHash("sha256").update(text).digest("hex"),
-    digest: shown === undefined ? undefined : digestOf(shown),
+    isSecret: isPrivate || SECRET_WORD.test(name) || SECRET_FILE.test(name) ||
+      text.includes("PRIVATE KEY-----"),
   };
 }

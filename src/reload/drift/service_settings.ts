@@ -2,7 +2,6 @@ import type { Key } from "../../config/key.ts";
 import { ALL_KEYS, KEYS } from "../../config/keys.ts";
 import { type GivenSettings, SettingResolver } from "../../config/setting_resolver.ts";
 import { ProblemList } from "../../base/config_error.ts";
-import { digestOf, publicWords } from "./digest.ts";
 
 /** The keys that define the service. All others, such as addresses, directories and logins, may belong to one host. */
 const SERVICE_KEYS: readonly Key<unknown>[] = [
@@ -11,7 +10,6 @@ const SERVICE_KEYS: readonly Key<unknown>[] = [
   KEYS.commandSecrets,
   KEYS.failsafe,
   KEYS.failbackDelay,
-  KEYS.notify,
 ];
 /** These are compared only with a daemon's own disk. */
 const OF_ONE_HOST: readonly Key<unknown>[] = [
@@ -19,16 +17,19 @@ const OF_ONE_HOST: readonly Key<unknown>[] = [
   KEYS.watchdog,
   KEYS.watchdogTimeout,
   KEYS.taskmanagerForward,
-  KEYS.notify,
 ];
 
 /** Parsed values by key, so that `1 min` equals `60 s`. Keys with their default are left out. */
 export type ServiceSettings = ReadonlyMap<Key<unknown>, unknown>;
 
-export function serviceSettings(given: GivenSettings, homeDir: string): ServiceSettings {
+export function parsedSettings(
+  given: GivenSettings,
+  keys: readonly Key<unknown>[],
+  homeDir: string,
+): ServiceSettings {
   const report = { problems: new ProblemList(), warn: () => {} };
   const resolver = new SettingResolver(given, { homeDir }, report);
-  return new Map(SERVICE_KEYS.flatMap((key) => {
+  return new Map(keys.flatMap((key) => {
     const value = resolver.get(key);
     const preset = key.default === undefined ? undefined : key.parse(key.default, { homeDir });
     return JSON.stringify(value) === JSON.stringify(preset) ? [] : [[key, value] as const];
@@ -36,14 +37,14 @@ export function serviceSettings(given: GivenSettings, homeDir: string): ServiceS
 }
 
 /** The settings in which masters must agree. */
-export function sharedSettings(settings: ServiceSettings): ServiceSettings {
-  return new Map([...settings].filter(([key]) => !OF_ONE_HOST.includes(key)));
+export function sharedSettings(given: GivenSettings, homeDir: string): ServiceSettings {
+  return parsedSettings(given, SERVICE_KEYS.filter((key) => !OF_ONE_HOST.includes(key)), homeDir);
 }
 
 /** Leaves out what belongs to one host: its installation directory, its network interfaces, and its name in addresses. */
-export function settingDigest(value: unknown, homeDir: string): string {
+export function comparedText(value: unknown, homeDir: string): string {
   const words = wordsOf(value).map((word) => word.replaceAll(`${homeDir}/`, ""));
-  return digestOf(JSON.stringify(publicWords(words)));
+  return JSON.stringify(words);
 }
 
 /** The texts and numbers in a parsed value, without hosts and interfaces. */

@@ -687,7 +687,9 @@ export const SITUATIONS: readonly [
   ],
   [
     "configuration-differs",
-    configured({ digests: [{ name: "masterd.failsafe", digest: "1" }] }),
+    configured({
+      keyedDigests: { keyId: "1", items: [{ name: "masterd.failsafe", digest: "1" }] },
+    }),
     /^The masters are configured differently: masterd\.failsafe on a:8081 versus b:8081$/,
   ],
   [
@@ -811,7 +813,13 @@ export const SITUATIONS: readonly [
 function configured(ofStandby: Partial<ConfigurationReport>): Partial<ClusterSnapshot> {
   const masters = withStandby({}).masters!.map((master, index) => ({
     ...master,
-    configuration: { digests: [], ignored: [], unapplied: [], ...(index > 0 && ofStandby) },
+    configuration: {
+      digests: null,
+      keyedDigests: { keyId: "1", items: [] },
+      ignored: [],
+      unapplied: [],
+      ...(index > 0 && ofStandby),
+    },
   }));
   return { masters };
 }

@@ -28,8 +28,11 @@ async function daemon(lines: string, files: Files = {}) {
     role: "master",
     source,
   });
+  live.drift.useKey(new Uint8Array(32));
   return {
     configure,
+    write,
+    drift: live.drift,
     reload: () => live.reload(new AbortController().signal),
     report: async () => (await live.drift.report(TEST_TIMEOUT_MS))!,
     [Symbol.asyncDispose]: () => Deno.remove(homeDir, { recursive: true }),
@@ -43,20 +46,21 @@ async function differing(lines: string, files: Files = {}): Promise<string[]> {
       lines.replaceAll("%", digit),
       JSON.parse(JSON.stringify(files).replaceAll("%", digit)),
     );
-    return new Map((await master.report()).digests!.map(({ name, digest }) => [name, digest]));
+    return new Map(
+      (await master.report()).keyedDigests!.items.map(({ name, digest }) => [name, digest]),
+    );
   };
   const [one, other] = [await digests("1"), await digests("2")];
   return [...other.keys()].filter((name) => one.get(name) !== other.get(name));
 }
 
 Deno.test("report() has the digests that masters of other releases compare with theirs", async () => {
-  await using master = await daemon(".command: app conf/a\n.ready: 80\n.cool-down: 60 s", {
+  await using master = await daemon(".command: app conf/a\n.cool-down: 60 s", {
     a: "1\n",
   });
-  assert.deepEqual((await master.report()).digests, [
-    { name: "masterd.jobmanager.command", digest: "6bc04a" },
-    { name: "masterd.jobmanager.ready", digest: "45e7ae" },
-    { name: "conf/a", digest: "6b86b2" },
+  assert.deepEqual((await master.report()).keyedDigests!.items, [
+    { name: "masterd.jobmanager.command", digest: "e8d4e1" },
+    { name: "conf/a", digest: "6213ec" },
   ]);
 });
 
@@ -69,31 +73,43 @@ Deno.test("report() reflects the arguments next to a secret, and named files", a
   assert.deepEqual(await differing(lines, files), ["conf/a", "conf/b", "conf/d/c"]);
 });
 
-Deno.test("report() does not depend on secrets", async () => {
-  for (
-    const words of [
-      "--password x%",
-      "--requirepass 'x %'",
-      "DB_PASS=x%",
-      "-px%",
-      "-a x%",
-      "-u ann:x%",
-      "db://ann:x%@db",
-      "ann:x%@tcp",
-      "-c 'db --token x%'",
-      "-c 'db -p x%'",
-      "--password-file conf/plain",
-      "conf/private conf/a.env conf/a.yaml",
-    ]
-  ) {
-    const files = {
-      plain: "%",
-      private: "%",
-      "a.env": "A=%",
-      "a.yaml": "secret: |\n  %\napi_key: %",
-    };
-    assert.deepEqual(await differing(`.command: app ${words}`, files), [], words);
+Deno.test("report() reflects changes after words that look like the name of a secret", async () => {
+  for (const words of ["/opt/valkey-%/run", "--password x%", "-p x%", "db://ann:x%@db"]) {
+    assert.deepEqual(await differing(`.command: app ${words}`), ["masterd.jobmanager.command"]);
   }
+  const files = { "valkey.conf": "%", "keycloak/a": "auth_basic %" };
+  assert.deepEqual(
+    await differing(".command: app --valkey-config conf/valkey.conf conf/keycloak", files),
+    ["conf/valkey.conf", "conf/keycloak/a"],
+  );
+});
+
+Deno.test("report() does not depend on secret files", async () => {
+  const names = ["private", "a.env", "tls.key", "htpasswd", "secrets/db", "tokens"];
+  const files = Object.fromEntries([...names, "plain"].map((name) => [name, "%"]));
+  const command = `.command: app --password-file conf/plain conf/${names.join(" conf/")}`;
+  assert.deepEqual(await differing(command, files), []);
+});
+
+Deno.test("report() has no digest that can be calculated without the key", async () => {
+  await using master = await daemon(".command: app conf/a", { a: "password" });
+  const { digests, keyedDigests } = await master.report();
+  assert.equal(digests, null);
+  master.drift.useKey(new Uint8Array(32).fill(1));
+  const other = JSON.stringify(await master.report());
+  const values = [keyedDigests!.keyId, ...keyedDigests!.items.map(({ digest }) => digest)];
+  assert.deepEqual(values.map((value) => other.includes(value)), [false, false, false]);
+});
+
+Deno.test("report() names any setting that waits for a restart, also in masterd.secrets-dir", async () => {
+  const lines = "masterd.secrets-dir: conf/secrets\ns3.access-key: a\nheartbeat.timeout:";
+  await using master = await daemon(`${lines} 60 s`, { "secrets/s3.secret-key": "one" });
+  const names = async () => (await master.report()).unapplied.map(({ name }) => name).sort();
+  assert.deepEqual(await names(), []);
+  await master.configure(`${lines} 1 min\nrest.bind-port: 9000-9001`);
+  assert.deepEqual(await names(), ["rest.bind-port"]);
+  await master.write("secrets/s3.secret-key", "another");
+  assert.deepEqual(await names(), ["rest.bind-port", "s3.secret-key"]);
 });
 
 Deno.test("report() does not depend on the settings of one host, saved files or ignored names", async () => {
