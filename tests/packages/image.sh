@@ -1,11 +1,36 @@
 #!/usr/bin/env bash
 # Builds the root file system of the hosts in hosts.sh, unless it exists. Call it in the directory of the project.
+#   image.sh [PACKAGE]
+# With a Debian package, it also builds a layer that adds this package, for the few tests that need it.
 set -euo pipefail
 
-readonly IMAGE=.cache/cluster-host
-[[ ! -e "${IMAGE}" ]] || exit 0
-tools/apt.sh mmdebstrap=mmdebstrap
-rm -rf --one-file-system "${IMAGE}.new"
-mmdebstrap --variant=apt bookworm "${IMAGE}.new" \
-  --include=systemd-sysv,dbus-user-session,procps,perl,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
-mv "${IMAGE}.new" "${IMAGE}"
+readonly IMAGE="${PWD}/.cache/cluster-host"
+
+build_image() {
+  tools/apt.sh mmdebstrap=mmdebstrap
+  rm -rf --one-file-system "${IMAGE}.new"
+  mmdebstrap --variant=apt bookworm "${IMAGE}.new" \
+    --include=systemd-sysv,dbus-user-session,procps,perl,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
+  mv "${IMAGE}.new" "${IMAGE}"
+}
+
+# The packages are only unpacked, so none of their services starts.
+build_layer() { # PACKAGE
+  local work="${IMAGE}-$1.new" archive
+  local options=(-qq -o "Dir::State::status=${IMAGE}/var/lib/dpkg/status" -o "Dir::State::lists=${work}/lists"
+    -o "Dir::Cache=${work}" -o "Dir::Cache::archives=${work}/archives"
+    -o "Dir::Etc::sourcelist=${IMAGE}/etc/apt/sources.list" -o Dir::Etc::sourceparts=-)
+  rm -rf "${work}"
+  mkdir -p "${work}"/{lists/partial,archives/partial,root/usr/{bin,sbin,lib}}
+  ln -s usr/{bin,sbin,lib} "${work}/root"
+  apt-get "${options[@]}" update
+  apt-get "${options[@]}" install --download-only --no-install-recommends "$1"
+  for archive in "${work}"/archives/*.deb; do
+    dpkg-deb --fsys-tarfile "${archive}" | tar -x --keep-directory-symlink -C "${work}/root"
+  done
+  mv "${work}/root" "${IMAGE}-$1"
+  rm -rf "${work}"
+}
+
+[[ -e "${IMAGE}" ]] || build_image
+[[ -z "${1:-}" || -e "${IMAGE}-$1" ]] || build_layer "$1"
