@@ -5,6 +5,7 @@ import { ConfigError, formatProblem } from "../base/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { countSuspendedTime } from "../os/boot_clock.ts";
 import { libc, trimMemoryAfterStart } from "../os/libc.ts";
+import { lockProgramAfterStart } from "../os/locked_program.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";
 import { JSON_OUTPUT } from "./common_options.ts";
@@ -103,9 +104,10 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
-    // Both would outlive a command that shares its process.
+    // These would outlive a command that shares its process.
     if (command.usesLibc && context.revoke !== undefined) {
       countSuspendedTime();
+      lockProgramAfterStart();
       trimMemoryAfterStart();
     }
     // The checks of a host need it, and it allows nothing that a program could not do.

@@ -5,6 +5,7 @@ const HIDDEN = "MASTERD_HIDDEN_";
 const MODULES = new URL("modules", import.meta.url);
 const MAX_INDEX_BYTES = 65536;
 const SIGUSR1 = 10;
+const [PROT_READ, MAP_PRIVATE] = [1, 2];
 
 /**
  * Gives SIGUSR1 a handler without effect, because Deno has no option to turn off its debugger. An ignored signal would
@@ -52,11 +53,11 @@ function withVariables(Command, variables) {
 
 /**
  * Loads the modules of the bundle from one file: a line `NAME SIZE` for each, an empty line, and their contents. The
- * file stays open, so that a daemon can still import the modules of its version after an upgrade has replaced it.
+ * file stays mapped, so that a daemon can still import the modules of its version after an upgrade has replaced it.
  */
 function registerModules() {
-  const file = Deno.openSync(MODULES);
-  const [index] = readText(file, { start: 0, size: MAX_INDEX_BYTES }).split("\n\n", 1);
+  const file = mapModules();
+  const [index] = new TextDecoder().decode(file.subarray(0, MAX_INDEX_BYTES)).split("\n\n", 1);
   const ranges = new Map();
   let start = index.length + 2;
   for (const [name, size] of index.split("\n").map((line) => line.split(" "))) {
@@ -71,15 +72,25 @@ function registerModules() {
   });
 }
 
+/** Daemons lock their mapped files in memory, so that a late import does not wait for a disk. */
+function mapModules() {
+  const { size } = Deno.statSync(MODULES);
+  const libc = Deno.dlopen("libc.so.6", {
+    open: { parameters: ["buffer", "i32"], result: "i32" },
+    mmap: { parameters: ["pointer", "usize", "i32", "i32", "i32", "i64"], result: "isize" },
+    close: { parameters: ["i32"], result: "i32" },
+  });
+  const fd = libc.symbols.open(new TextEncoder().encode(`${import.meta.dirname}/modules\0`), 0);
+  const address = libc.symbols.mmap(null, BigInt(size), PROT_READ, MAP_PRIVATE, fd, 0n);
+  libc.symbols.close(fd);
+  libc.close();
+  if (address === -1n) throw new Error(`Cannot read ${MODULES}: check its mode, or install masterd again`);
+  return new Uint8Array(Deno.UnsafePointerView.getArrayBuffer(Deno.UnsafePointer.create(address), size));
+}
+
 function readText(file, { start, size }) {
-  const bytes = new Uint8Array(size);
-  file.seekSync(start, Deno.SeekMode.Start);
-  for (let length = 0; length < size;) {
-    const count = file.readSync(bytes.subarray(length));
-    if (count === null) throw new Error(`${MODULES} is truncated: install masterd again`);
-    length += count;
-  }
-  return new TextDecoder().decode(bytes);
+  if (start + size > file.length) throw new Error(`${MODULES} is truncated: install masterd again`);
+  return new TextDecoder().decode(file.subarray(start, start + size));
 }
 
 if (Deno.args[0] !== "run") disableDebugger();
