@@ -140,6 +140,7 @@ paths:
                   type: boolean,
                   description: "Accepts the loss of unsaved files and a failed after-stop hook, like `masterd switchover --force`",
                 }
+                validate: { type: boolean, description: "`false` is like `--no-validate`" }
       responses:
         "200": { $ref: "#/components/responses/Switchover" }
         "400": { $ref: "#/components/responses/Error" }
@@ -168,6 +169,7 @@ paths:
               properties:
                 reason: { type: string }
                 force: { type: boolean, description: Like `masterd program --force` }
+                validate: { type: boolean, description: "`false` is like `--no-validate`" }
       responses:
         "200": { $ref: "#/components/responses/ProgramResult" }
         "400": { $ref: "#/components/responses/Error" }
@@ -789,6 +791,9 @@ components:
                     properties: { name: { type: string }, digest: { type: string } }
             ignored: { type: array, items: { type: string } }
             unapplied: { $ref: "#/components/schemas/Unapplied" }
+        validationProblem:
+          type: string
+          description: Why `masterd.jobmanager.validate` has failed in its last run, without its output.
         notifyProblem:
           type: string
           description: Why the last run of masterd.notify on this master failed; absent if it succeeded

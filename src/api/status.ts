@@ -69,6 +69,8 @@ export interface NodeStatus {
   hostProblems?: readonly HostProblem[];
   /** Why the last run of masterd.notify on this master failed; absent if it succeeded. */
   notifyProblem?: string;
+  /** Why masterd.jobmanager.validate has failed in its last run, without its output. */
+  validationProblem?: string;
   /** How many lines of its log this master has dropped; absent if none. */
   droppedLogLines?: number;
   /** The master for which this one waits, because it may still lead in failsafe mode. */

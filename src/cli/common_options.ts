@@ -49,3 +49,6 @@ export const HOST_NOTES = [
   "Other hosts are called over SSH, MASTERD_SSH_PARALLEL (16) at a time, each for at most MASTERD_SSH_TIMEOUT",
   "seconds (600). The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
 ];
+
+/** For the commands that stop or reload a running program. */
+export const NO_VALIDATE = { "no-validate": flag("Skips masterd.jobmanager.validate") };

@@ -22,12 +22,16 @@ import { resetWithinMs } from "../supervisor/watchdog/timing.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import { openWatchdog } from "./open_watchdog.ts";
 import type { MasterOptions } from "./options.ts";
+import { masterEnvironment } from "./command_environment.ts";
+import { Validation } from "./program/validation.ts";
 
 /** The components that a master opens after binding its ports. */
 export interface Components {
   services: HighAvailabilityServices;
   /** Runs while this master leads; undefined if none is configured. */
   command: LeaderCommand | undefined;
+  /** Tests the files of that command; undefined without one. */
+  validation: Validation | undefined;
   /** Held while this master leads; undefined if none are configured. */
   virtualIps: VirtualIps | undefined;
   /** Armed while this master leads; undefined if none is configured. */
@@ -96,6 +100,19 @@ export async function openComponents(
     onRestart: () => metrics.commandRestarts(),
   });
   stack.use(command);
+  const validation = command && new Validation({
+    script: () => command.settings.validate,
+    confinement,
+    environment: {
+      ...masterEnvironment(master.address, configuration.confDir),
+      MASTERD_VIRTUAL_IPS: configuration.service.virtualIps?.map(({ address }) =>
+        address
+      ).join(" ") ?? "",
+    },
+    command: command.state,
+    filesChecksum: async () => await options.reloads?.drift?.filesChecksum() ?? "",
+    logger,
+  });
   const { virtualIps: ips } = configuration.service;
   const virtualIps = ips && stack.use(
     new VirtualIps({
@@ -126,8 +143,9 @@ export async function openComponents(
     source: zookeeper,
     address: master.address,
     command,
+    validation,
   });
-  return { services, command, virtualIps, watchdog, state, program, heartbeat };
+  return { services, command, validation, virtualIps, watchdog, state, program, heartbeat };
 }
 
 /** Loads the code for ZooKeeper only if it is used. */

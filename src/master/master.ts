@@ -155,6 +155,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
   const reconfigure = ({ configuration, masters }: typeof applied.value) => {
     masterCount.set(masters.length);
     command?.reconfigure(commandOf(configuration));
+    components.program?.announce();
     switchovers?.reconfigure(configuration);
   };
   const ownAddress: OwnAddressOptions = {

@@ -48,6 +48,7 @@ export interface NodeFacts extends LeaderAddress {
   hostProblems?: NodeStatus["hostProblems"];
   droppedLogLines?: number;
   notifyProblem?: string;
+  validationProblem?: string;
   unconfirmedLeader?: NodeStatus["unconfirmedLeader"];
   standing?: Pick<
     NodeStatus,
@@ -95,6 +96,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.cannotLeadAdvice && { cannotLeadAdvice: facts.cannotLeadAdvice }),
     ...(facts.hostProblems?.length ? { hostProblems: facts.hostProblems } : {}),
     ...(facts.droppedLogLines ? { droppedLogLines: facts.droppedLogLines } : {}),
+    ...(facts.validationProblem && { validationProblem: facts.validationProblem }),
     ...(facts.notifyProblem && { notifyProblem: facts.notifyProblem }),
     ...(facts.unconfirmedLeader && { unconfirmedLeader: facts.unconfirmedLeader }),
     ...(facts.hasOutdatedUnit && { hasOutdatedUnit: true }),

@@ -1,4 +1,3 @@
-import { join } from "node:path";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { createDirectory } from "../base/file_error.ts";
@@ -7,6 +6,7 @@ import type { Logger } from "../base/log/logger.ts";
 import { type Confinement, guardOptions } from "../supervisor/launch/confinement.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
 import { LeaderCommand, type LeaderCommandOptions } from "./leader_command.ts";
+import { commandLogFile } from "../supervisor/command_log.ts";
 
 /** Opens the configured command of a master; undefined if there is none. */
 export async function openLeaderCommand(
@@ -35,7 +35,7 @@ export async function openLeaderCommand(
       ...(configuration.zookeeper.sasl ? ["--sasl"] : []),
       ...guardOptions(confinement),
     ],
-    logFile: join(logDir, `masterd-jobmanager-${Deno.hostname()}-${webuiPort}-command.log`),
+    logFile: commandLogFile(logDir, webuiPort),
     logKept: logMax,
     logger: logger.named("command"),
   });

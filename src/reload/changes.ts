@@ -26,6 +26,8 @@ const RELOADABLE = new Set([
   KEYS.hostCheckSuccesses,
   KEYS.jobmanagerStopTimeout,
   KEYS.jobmanagerReloadSignal,
+  KEYS.jobmanagerValidate,
+  KEYS.jobmanagerValidateTimeout,
   KEYS.jobmanagerBeforeStartTimeout,
   KEYS.jobmanagerRestartDelay,
   KEYS.jobmanagerRestartDelayMax,

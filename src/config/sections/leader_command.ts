@@ -6,7 +6,7 @@ import { invalidText } from "../../base/config_error.ts";
 import { type DefaultedKey, defineKey, type Key } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { ARGV } from "../values/argv.ts";
-import { parseDelay, parsePositiveDuration } from "../values/duration.ts";
+import { parseDelay, parseDuration, parsePositiveDuration } from "../values/duration.ts";
 import { parsePort } from "../values/host_port.ts";
 import { integerIn, oneOf, parsePath } from "../values/plain_values.ts";
 import { parseProbeTarget } from "../values/probe_target.ts";
@@ -27,7 +27,7 @@ export const KEYS = {
   }),
   jobmanagerUser: defineKey("masterd.jobmanager.user", parseUserName, {
     description:
-      "User of the leader's command and its health checks. Masters then need root or capabilities.",
+      "User of the leader's command, its health checks and its validation. Masters then need root or capabilities.",
   }),
   jobmanagerStandby: defineKey("masterd.jobmanager.standby", oneOf("cold", "hot"), {
     default: "cold",
@@ -76,6 +76,15 @@ export const KEYS = {
     default: "SIGHUP",
     description: "Signal that `masterd program reload` sends to the leader's command.",
   }),
+  jobmanagerValidate: defineKey("masterd.jobmanager.validate", ARGV, {
+    description:
+      "Command that tests the files of the leader's command, such as nginx -t. It must also work on a standby. If it fails, reloads, restarts and planned moves are refused.",
+  }),
+  jobmanagerValidateTimeout: defineKey(
+    "masterd.jobmanager.validate-timeout",
+    (text) => parseDuration(text, { minMs: 100, maxMs: 600_000 }),
+    { default: "30 s", description: "Timeout of the validate command." },
+  ),
   jobmanagerBeforeStart: defineKey("masterd.jobmanager.before-start", ARGV, {
     description:
       "Hook that runs before each start or activation of the leader's command, or without one when a master becomes the leader. If it fails, the command is not started.",
@@ -153,6 +162,7 @@ export interface JobmanagerCommand extends CommandConfiguration {
   readonly ready?: ProbeTarget;
   readonly readyTimeoutMs: number;
   readonly reloadSignal: Deno.Signal;
+  readonly validate?: Hook;
   readonly health: Readonly<Pick<HealthOptions, "intervalMs" | "timeoutMs" | "failures">>;
   /** How long this master stays out of the election after it gave up leadership. */
   readonly coolDownMs: number;
@@ -202,6 +212,7 @@ export function resolveJobmanager(
     ),
     stopSignal: resolver.get(KEYS.jobmanagerStopSignal),
     reloadSignal: resolver.get(KEYS.jobmanagerReloadSignal),
+    validate: resolveHook(resolver, KEYS.jobmanagerValidate, KEYS.jobmanagerValidateTimeout),
     beforeStart: resolveHook(
       resolver,
       KEYS.jobmanagerBeforeStart,

@@ -204,6 +204,7 @@ const Status = v.object({
   cannotLeadAdvice: orAbsent(Problem),
   hostProblems: orAbsent(validItems(HostProblem, MAX_DETAILS)),
   notifyProblem: orAbsent(Problem),
+  validationProblem: orAbsent(Problem),
   droppedLogLines: orAbsent(Amount),
   unconfirmedLeader: orAbsent(
     v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),

@@ -4,7 +4,7 @@ import { describePause } from "../text.ts";
 import { commandLog, commandOf } from "./command.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
 
-/** Findings about what operators have done with `masterd program`. */
+/** Findings about what operators have done to the program and its files. */
 export const PROGRAM_RULES: readonly Rule[] = [
   rule({
     name: "program-stop-ignored",
@@ -52,6 +52,21 @@ export const PROGRAM_RULES: readonly Rule[] = [
     },
     sentence: ({ name }) => `The program on ${name} was started on request, and is not ready yet`,
     advice: ({ name }) => `${WAIT} read ${commandLog(name)}`,
+  }),
+  rule({
+    name: "validation-failing",
+    severity: "warning",
+    // Operations run the validation themselves, so that they show its output, and --no-validate suffices.
+    isTolerated: true,
+    when: (snapshot) => some(answering(snapshot).filter(({ status }) => status.validationProblem)),
+    sentence: (masters) =>
+      "The program may not start after a restart or failover: masterd.jobmanager.validate fails " +
+      [...Map.groupBy(masters, ({ status }) => status.validationProblem)]
+        .map(([problem, all]) => `on ${listed(all.map(({ name }) => name).sort())} (${problem})`)
+        .sort().join(", and "),
+    advice: () =>
+      "Correct the program's files on those hosts; the masters repeat the test by themselves. " +
+      "Its output is in doctor's report and in the log of each master",
   }),
 ];
 

@@ -15,7 +15,13 @@ import { readChildren } from "../candidates.ts";
 import { isSameMember, readRecord } from "../failsafe/record.ts";
 import { encodePause } from "../pause.ts";
 import type { RegisteredMaster } from "../registration.ts";
-import { decodeReplies, type ProgramAction, type ProgramStop, readProgramStop } from "./records.ts";
+import {
+  decodeReplies,
+  type ProgramAction,
+  type ProgramStop,
+  readProgramStop,
+  replyText,
+} from "./records.ts";
 import { type Answer, ask, type Masters, readMasters, type RequestOptions } from "./requests.ts";
 import { forgetMoves } from "../move_record.ts";
 
@@ -37,7 +43,7 @@ export interface ControlOptions extends Omit<RequestOptions, "onWait"> {
 /** `refused`: nothing was changed. `not-completed`: the outcome is unknown, or still to come. */
 export interface ProgramResult {
   outcome: "done" | "refused" | "failed" | "not-completed";
-  /** One line for each master that has something to say. */
+  /** One line for each master that has something to say, followed by the output that it quotes. */
   message: string;
 }
 
@@ -244,7 +250,7 @@ async function start(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
 
 function resultOf(answers: readonly Answer[]): ProgramResult {
   const lines = answers.filter(({ reply }) => reply?.message !== "").map(({ participant, reply }) =>
-    `${participant}: ${reply?.message ?? `left the cluster before it replied; ${CHECK}`}`
+    replyText({ participant, message: `left the cluster before it replied; ${CHECK}`, ...reply })
   );
   const outcomes = answers.filter(({ reply }) => reply?.outcome !== "done" || reply.message)
     .map(({ reply }) => reply?.outcome ?? "not-completed");

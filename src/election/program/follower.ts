@@ -21,6 +21,8 @@ export interface FollowerOptions {
   acl: readonly Acl[];
   participant: string;
   hasCommand: boolean;
+  /** Call `announce()` when it has changed. */
+  validationMs?: () => number | undefined;
   onWanted: (wanted: "running" | "stopped") => void;
   /** Called once for each request. The signal aborts when nobody waits for the reply any more. */
   act: (request: ProgramRequest, signal: AbortSignal) => Promise<ProgramReply>;
@@ -103,10 +105,18 @@ export class ProgramFollower {
       const replies = [...this.#tasks].flatMap(([id, { session, reply }]) =>
         reply ? [{ id, session, ...reply }] : []
       );
-      const ids = replies.map(({ id }) => id).join();
-      if (ids !== written) await this.#write(zk, encodeRecord({ hasCommand, replies }), signal);
-      written = ids;
+      const validationMs = this.#options.validationMs?.();
+      const content = [validationMs, ...replies.map(({ id }) => id)].join();
+      if (content === written) return;
+      const record = { hasCommand, validationMs, showsOutput: true, replies };
+      await this.#write(zk, encodeRecord(record), signal);
+      written = content;
     }, { signal });
+  }
+
+  /** Updates the node of this master after a change of its settings. */
+  announce(): void {
+    this.#onReply();
   }
 
   async #readRequests(

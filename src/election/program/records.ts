@@ -7,7 +7,7 @@
 import * as v from "valibot";
 import { isZkError, type Watcher, type ZooKeeper } from "zookeeper";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
-import { Flag, tryParse, validItems } from "../../base/schema.ts";
+import { Count, Flag, orAbsent, tryParse, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { decodePause, type Pause } from "../pause.ts";
@@ -16,6 +16,7 @@ const FORMAT = 1;
 /** Of requests at a time, and therefore of replies. */
 export const MAX_REQUESTS = 50;
 const MAX_MESSAGE = 600;
+const MAX_OUTPUT_LINES = 20;
 
 export const PROGRAM_ACTIONS = ["reload", "restart", "stop", "start"] as const;
 export type ProgramAction = typeof PROGRAM_ACTIONS[number];
@@ -25,18 +26,24 @@ export type ProgramStop = Pause;
 
 export type ProgramRequest = v.InferOutput<typeof ProgramRequest>;
 const ProgramRequest = v.object({
-  action: v.picklist(PROGRAM_ACTIONS),
+  /** A master does not reply to an action that its version does not know. */
+  action: v.picklist([...PROGRAM_ACTIONS, "validate", "program-output", "validation-output"]),
   /** Decimal digits. */
   sessions: v.array(v.string()),
   isForced: Flag,
+  skipsValidation: orAbsent(v.boolean()),
 });
+
+const Line = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_MESSAGE)));
 
 /** What one master has done. */
 export type ProgramReply = v.InferOutput<typeof ProgramReply>;
 const ProgramReply = v.object({
   outcome: v.picklist(["done", "refused", "failed"]),
   /** Empty if there was nothing to do. */
-  message: v.pipe(v.string(), v.transform((text) => shortText(text, MAX_MESSAGE))),
+  message: Line,
+  /** The last lines of the program or of its validation. */
+  output: orAbsent(validItems(Line, MAX_OUTPUT_LINES)),
   /** Whether it is about the leader's program. */
   isLeader: Flag,
 });
@@ -45,12 +52,27 @@ const ProgramReply = v.object({
 export type ProgramReplies = v.InferOutput<typeof ProgramReplies>;
 const ProgramReplies = v.object({
   hasCommand: Flag,
+  /** The timeout of masterd.jobmanager.validate; absent if the master has none. */
+  validationMs: orAbsent(v.pipe(Count, v.maxValue(2 ** 29))),
+  /** Absent before 0.3.0. */
+  showsOutput: orAbsent(v.boolean()),
   /** The session that was asked tells a master from a former host with its address. */
   replies: validItems(
     v.object({ id: v.string(), session: v.string(), ...ProgramReply.entries }),
     MAX_REQUESTS,
   ),
 });
+
+/** What a master has said, and below it the output that it quotes. */
+export function replyText(
+  { participant, message, output = [] }: {
+    participant: string;
+    message: string;
+    output?: readonly string[];
+  },
+): string {
+  return [`${participant}: ${message}`, ...output.map((line) => `  | ${line}`)].join("\n");
+}
 
 export function encodeRecord(record: ProgramRequest | ProgramReplies): Uint8Array {
   return encodeJson({ format: FORMAT, ...record });

@@ -10,13 +10,14 @@ import {
 import { readElection } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readRegistrations, type RegisteredMaster } from "../registration.ts";
-import { decodeReplies, encodeRecord, type ProgramAction, type ProgramReply } from "./records.ts";
+import { decodeReplies, encodeRecord, type ProgramReply, type ProgramRequest } from "./records.ts";
 import { watchUntil } from "../watch_loop.ts";
 
 export interface RequestOptions {
   layout: ElectionLayout;
   acl: readonly Acl[];
   isForced: boolean;
+  skipsValidation?: boolean;
   /** Called with the masters that have not replied yet. */
   onWait: (names: readonly string[]) => void;
   signal: AbortSignal;
@@ -37,7 +38,7 @@ export interface Masters {
 /** The running masters, including all that have registered before this call. */
 export function readMasters(
   zk: ZooKeeper,
-  { layout, signal }: RequestOptions,
+  { layout, signal }: Pick<RequestOptions, "layout" | "signal">,
 ): Promise<Masters> {
   return retryOnConnectionLoss(async () => {
     await zk.sync(layout.masters, { signal });
@@ -54,17 +55,17 @@ export function readMasters(
 /** Asks masters to act, and waits until each has replied or is gone. After an error, the caller must close the session. */
 export async function ask(
   zk: ZooKeeper,
-  { action, masters }: { action: ProgramAction; masters: readonly RegisteredMaster[] },
+  { action, masters }: { action: ProgramRequest["action"]; masters: readonly RegisteredMaster[] },
   options: RequestOptions,
 ): Promise<Answer[]> {
-  const { layout: { program: { requests } }, acl, isForced, signal } = options;
+  const { layout: { program: { requests } }, acl, isForced, skipsValidation, signal } = options;
   if (masters.length === 0) return [];
   const id = crypto.randomUUID();
   const path = joinPath(requests, id);
   const sessions = masters.map(({ owner }) => String(owner));
   await retryOnConnectionLoss(async () => {
     await zk.createPath(requests, { acl, signal });
-    const data = encodeRecord({ action, sessions, isForced });
+    const data = encodeRecord({ action, sessions, isForced, skipsValidation });
     await zk.create(path, data, { mode: "ephemeral", acl, signal }).catch((error) => {
       // The reply to an earlier attempt was lost.
       if (!isZkError(error, "NodeExists")) throw error;

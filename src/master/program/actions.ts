@@ -8,20 +8,30 @@ import { readProcess } from "../../os/processes.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import { findSignalTargets } from "../../supervisor/workload/signal_targets.ts";
 import type { LeaderCommand } from "../leader_command.ts";
+import type { Validation } from "./validation.ts";
 
-type Result = Pick<ProgramReply, "outcome" | "message">;
+type Result = Pick<ProgramReply, "outcome" | "message" | "output">;
 type Action = (
   command: LeaderCommand,
-  options: { isForced: boolean; signal: AbortSignal },
+  options: ProgramRequest & ActionOptions,
 ) => Promise<Result>;
+
+export interface ActionOptions {
+  validation?: Pick<Validation, "test" | "failure">;
+  /** The last lines of the command's log. */
+  readOutput?: (signal: AbortSignal) => Promise<string[]>;
+  signal: AbortSignal;
+}
 
 /** How long a program gets to show the effect of a reload, or of a start without a health check. */
 const SETTLE_MS = 1000;
+/** The guard reports an exit without waiting for the disk of the log. */
+const LOG_DELAY_MS = 200;
 const NOTHING: Result = { outcome: "done", message: "" };
 
 const reload: Action = async (command, { isForced, signal }) => {
   const { value: state } = command.state;
-  if (state.kind !== "standby" && !(state.kind === "running" && state.isReady)) {
+  if (!isWorking(state)) {
     if (!command.isLeading) return NOTHING;
     return { outcome: "refused", message: "the program is not ready; try again when it is" };
   }
@@ -70,14 +80,34 @@ const start: Action = async (command, { signal }) => {
   return command.isLeading ? await untilStarted(command, { before, signal }) : NOTHING;
 };
 
-const ACTIONS = { reload, restart, stop, start };
+const validate: Action = async (_, { validation, signal }) => {
+  const failure = await validation?.test(signal);
+  if (failure === undefined) return NOTHING;
+  const message = `masterd.jobmanager.validate fails (${failure.problem})`;
+  return { outcome: "refused", message, output: [...failure.output] };
+};
+
+const ACTIONS: Readonly<Record<ProgramRequest["action"], Action>> = {
+  "reload": validated(withOutput(reload)),
+  "restart": validated(withOutput(restart)),
+  "stop": stop,
+  "start": withOutput(start),
+  "validate": validate,
+  "program-output": async (_, { readOutput, signal }) => ({
+    ...NOTHING,
+    output: await readOutput?.(signal),
+  }),
+  "validation-output": (_, { validation }) =>
+    Promise.resolve({ ...NOTHING, output: validation?.failure?.output.slice() }),
+};
 
 /** Does on this master what an operator has requested. */
 export async function actOn(
   command: LeaderCommand | undefined,
-  { action, isForced }: ProgramRequest,
-  signal: AbortSignal,
+  request: ProgramRequest,
+  options: ActionOptions,
 ): Promise<ProgramReply> {
+  const { action } = request;
   if (command === undefined) {
     if (action === "stop") return { ...NOTHING, isLeader: false };
     // A start ends the cool-down of such a master, too.
@@ -85,7 +115,34 @@ export async function actOn(
     return { outcome, message: "masterd.jobmanager.command is not set", isLeader: false };
   }
   const { isLeading: isLeader } = command;
-  return { ...await ACTIONS[action](command, { isForced, signal }), isLeader };
+  return { ...await ACTIONS[action](command, { ...request, ...options }), isLeader };
+}
+
+/** Protects a program that works. One that is down has nothing to lose, and the action may repair it. */
+function validated(action: Action): Action {
+  return async (command, options) => {
+    const isNeeded = isWorking(command.state.value) && !options.skipsValidation;
+    const result = isNeeded ? await validate(command, options) : NOTHING;
+    if (result.outcome === "done") return await action(command, options);
+    const advice = "Fix the cause, or skip this test with --no-validate";
+    return { ...result, message: `refused, because ${result.message}. ${advice}` };
+  };
+}
+
+/** Adds the program's last lines to a failure. */
+function withOutput(action: Action): Action {
+  return async (command, options) => {
+    const result = await action(command, options);
+    if (result.outcome !== "failed" || command.switch.isStopped || !options.readOutput) {
+      return result;
+    }
+    await delay(LOG_DELAY_MS, options);
+    return { ...result, output: await options.readOutput(options.signal) };
+  };
+}
+
+function isWorking(state: CommandState): state is CommandState & { kind: "standby" | "running" } {
+  return state.kind === "standby" || state.kind === "running" && state.isReady;
 }
 
 /** Waits for the result of the first start after the state `before`. */

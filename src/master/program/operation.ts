@@ -16,6 +16,7 @@ export interface OperationOptions {
   action: ProgramAction;
   reason: string | undefined;
   isForced: boolean;
+  skipsValidation?: boolean;
   actor: Actor;
   timeoutMs?: number;
   logger?: Logger;
@@ -30,7 +31,7 @@ const MAX_REASON = 300;
  */
 export async function operateProgram(
   configuration: Configuration,
-  { action, reason, isForced, actor, timeoutMs, logger, signal }: OperationOptions,
+  { action, reason, isForced, skipsValidation, actor, timeoutMs, logger, signal }: OperationOptions,
 ): Promise<ProgramResult> {
   const { zookeeper, jobmanager: { command }, rest: { bindPort } } = configuration;
   const masters = action === "stop" ? await electedMasters(configuration) : [];
@@ -64,7 +65,9 @@ export async function operateProgram(
     hasCommand: command !== undefined,
     mayLeaveRemains: command?.standby === "hot" || command?.afterStop !== undefined,
     isForced,
-    timeoutMs: timeoutMs ?? switchoverTimeoutMs(command) + electionMs,
+    skipsValidation,
+    timeoutMs: timeoutMs ??
+      switchoverTimeoutMs(command) + electionMs + 2 * (command?.validate?.timeoutMs ?? 0),
     electionMs,
     signal,
   });

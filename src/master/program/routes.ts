@@ -19,7 +19,11 @@ export interface ProgramCalls {
 
 const STATUSES = { "done": 200, "refused": 409, "failed": 502, "not-completed": 503 };
 const BODY_LIMITS = { maxBytes: 4096, timeoutMs: 10_000 };
-const Body = v.strictObject({ reason: v.optional(v.string()), force: v.optional(v.boolean()) });
+const Body = v.strictObject({
+  reason: v.optional(v.string()),
+  force: v.optional(v.boolean()),
+  validate: v.optional(v.boolean()),
+});
 
 /** `masterd program` over HTTP. Any master executes it, but only if tokens protect it. */
 export function programRoutes(
@@ -65,6 +69,7 @@ async function operate(
       action,
       reason,
       isForced,
+      skipsValidation: body.validate === false,
       actor,
       logger,
       signal,

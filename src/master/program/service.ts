@@ -11,6 +11,8 @@ import type { LeaderCommand } from "../leader_command.ts";
 import { actOn } from "./actions.ts";
 import { followByEachSession } from "../../election/watch_loop.ts";
 import type { Reloads } from "../../reload/live_configuration.ts";
+import { commandLogFile, readLastLines } from "../../supervisor/command_log.ts";
+import type { Validation } from "./validation.ts";
 
 export interface ProgramServiceOptions {
   configuration: Configuration;
@@ -18,6 +20,7 @@ export interface ProgramServiceOptions {
   source: SessionSource;
   address: LeaderAddress;
   command: LeaderCommand | undefined;
+  validation: Validation | undefined;
   logger: Logger;
 }
 
@@ -26,17 +29,21 @@ export class ProgramService extends ProgramFollower {
   readonly run: (signal: AbortSignal) => Promise<void>;
 
   constructor(
-    { configuration: { zookeeper }, source, address, command, ...rest }: ProgramServiceOptions,
+    { configuration: { zookeeper, env }, source, address, command, validation, ...rest }:
+      ProgramServiceOptions,
   ) {
     const logger = rest.logger.named("program");
+    const logFile = commandLogFile(env.logDir, address.webuiPort);
+    const readOutput = (signal: AbortSignal) => readLastLines(logFile, signal);
     super({
       layout: electionLayout(zookeeper.namespace),
       acl: nodeAcl(zookeeper),
       participant: formatHostPort({ host: address.host, port: address.webuiPort }),
       hasCommand: command !== undefined,
+      validationMs: () => command?.settings.validate?.timeoutMs,
       onWanted: (wanted) => command?.switch.set(wanted),
       act: async (request, signal) => {
-        const reply = await actOn(command, request, signal);
+        const reply = await actOn(command, request, { validation, readOutput, signal });
         if (request.action === "reload" && reply.outcome === "done") {
           rest.reloads?.drift?.programReloaded();
         }

@@ -101,6 +101,13 @@ export class DriftCheck {
     this.#key = key;
   }
 
+  /** Changes with each file that the settings in effect name. It must not leave this process. */
+  async filesChecksum(): Promise<string> {
+    const settings = sharedSettings(this.#options.running(), this.#directories.homeDir);
+    const files = await this.#readFiles([...settings.values()]);
+    return JSON.stringify([...files].map(([name, { checksum }]) => [name, checksum]));
+  }
+
   /** The running program has read its files again. */
   programReloaded(): void {
     this.#ofProgram = this.#ofProgram?.then(() => this.#readProgramFiles());

@@ -28,6 +28,8 @@ export interface ScriptOptions {
   onSpawn?: (pid: number) => void;
   /** Gets the first lines of its output, also from processes that it leaves behind. Must not block. */
   onLine?: (line: string) => void;
+  /** Gets the end of its output, which is then left out of the result. */
+  onLastLines?: (lines: string[]) => void;
   /** Called with the exit of a script that has survived SIGKILL. */
   onSurvivor?: (exit: Promise<unknown>) => void;
 }
@@ -41,7 +43,7 @@ const LAUNCHER = "exec 2>&1; unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MAST
   '[ -z "$1" ] || cd -- "$1" || exit; shift; exec "$@"';
 /** A process that hangs in a system call survives SIGKILL, and must not hold up the caller. */
 const EXIT_LIMIT_MS = 1000;
-const OUTPUT_LIMITS_MS = { success: 5, failure: 200 };
+const OUTPUT_LIMITS_MS = { unused: 5, needed: 200 };
 
 /**
  * Runs a script once, with the privileges of this process. Returns why it has failed, with the end of its output; never
@@ -52,7 +54,7 @@ export async function runScript(
   script: Script,
   options: ScriptOptions,
 ): Promise<string | undefined> {
-  const { id = crypto.randomUUID(), onLine, signal } = options;
+  const { id = crypto.randomUUID(), onLine, onLastLines, signal } = options;
   try {
     signal?.throwIfAborted();
     const child = spawn(script, id);
@@ -61,9 +63,12 @@ export async function runScript(
     using _ = options.id === undefined ? killAtExit(id) : undefined;
     const output = new ScriptOutput(child.stdout, onLine);
     const problem = await finish(child, script, { ...options, id });
-    await output.untilEnd(OUTPUT_LIMITS_MS[problem ? "failure" : "success"]);
+    await output.untilEnd(OUTPUT_LIMITS_MS[problem || onLastLines ? "needed" : "unused"]);
     if (onLine === undefined || problem) await output.close();
-    return problem && output.summary ? `${problem}; its output: ${output.summary}` : problem;
+    onLastLines?.(output.lastLines);
+    return problem && output.summary && !onLastLines
+      ? `${problem}; its output: ${output.summary}`
+      : problem;
   } catch (error) {
     return describeError(error);
   }

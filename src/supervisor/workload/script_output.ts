@@ -1,11 +1,13 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
-import { printable } from "../../base/text/printable.ts";
+import { printable, shortText } from "../../base/text/printable.ts";
 
 /** With the exit code, it fits into a text of the status. */
 const MAX_LENGTH = 200;
 /** More than is shown, because white space is removed. */
 const KEPT_LENGTH = 4096;
 const MAX_LINES = 200;
+const LAST_LINES = 10;
+const MAX_LINE_LENGTH = 400;
 
 /** Reads what a script prints as fast as it arrives, and keeps the end. */
 export class ScriptOutput {
@@ -28,6 +30,13 @@ export class ScriptOutput {
   get summary(): string {
     const line = plain(this.#text);
     return (line.length > MAX_LENGTH ? `…${line.slice(1 - MAX_LENGTH)}` : line).toWellFormed();
+  }
+
+  /** The last lines as printable text, without immediate repetitions. */
+  get lastLines(): string[] {
+    return this.#text.split("\n").map(plain).filter(Boolean)
+      .filter((line, index, all) => line !== all[index - 1]).slice(-LAST_LINES)
+      .map((line) => shortText(line, MAX_LINE_LENGTH).toWellFormed());
   }
 
   /** Also returns after the timeout, because a process that the script has left behind can keep the pipe open. */

@@ -37,6 +37,7 @@ export interface Reported {
   cannotLead?: string;
   hasOutdatedUnit?: boolean;
   notifyProblem?: string;
+  validationProblem?: string;
   failback?: MasterStatus["failback"];
   moves?: MasterStatus["moves"];
   hostCheck?: MasterStatus["hostCheck"];
@@ -97,6 +98,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
     ...(more.hasOutdatedUnit && { hasOutdatedUnit: true }),
+    ...(more.validationProblem && { validationProblem: more.validationProblem }),
     ...(more.notifyProblem && { notifyProblem: more.notifyProblem }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),

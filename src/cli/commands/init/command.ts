@@ -19,6 +19,7 @@ export const INIT: Declaration = {
     "command": text("COMMAND", "Command that runs only on the leader"),
     "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),
     "check": text("CHECK", "Host check on all masters; without a command, there are no workers"),
+    "validate": text("COMMAND", "Tests the files of that command before a planned change"),
     "before-start": text("COMMAND", "Runs before each start of that command"),
     "after-stop": text("COMMAND", "Runs after that command has exited"),
     "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24"),

@@ -54,6 +54,7 @@ const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
   "ready": KEYS.jobmanagerReady,
   "check": KEYS.hostCheck,
+  "validate": KEYS.jobmanagerValidate,
   "before-start": KEYS.jobmanagerBeforeStart,
   "after-stop": KEYS.jobmanagerAfterStop,
   "virtual-ip": KEYS.virtualIp,

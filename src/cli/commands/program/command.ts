@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const PROGRAM: Declaration = {
@@ -30,6 +30,7 @@ export const PROGRAM: Declaration = {
     "force": flag(
       "Stops although a master is down; reloads a program that seems not to handle the signal",
     ),
+    ...NO_VALIDATE,
     "timeout": text(
       "SECONDS",
       "How long to wait (default: enough for a stop, a failover and a start)",

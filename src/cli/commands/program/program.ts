@@ -31,6 +31,7 @@ export async function program(context: CommandContext): Promise<number> {
     action,
     reason: options.text("reason"),
     isForced: options.flag("force"),
+    skipsValidation: options.flag("no-validate"),
     actor: { by: await currentUser() ?? `uid ${Deno.uid()}`, from: Deno.hostname() },
     timeoutMs,
   };
