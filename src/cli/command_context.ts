@@ -17,6 +17,8 @@ import type { Features, Permission } from "./permissions.ts";
 
 /** The interface between a command and its process. */
 export interface CommandContext {
+  /** The name of the command that the user has typed. */
+  readonly command?: string;
   readonly options: Options;
   readonly environment: Environment;
   readonly workingDirectory: string;

@@ -114,7 +114,7 @@ async function runCommand(
     if (command.permissions.run === true) libc();
     const limitTo = context.revoke && limitPermissions(command.permissions, context.revoke);
     const action = await command.load();
-    return await action({ ...context, options, limitTo });
+    return await action({ ...context, command: name, options, limitTo });
   } catch (error) {
     if (isStartedAgain(name, command, context) && mayPass(error)) {
       for (const line of errorLines(error)) context.printError(line);

@@ -13,6 +13,7 @@ import { findDirectories } from "./configuration_files.ts";
 import { UsageError } from "./errors.ts";
 import { interruptible } from "./interruption.ts";
 import { ProgressLine } from "./screen.ts";
+import { localCounterpart } from "./without_ssh.ts";
 
 /** Runs an operation on hosts until it returns its exit code or is interrupted. Terminals get a progress line. */
 export async function runOperation(
@@ -26,6 +27,7 @@ export async function runOperation(
     ...options.list("property"),
     ...(clusterId === undefined ? [] : [`high-availability.cluster-id=${clusterId}`]),
   ];
+  using counterpart = localCounterpart(context);
   return await interruptible(context, async (signal) => {
     using line = new ProgressLine(environment.TERM === "dumb" ? undefined : context.terminal);
     const aboveLine = (print: (text: string) => void) => (text: string) => {
@@ -39,7 +41,10 @@ export async function runOperation(
         properties,
         environment,
       },
-      ssh: sshSettings(configuration.env.sshOptions, environment, configuration),
+      ssh: {
+        ...sshSettings(configuration.env.sshOptions, environment, configuration),
+        onFailure: counterpart.onFailure,
+      },
       output: {
         print: aboveLine(context.print),
         printError: aboveLine(context.printError),

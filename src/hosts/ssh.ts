@@ -13,6 +13,8 @@ export interface SshSettings {
   readonly timeoutMs: number;
   /** The number of hosts that are called at the same time. */
   readonly parallel: number;
+  /** Called when ssh itself fails, as opposed to a script. */
+  readonly onFailure?: () => void;
 }
 
 /** Why a call of a host failed. */
@@ -132,7 +134,7 @@ export function spawnShell(
   host: Host,
   script: string,
   { ssh, isLogin = false, stdin = "null" }: {
-    ssh: Pick<SshSettings, "options">;
+    ssh: Pick<SshSettings, "options" | "onFailure">;
     isLogin?: boolean;
     stdin?: "null" | "piped";
   },
@@ -145,6 +147,7 @@ export function spawnShell(
   try {
     return new Deno.Command(program, { args, stdin, stdout: "piped", stderr: "piped" }).spawn();
   } catch (cause) {
+    if (!host.isLocal) ssh.onFailure?.();
     const reason = program === "ssh" && cause instanceof Deno.errors.NotFound
       ? "ssh is not installed (apt-get install openssh-client)"
       : (cause as Error).message;
@@ -181,7 +184,7 @@ export function describeFailure(
   { code, errors, ssh }: {
     code: number | undefined;
     errors: readonly string[];
-    ssh: Pick<SshSettings, "timeoutMs">;
+    ssh: Pick<SshSettings, "timeoutMs" | "onFailure">;
   },
 ): HostFailure {
   const detail = errors.find((line) => line.includes("No space left on device")) ??
@@ -199,6 +202,7 @@ export function describeFailure(
     return failure(1, "its login profile ends the shell before the scripts are called");
   }
   if (code !== EXIT_SSH_FAILED || host.isLocal) return failure(code, `exit code ${code}`);
+  ssh.onFailure?.();
   const known = SSH_CAUSES.find(([message]) => errors.some((line) => message.test(line)));
   return failure(code, known?.[1] ?? "ssh failed", true);
 }

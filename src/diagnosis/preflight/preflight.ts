@@ -36,6 +36,8 @@ export interface PreflightOptions {
   readonly isIncomplete?: boolean;
   /** Whether this host may still have the virtual IP address, as before a migration from keepalived. */
   readonly acceptsTakenAddress?: boolean;
+  /** Whether the masters of this host have other capabilities than this process, and report what they lack. */
+  readonly skipsCapabilities?: boolean;
   readonly signal?: AbortSignal;
 }
 

@@ -18,11 +18,15 @@ import { type Findings, type Installation, problemAt } from "./installation.ts";
 export async function checkService(
   installation: Installation,
   isLocal: LocalHostTest,
-  { acceptsTakenAddress = false } = {},
+  { acceptsTakenAddress = false, skipsCapabilities = false } = {},
 ): Promise<Findings> {
   const at = (key: Key<unknown>, messages: Iterable<string>): Problem[] =>
     [...messages].map((message) => problemAt(installation.loaded, key, { message }));
-  const ips = await checkVirtualIps(installation, { isLocal, acceptsTakenAddress });
+  const ips = await checkVirtualIps(installation, {
+    isLocal,
+    acceptsTakenAddress,
+    skipsCapabilities,
+  });
   return {
     problems: [
       ...at(KEYS.serviceAddress, addressProblems(installation)),
@@ -85,7 +89,11 @@ function* forwardProblems(installation: Installation, isLocal: LocalHostTest): G
 
 async function checkVirtualIps(
   installation: Installation,
-  { isLocal, acceptsTakenAddress }: { isLocal: LocalHostTest; acceptsTakenAddress: boolean },
+  { isLocal, acceptsTakenAddress, skipsCapabilities }: {
+    isLocal: LocalHostTest;
+    acceptsTakenAddress: boolean;
+    skipsCapabilities: boolean;
+  },
 ): Promise<{ problems: Iterable<string>; warnings: string[] }> {
   const { virtualIps = [] } = installation.loaded.configuration.service;
   const hosts = masterHosts(installation);
@@ -105,7 +113,7 @@ async function checkVirtualIps(
     }
   }
   // Only a warning, because the daemon may run as another user than this check.
-  const missing = problems.size > 0 ? [] : missingCapabilities();
+  const missing = problems.size > 0 || skipsCapabilities ? [] : missingCapabilities();
   const warning =
     `this user lacks ${
       missing.join(" and ")

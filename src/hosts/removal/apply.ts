@@ -16,10 +16,13 @@ export interface RemovalResult {
   readonly problems: readonly string[];
 }
 
+const NOT_CLEARED = "It still has daemons or units.";
+
 /** The hosts that answer and have the installation. Changes nothing, and throws if this host cannot update them. */
 export async function findReachable(removal: Removal, operation: Operation): Promise<Host[]> {
   const { installation, installation: { confDir, homeDir }, output } = operation;
   await unlistHost(removal, { confDir, isDryRun: true });
+  if (removal.isLocalOnly) return removal.host.isLocal ? [removal.host] : [];
   const hosts = [removal.host, ...removal.others];
   const remote = hosts.filter(({ isLocal }) => !isLocal);
   const obstacle = await whyNotDeployable(installation);
@@ -51,11 +54,15 @@ export async function applyRemoval(
   const wasReached = reachable.includes(removal.host);
   const missed = removal.others.filter((host) => !reachable.includes(host)).map(({ name }) => name);
   await unlistHost(removal, operation.installation);
+  if (removal.isLocalOnly) {
+    const hasRemains = wasReached && !await clearHost(removal, operation);
+    return { wasReached, problems: hasRemains ? [NOT_CLEARED] : [] };
+  }
   const problems = [
     missed.length > 0 && `conf is not updated on ${listed(missed)}.`,
     // Also to the removed host, where start-cluster would otherwise start its master again.
     !await deploy(reachable, operation) && "The deployment has failed.",
-    wasReached && !await clearHost(removal, operation) && "It still has daemons or units.",
+    wasReached && !await clearHost(removal, operation) && NOT_CLEARED,
     !await reload(removal, operation) && "A daemon has rejected the configuration.",
   ];
   return { wasReached, problems: problems.filter((problem) => problem !== false) };

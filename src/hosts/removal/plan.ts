@@ -26,6 +26,8 @@ export interface Removal {
   readonly server?: ServerDaemon & { readonly canBeReplaced: boolean };
   /** The other hosts of the cluster. */
   readonly others: readonly Host[];
+  /** Whether the operator updates the configuration of all hosts but this one. */
+  readonly isLocalOnly?: boolean;
 }
 
 /** Throws if the removal would stop all masters, or a daemon that stays listed. */

@@ -8,7 +8,11 @@ import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { findProcesses } from "../daemons/process_table.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
+import { startRecordOf } from "./changes.ts";
+import { adaptTemplate, dropInsOf } from "./drop_in.ts";
 import { environmentText, followLogin } from "./environment_file.ts";
+import { needrestartFile, protectUnits } from "./host_defaults.ts";
+import { findMismatches, readUnitSettings } from "./mismatches.ts";
 import { LOW_PORT_CAPABILITY } from "./needs.ts";
 import prepareUser from "./prepare_user.sh" with { type: "text" };
 import { call, Systemd } from "./systemd.ts";
@@ -48,7 +52,7 @@ export async function installUnits(
   for (const needs of all) {
     const old = installed.find((unit) => isUnitOf(needs, unit));
     const isUnmanaged = await runsWithoutUnit(needs, settings);
-    if (old && old.text === undefined) output.print(`Keeping ${old.name}, which you have enabled.`);
+    if (old && old.text === undefined) await keepTemplate(old, needs, settings);
     else if (old || isUnmanaged || !needs.isOptional) plans.push({ needs, old, isUnmanaged });
   }
   const former = installed.filter((unit) => unit.text && !all.some((one) => isUnitOf(one, unit)));
@@ -61,13 +65,40 @@ export async function installUnits(
   await updateEnvironment(setup);
   const units = await writeUnits(plans.map(({ needs }) => needs), { ...setup, installed });
   for (const [index, unit] of units.entries()) {
-    const { old, isUnmanaged } = plans[index]!;
+    const { needs, old, isUnmanaged } = plans[index]!;
     if (await setup.systemd.property(unit.name, "UnitFileState") !== "enabled") {
       await setup.systemd.control(["enable", unit.name]);
       output.print(`Enabled the ${setup.scope} unit ${unit.name} for ${setup.user} on ${host}.`);
     }
     const isOutdated = old && serviceOf(old) !== serviceOf(unit) && await isRunning(old);
     if (isUnmanaged || isOutdated) output.print(`${unit.name} ${NEEDS_RESTART}`);
+    await warnOfMismatches(unit, needs, settings);
+  }
+}
+
+async function keepTemplate(unit: Unit, needs: UnitNeeds, settings: Settings): Promise<void> {
+  const { name, systemd } = unit;
+  const { output } = settings;
+  output.print(`Keeping ${name}, which you have enabled.`);
+  if (await adaptTemplate(unit, needs)) {
+    output.print(
+      `Adapted it to the configuration in ${join(systemd.directory, dropInsOf(unit)[0]!)}.`,
+    );
+    if (await isRunning(unit)) output.print(`${name} ${NEEDS_RESTART}`);
+  }
+  await protectUnits(
+    [await systemd.property(name, "User"), needs.commandUser ?? []].flat(),
+    settings,
+  );
+  await warnOfMismatches(unit, needs, settings);
+}
+
+/** The drop-in files of the operator override what masterd has written. */
+async function warnOfMismatches(unit: Unit, needs: UnitNeeds, { output }: Settings): Promise<void> {
+  const files = await unit.systemd.property(unit.name, "DropInPaths");
+  if (files === "") return;
+  for (const mismatch of findMismatches(needs, await readUnitSettings(unit))) {
+    output.printError(`[WARN] ${unit.name} ${mismatch}. Correct your drop-in file among: ${files}`);
   }
 }
 
@@ -111,7 +142,13 @@ export async function removeUnits(
   }
   if (kept.length > 0) return;
   const { systemd } = units[0]!;
-  await systemd.run(["rm", "-f", join(systemd.directory, environmentName(systemd, settings))]);
+  const rule = systemd.scope === "system" ? [needrestartFile(settings)] : [];
+  await systemd.run([
+    "rm",
+    "-f",
+    join(systemd.directory, environmentName(systemd, settings)),
+    ...rule,
+  ]);
 }
 
 /** The options with which install-units wrote these units; undefined if it wrote none. */
@@ -125,11 +162,13 @@ async function removeUnit(unit: Unit, { host, output }: Settings): Promise<void>
   const { name, systemd } = unit;
   await systemd.control(["disable", name]);
   if (await isRunning(unit)) return output.print(`Disabled ${name} on ${host}; it still runs.`);
-  if (unit.text === undefined) return output.print(`Disabled ${name} on ${host}.`);
-  const files = [name, releaseUnitOf(name)].map((file) => join(systemd.directory, file));
-  await systemd.run(["rm", "-f", ...files]);
+  const isTemplate = unit.text === undefined;
+  const files = (isTemplate ? dropInsOf(unit) : [name, releaseUnitOf(name)]).map((file) =>
+    join(systemd.directory, file)
+  );
+  await systemd.run(["rm", "-f", ...files, startRecordOf(unit)]);
   await systemd.control(["daemon-reload"]);
-  output.print(`Removed ${name} on ${host}.`);
+  output.print(`${isTemplate ? "Disabled" : "Removed"} ${name} on ${host}.`);
 }
 
 /** Without its options, the daemon could join another cluster after a reboot. */
@@ -186,6 +225,7 @@ async function writeUnits(
 ): Promise<Unit[]> {
   const { systemd, scope, user, confDir, pidDir, logDir, installed } = setup;
   if (scope === "user") requireNoCapabilities(all);
+  else await protectUnits([user, ...all.flatMap(({ commandUser }) => commandUser ?? [])], setup);
   const names = all.map(({ kind, name }) => ({
     name: `${unitPrefix(scope, setup)}-${DAEMON_COMMANDS[kind]}-${instanceOf(name)}.service`,
     kind,

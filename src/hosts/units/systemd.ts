@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { resolve } from "node:path";
 import { EXIT_TIMEOUT } from "../../base/exit_codes.ts";
 import type { Environment } from "../../config/environment.ts";
 import { type Scope, unitDirectory } from "../../os/systemd/boot.ts";
@@ -57,7 +57,13 @@ export class Systemd {
   }
 
   property(unit: string, name: string): Promise<string> {
-    return call([...this.#systemctl, "show", "--value", "--property", name, unit]);
+    return this.query(["show", "--value", "--property", name, unit]);
+  }
+
+  /** Runs a command of systemctl that needs no rights. */
+  query(args: readonly string[]): Promise<string> {
+    // In a daemon, newer versions of systemctl would report their own exit as that of the unit.
+    return call(["env", "-u", "NOTIFY_SOCKET", ...this.#systemctl, ...args]);
   }
 
   /** The last lines of a unit's log; empty if this user may not read them. */
@@ -67,11 +73,11 @@ export class Systemd {
       .catch(() => "");
   }
 
-  /** Replaces a file in the directory of the units, so that a power failure leaves the old or the new one. */
+  /** Replaces a file, by default in the directory of the units, so that a power failure leaves the old or the new one. */
   async write(name: string, text: string, { isPrivate = false } = {}): Promise<void> {
     const script = 'mkdir -p "${0%/*}" && umask "$1" && cat >"$0.$$" && sync "$0.$$" && ' +
       'mv "$0.$$" "$0"';
-    const argv = ["sh", "-c", script, join(this.directory, name), isPrivate ? "077" : "022"];
+    const argv = ["sh", "-c", script, resolve(this.directory, name), isPrivate ? "077" : "022"];
     await this.run(argv, { input: text });
   }
 

@@ -21,6 +21,8 @@ export interface UnitNeeds {
   /** Set if the daemon notifies systemd, and reloads on SIGHUP. */
   readonly watchdogMs?: number;
   readonly capabilities?: readonly string[];
+  /** The user of its command, if that is not its own. */
+  readonly commandUser?: string;
   /** A device to which it must be able to write. */
   readonly device?: string;
   /** Directories that must be writable, besides those for logs and PID files. They are created. */
@@ -143,6 +145,28 @@ export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: str
     scope === "system" && privilegeLines(needs, setup),
     scope === "system" && isSandboxed(setup) && `ReadWritePaths=-${runtimeDir}`,
   ].flat(3).filter(Boolean).join("\n") + "\n";
+}
+
+/** What a template of conf/systemd needs in addition. Lists are added to those of the template. */
+export function dropInText(
+  { watchdogMs, capabilities = [], device }: Partial<UnitNeeds>,
+  user: string,
+): string {
+  return [
+    "# masterd install-units replaces this file. Make your changes with systemctl edit.",
+    "[Service]",
+    watchdogMs !== undefined && `WatchdogSec=${watchdogMs}ms`,
+    capabilities.length > 0 &&
+    ["CapabilityBoundingSet", "AmbientCapabilities"].map((set) =>
+      `${set}=${capabilities.join(" ")}`
+    ),
+    capabilities.includes("CAP_NET_RAW") &&
+    "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK AF_PACKET",
+    device && [
+      `ExecStartPre=-+${commandLine(["chown", user, device])}`,
+      ...["PrivateDevices=no", "DevicePolicy=closed", `DeviceAllow=${device} w`],
+    ],
+  ].flat().filter(Boolean).join("\n") + "\n";
 }
 
 type Lines = (string | string[] | false | undefined)[];

@@ -15,6 +15,7 @@ import { readLocalLogs, type Selection } from "./local_logs.ts";
 import { formatLogLine, inOrder, type LogLine, logLineJson } from "./log_line.ts";
 import { readRemoteLogs } from "./remote_logs.ts";
 import type { Options } from "../../options.ts";
+import { localCounterpart } from "../../without_ssh.ts";
 
 const DEFAULT_LINES = 100;
 /** With `--follow`, lines that arrive within this time are sorted. */
@@ -30,7 +31,8 @@ export async function logs(context: CommandContext): Promise<number> {
     isFollowing: options.flag("follow"),
     isFlink: context.flink !== undefined,
   };
-  const ssh = sshSettings(sshOptions, context.environment);
+  using counterpart = localCounterpart(context);
+  const ssh = { ...sshSettings(sshOptions, context.environment), onFailure: counterpart.onFailure };
   // The local host is read once, whatever its names.
   const hosts = distinctHosts(await locateHosts(await hostsFor(options, directories.confDir)));
   const format = options.flag("json") ? logLineJson : formatLogLine;

@@ -1,4 +1,5 @@
 import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
+import { EXIT_SSH_FAILED } from "../../../base/exit_codes.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { Host } from "../../../hosts/host.ts";
 import { spawnShell, type SshSettings, stopShell } from "../../../hosts/ssh.ts";
@@ -33,6 +34,7 @@ export async function readRemoteLogs(
     }
     const { success, code } = await child.status;
     if (success) return;
+    if (code === EXIT_SSH_FAILED) ssh.onFailure?.();
     const reason = (await errors).trim().split("\n").at(-1) || `ssh exited with code ${code}`;
     throw new Error(
       printable(reason.replace(/^masterd: (?:Cannot read the logs of localhost: )?/, "")),

@@ -23,6 +23,9 @@ export const REMOVE_HOST: Declaration = {
     "force": flag(
       "Accepts the loss of unsaved files and a failed after-stop hook, and stops the service if no other master can lead",
     ),
+    "local": flag(
+      "Uses no SSH, and changes only the files of this host; run it on HOST, unless that is dead",
+    ),
     ...COMMON,
   },
   examples: [["remove-host host4", "Take host4 out of the cluster"]],

@@ -31,7 +31,10 @@ export async function removeHost(context: CommandContext): Promise<number> {
   requireLease(loaded);
   const { zookeeper, jobmanager } = configuration;
   return await runOperation(context, configuration, async (operation) => {
-    const removal = await planRemoval(operand, configuration, operation);
+    const removal = {
+      ...await planRemoval(operand, configuration, operation),
+      isLocalOnly: context.options.flag("local"),
+    };
     const request: Request = {
       name: formatHost(removal.host.name),
       configuration,
@@ -103,8 +106,17 @@ async function conclude(
   const staysBarred = !removal.wasReached || state.leader === undefined;
   if (!staysBarred) await leaveMaintenance(zk, name, request);
   print(printable(`${name} is removed; ${leaderText(state)}.`));
+  if (removal.isLocalOnly) {
+    print(
+      "Copy the lists of hosts in conf to the other hosts, and run `masterd reload --local` on each host with a master.",
+    );
+  }
   if (!removal.wasReached) {
-    print(`If it returns, it cannot lead; stop its daemons then with ${commandFor(removal)}.`);
+    print(
+      `If it returns, it cannot lead; stop its daemons then with ${commandFor(removal)}${
+        removal.isLocalOnly ? " there" : ""
+      }.`,
+    );
   }
   if (staysBarred) {
     print(`If you add that name again, also run \`masterd maintenance off ${name}\`.`);
@@ -116,12 +128,15 @@ async function conclude(
 function notCompleted(problems: readonly string[], removal: Removal): OperationError {
   return new OperationError(
     `${removal.host.name} can no longer lead, but its removal is not complete. ` +
-      `${problems.join(" ")} Fix that, and repeat ${commandFor(removal)} on this host.`,
+      `${problems.join(" ")} Fix that, and repeat ${commandFor(removal)} on ${
+        removal.isLocalOnly ? removal.host.name : "this host"
+      }.`,
     { exitCode: EXIT_NOT_COMPLETED },
   );
 }
 
 /** With the login, which the configuration no longer contains. */
-function commandFor({ host }: Removal): string {
-  return `\`masterd remove-host ${quoted(hostLine({ ...host, host: host.name }))}\``;
+function commandFor({ host, isLocalOnly }: Removal): string {
+  const line = quoted(hostLine({ ...host, host: host.name }));
+  return `\`masterd remove-host ${line}${isLocalOnly ? " --local" : ""}\``;
 }

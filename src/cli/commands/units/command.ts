@@ -20,9 +20,17 @@ export const INSTALL_UNITS: Declaration = {
     "as-root": flag("Runs daemons and commands as root instead of the owner of the installation"),
     "user": flag("Installs user units even with root or sudo"),
     "local": flag("Only writes and enables the units of this host"),
+    "start": flag("With --local: also starts the stopped units, without waiting for them"),
+    "restart": flag(
+      "Like --start, and restarts daemons whose unit, binary or configuration has changed; a leader hands over first",
+    ),
+    "json": flag("With --local: prints whether anything has changed, as JSON"),
     ...DIRECTORY,
   },
-  examples: [["install-units", "Start the cluster, and let it survive reboots"]],
+  examples: [["install-units", "Start the cluster, and let it survive reboots"], [
+    "install-units --local --restart",
+    "Apply the files that were copied to this host",
+  ]],
   permissions: HOST_ACCESS,
   load: async () => (await import("./units.ts")).install,
 };

@@ -7,6 +7,12 @@ import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
 import { configuredMasters, configuredServers } from "../../../hosts/host.ts";
 import { removeAllUnits, requireUnits } from "../../../hosts/units/cluster_units.ts";
 import { installUnits, removeUnits } from "../../../hosts/units/install.ts";
+import { installedVersion } from "../../../hosts/units/changes.ts";
+import {
+  restartLocalUnits,
+  startLocalUnits,
+  stopFormerWorkers,
+} from "../../../hosts/units/local_control.ts";
 import { unitNeeds } from "../../../hosts/units/needs.ts";
 import { recordRetirement } from "../../../hosts/maintenance.ts";
 import { isServing } from "../../../hosts/zookeeper_users.ts";
@@ -19,25 +25,48 @@ import { runOperation } from "../../host_operation.ts";
 import { Options } from "../../options.ts";
 import { managedServers, startCluster } from "../cluster_control/cluster_control.ts";
 import { settingsFor } from "../daemon_script/daemon_script.ts";
-import { rollingRestart } from "../rolling_restart/rolling_restart.ts";
+import { restartPlanFor, rollingRestart } from "../rolling_restart/rolling_restart.ts";
 
 const WAIT_SECONDS = "120";
 
 /** Installs the units, starts the cluster, and moves running daemons into their units. */
 export async function install(context: CommandContext): Promise<number> {
   const options = unitOptions(context);
-  if (context.options.flag("local")) {
-    const loaded = await loadFor(context);
-    requireLease(loaded);
-    const settings = await localSettings(context, loaded.configuration);
-    await installUnits(await unitNeeds(loaded, settings), { ...settings, options });
-    return EXIT_OK;
-  }
+  if (context.options.flag("local")) return await installHere(options, context);
   let pending: readonly string[] = [];
   const code = await startCluster(withOption(context, "wait", WAIT_SECONDS), async (operation) => {
     pending = await requireUnits(options, operation);
   });
   return code || await takeOver(pending, context);
+}
+
+/** Does everything for this host that configuration management needs, without SSH. */
+async function installHere(options: readonly string[], caller: CommandContext): Promise<number> {
+  const isJson = caller.options.flag("json");
+  const context = isJson ? { ...caller, print: caller.printError } : caller;
+  const loaded = await loadFor(context);
+  const { configuration } = loaded;
+  requireLease(loaded);
+  const settings = await localSettings(context, configuration);
+  const needs = await unitNeeds(loaded, settings);
+  const before = await installedVersion(settings);
+  const restarts = context.options.flag("restart");
+  const starts = restarts || context.options.flag("start");
+  if (restarts) await stopFormerWorkers(needs, settings);
+  await installUnits(needs, { ...settings, options });
+  return await runOperation(context, configuration, async (operation) => {
+    const servers = needs.some(({ kind }) => kind === "zookeeper")
+      ? await configuredServers(settings)
+      : [];
+    const plan = await restartPlanFor(context, configuration);
+    const local = { ...operation, ...plan, servers, configuration, settings };
+    const started = starts ? await startLocalUnits(local) : [];
+    const restarted = restarts ? await restartLocalUnits(local) : [];
+    const changed = started.length + restarted.length > 0 ||
+      await installedVersion(settings) !== before;
+    if (isJson) caller.print(JSON.stringify({ changed, started, restarted }));
+    return EXIT_OK;
+  });
 }
 
 /** Removes the units of all hosts, or of this one. */
@@ -64,7 +93,10 @@ export async function remove(context: CommandContext): Promise<number> {
 }
 
 /** The options that each host gets. */
-export function unitOptions({ options }: CommandContext): string[] {
+export function unitOptions({ options, flink }: CommandContext): string[] {
+  const local = ["start", "restart", "json"].find((name) => options.flag(name));
+  if (local && flink) throw new UsageError(`--${local} does not work with Flink`);
+  if (local && !options.flag("local")) throw new UsageError(`--${local} requires --local`);
   const given = ["as-root", "user"].filter((name) => options.flag(name));
   if (given.length > 1) throw new UsageError("--as-root cannot be combined with --user");
   return given.map((name) => `--${name}`);
