@@ -31,6 +31,10 @@ export const ConfigurationReport = v.object({
   /** The keys and files that may differ between masters. */
   ignored: validItems(Printable, MAX_NAMES),
   unapplied: validItems(UnappliedChange, MAX_NAMES),
+  /** Why the next start or connection would fail, for each file. Absent in replies of 0.2.0, like the next field. */
+  unusable: orAbsent(validItems(Printable, MAX_NAMES)),
+  /** A sentence for each certificate that expires soon. */
+  expiring: orAbsent(validItems(Printable, MAX_NAMES)),
 });
 
 /** Whether a list names this key or file, or a directory that contains it. */

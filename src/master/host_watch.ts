@@ -1,7 +1,7 @@
 import { tmpdir } from "node:os";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import type { HostProblem } from "../api/status.ts";
-import { abandonAfter, abortable } from "../base/async/abortable.ts";
+import { abandonAfter, abortable, aborted } from "../base/async/abortable.ts";
 import { delay, repeat, untilTickMs } from "../base/async/delay.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { DaemonLog } from "../os/log/daemon_log.ts";
@@ -14,9 +14,11 @@ import { lookupProblem } from "../net/name_lookup.ts";
 import { checkDirectory, type DirectoryCheck } from "../os/background_file.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { DISK_LIMIT_MS } from "../os/file_updates.ts";
+import { CONTENTS } from "../zookeeper_daemon/data_directory.ts";
 import type { Obstacle } from "./program_watch.ts";
 
 const INTERVAL_MS = 2000;
+const SEARCH_INTERVAL_MS = 60_000;
 /** Apache ZooKeeper extends its log in steps of this size. */
 const LOW_SPACE_MIB = 64;
 
@@ -36,6 +38,7 @@ type Trouble = Pick<HostProblem, "condition" | "detail">;
 export class HostWatch {
   readonly #options: HostWatchOptions;
   readonly #directories: DirectoryWatch[] = [];
+  #ofZooKeeper: readonly DirectoryWatch[] = [];
   #reported = new Set<string>();
 
   constructor(options: HostWatchOptions) {
@@ -44,7 +47,9 @@ export class HostWatch {
 
   get problems(): HostProblem[] {
     const { log } = this.#options;
-    const ofDirectories = this.#directories.flatMap(({ problem }) => problem ?? []);
+    const ofDirectories = [...this.#directories, ...this.#ofZooKeeper].flatMap(({ problem }) =>
+      problem ?? []
+    );
     // The scripts send standard error to the log directory, too.
     const isExplained = !log?.hasJournal && log?.path !== undefined &&
       ofDirectories.some(({ resource }) => resource === "log-directory");
@@ -85,15 +90,29 @@ export class HostWatch {
         ...log?.path ? [dirname(log.path)] : [],
       ]),
       ...watch("temporary-directory", [tmpdir()]),
-      async (signal) => {
-        const paths = homeDir
-          ? await abortable(zooKeeperDirectories(configuration, homeDir), signal)
-          : [];
-        const logChanges = (signal: AbortSignal) =>
-          repeat(INTERVAL_MS, () => this.#logChanges(), signal);
-        await runTogether([...watch("zookeeper-directory", paths), logChanges], signal);
-      },
+      (signal) => homeDir ? this.#watchZooKeeper(homeDir, signal) : aborted(signal),
+      (signal) => repeat(INTERVAL_MS, () => this.#logChanges(), signal),
     ], signal);
+  }
+
+  /** A server may be started or moved to another volume while this master runs, so the search is repeated. */
+  async #watchZooKeeper(homeDir: string, signal: AbortSignal): Promise<void> {
+    const { configuration } = this.#options.settings();
+    const search = await abortable(zooKeeperSearch(configuration, homeDir), signal);
+    if (search === undefined) return await aborted(signal);
+    const find = (signal: AbortSignal) => abortable(search(), signal);
+    while (!signal.aborted) {
+      const paths = await find(signal);
+      this.#ofZooKeeper = paths.map((path) => new DirectoryWatch("zookeeper-directory", path));
+      await runTogether([
+        ...this.#ofZooKeeper.map((directory) => (signal: AbortSignal) => directory.run(signal)),
+        async (signal) => {
+          do await delay(SEARCH_INTERVAL_MS, { signal }); while (
+            `${await find(signal)}` === `${paths}`
+          );
+        },
+      ], signal);
+    }
   }
 
   #lookupProblems(): HostProblem[] {
@@ -201,16 +220,50 @@ function hung(ms: number): Trouble {
   return { condition: "hung", detail: `a write has been waiting for ${Math.round(ms / 1000)} s` };
 }
 
-/** The data directories of conf/zoo.cfg, if it has a server on this host that this cluster uses. */
-async function zooKeeperDirectories(
+/**
+ * A search for the data directories of conf/zoo.cfg, if it has a server on this host that this cluster uses. The search
+ * opens no file, so a stalled disk cannot block this thread.
+ */
+async function zooKeeperSearch(
   { confDir, zookeeper }: Configuration,
   homeDir: string,
-): Promise<string[]> {
+): Promise<(() => Promise<string[]>) | undefined> {
   // Hosts without a server need no such file, and check-config reports an invalid one.
   const zooCfg = await loadZooCfg(confDir, { homeDir }).catch(() => undefined);
-  if (zooCfg === undefined || zookeeper.servers.length === 0) return [];
+  if (zooCfg === undefined || zookeeper.servers.length === 0) return undefined;
   const isLocal = localHostTest();
-  if (![...zooCfg.servers, ...zookeeper.servers].some(({ host }) => isLocal(host))) return [];
-  const { dataDir = `${homeDir}/state`, dataLogDir = dataDir } = zooCfg;
-  return [dataDir, dataLogDir];
+  if (![...zooCfg.servers, ...zookeeper.servers].some(({ host }) => isLocal(host))) {
+    return undefined;
+  }
+  const { dataDir, dataLogDir, servers } = zooCfg;
+  const ids = servers.length > 0 ? servers.map(({ id }) => id) : [1];
+  const parents = [dataDir ?? join(homeDir, "state"), ...dataLogDir ? [dataLogDir] : []];
+  const below = ["", ...ids.flatMap((id) => [`${id}`, `zookeeper-${id}`])];
+  return async () => {
+    const found: string[] = [];
+    for (const parent of parents) found.push(...await volumesOfData(parent, below));
+    return [...new Set(found)];
+  };
+}
+
+/**
+ * A server keeps its data up to two levels below the configured directory, and each level may be a mount point or a
+ * link. Returns the top directory of each file system that has data, or `parent` if no data is visible.
+ */
+async function volumesOfData(parent: string, below: readonly string[]): Promise<string[]> {
+  const deviceOf = (path: string) => Deno.stat(path).then(({ dev }) => dev, () => undefined);
+  const ofParent = await deviceOf(parent);
+  const volumes = new Map<number, string>();
+  for (const directory of below.map((name) => join(parent, name))) {
+    const own = await deviceOf(directory);
+    if (own === undefined) continue;
+    const top = own === ofParent ? parent : directory;
+    // The server may have another user, who hides the content of its directory.
+    if (directory !== parent) volumes.set(own, top);
+    for (const path of CONTENTS.map((name) => join(directory, name))) {
+      const device = await deviceOf(path);
+      if (device !== undefined) volumes.set(device, device === own ? top : path);
+    }
+  }
+  return volumes.size > 0 ? [...volumes.values()] : [parent];
 }

@@ -103,9 +103,12 @@ export function checkServerSettings(tls: TlsServerSettings): void {
 function refusal({ authorizationError }: TLSSocket): unknown {
   if (!authorizationError) return undefined;
   const error = explainTlsError(new Error(String(authorizationError)));
-  // Deno reports both causes alike.
+  // Deno reports these causes alike.
   return error instanceof TlsError && error.message === UNKNOWN_CA
-    ? new TlsError(error.kind, `${UNKNOWN_CA}; or its extendedKeyUsage lacks clientAuth`)
+    ? new TlsError(
+      error.kind,
+      `${UNKNOWN_CA}; or it has expired, or its extendedKeyUsage lacks clientAuth`,
+    )
     : error;
 }
 

@@ -7,7 +7,7 @@ import { replaceFile as replaceAnyFile, writeDraft } from "../os/files.ts";
 /** The file with the ID of the server that owns a data directory. */
 const MARK = "myid";
 /** The directories with snapshots and logs of Apache ZooKeeper and of the embedded server. */
-const CONTENTS = ["version-2", "masterd-zookeeper"];
+export const CONTENTS = ["version-2", "masterd-zookeeper"];
 /** The text that Debian's package installs as `myid`. ZooKeeper accepts only a number. */
 const PLACEHOLDER = /^replace this text /i;
 

@@ -22,12 +22,17 @@ export async function checkHost(
   const paths = [pidDir, logDir, ...(storageDir?.scheme === "file" ? [storageDir.path] : [])];
   const disks = await findDisks(paths, options);
   const { problems, warnings } = await runPreflight(loaded, options);
+  // What a master of this host reports has a finding of its own.
+  const reported = masters.flatMap(({ isLocal, configuration }) =>
+    isLocal ? [...configuration?.unusable ?? [], ...configuration?.expiring ?? []] : []
+  );
   return {
     name: Deno.hostname(),
     takenPorts: takenPorts(configuration, missing),
     fullRanges: fullRanges(configuration, missing.length),
     fullDisks: disks.filter(({ freeMiB }) => freeMiB < LOW_SPACE_MIB),
-    warnings: [...problems, ...loaded.warnings, ...warnings].map(formatProblem),
+    warnings: [...problems, ...loaded.warnings, ...warnings].map(formatProblem)
+      .filter((warning) => !reported.some((fact) => warning.includes(fact))),
     unprotected: checkProtection(loaded).map(formatProblem),
   };
 }

@@ -4,12 +4,14 @@ import type { HostPort } from "../../config/values/host_port.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { connect, isSilence } from "../../net/connect.ts";
 import { TlsError } from "../../net/tls/errors.ts";
+import { expiryWarning } from "../../net/tls/expiry.ts";
 import type { AccessSettings } from "../../zookeeper/access/settings.ts";
 import { ask, transport } from "../../zookeeper/access/sockets.ts";
 
 /** The state of one ZooKeeper server. */
 export type ServerState =
-  | { kind: "serving"; mode: ServerMode; zxid?: string; version?: string }
+  /** `expiring`: the warning that its certificate expires soon. */
+  | { kind: "serving"; mode: ServerMode; zxid?: string; version?: string; expiring?: string }
   /** It is running without a majority. */
   | { kind: "not-serving" }
   /** `isSilent`: its host has not replied at all. */
@@ -78,13 +80,20 @@ export async function stateOf(
   const openSocket: OpenSocket = (address, { signal }) => open(address, { serverName, signal });
   let state: ServerState;
   let isClosed: boolean;
+  let expiring: string | undefined;
   try {
     const askState = async (signal: AbortSignal) => {
       if (tls === undefined) return await askServer(server, "srvr", { signal });
-      return await ask(await openServer(server, { openSocket, timeoutMs, signal }), "srvr", signal);
+      const socket = await openServer(server, { openSocket, timeoutMs, signal });
+      const answer = await ask(socket, "srvr", signal);
+      const validity = (await import("../../net/tls/connect.ts")).serverValidity(socket);
+      const name = `the certificate of the ZooKeeper server ${serverName}`;
+      expiring = validity && expiryWarning({ ...validity, name })?.text;
+      return answer;
     };
     const answer = await abandonAfter(askState, { act: "Asking", timeoutMs, signal });
     state = parseServerAnswer(answer);
+    if (state.kind === "serving" && expiring) state.expiring = expiring;
     isClosed = answer === "";
   } catch (error) {
     signal.throwIfAborted();

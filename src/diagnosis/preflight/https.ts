@@ -1,14 +1,14 @@
 import type { Problem } from "../../base/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import { TlsError } from "../../net/tls/errors.ts";
-import { parseCertificate, readCredentials } from "../../net/tls/files.ts";
+import { certificatesInUse, expiryWarning } from "../../net/tls/expiry.ts";
+import { readCredentials, type TlsFiles } from "../../net/tls/files.ts";
 import { checkServerSettings } from "../../net/listen.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import type { Findings, Installation, Loaded } from "./installation.ts";
+import { tlsSettings } from "./start_needs.ts";
 
-const WARNING_DAYS = 14;
-
-/** Checks the certificates of the two ports. Only the hosts of masters need those of a server. */
+/** Checks the certificates of the two ports, and the dates of all others. Only the hosts of masters need those of a server. */
 export function checkHttps({ loaded, masters }: Installation, isLocal: LocalHostTest): Findings {
   const { configuration: { http, jobmanager }, places } = loaded;
   const hosts = masters.length > 0 ? masters.map(({ host }) => host) : [jobmanager.rpcAddress];
@@ -29,15 +29,14 @@ export function checkHttps({ loaded, masters }: Installation, isLocal: LocalHost
     }
     try {
       if (isMaster) checkServerSettings(tls.server);
-      const { cert } = readCredentials(isMaster ? tls.server : tls.client);
-      const expiry = cert && expiryWarning(cert);
-      if (expiry) warnings.push(at(`${tls.server.certFile} ${expiry}; replace it`));
+      const files = isMaster ? tls.server : tls.client;
+      warnings.push(...expiryWarnings(files).map(at));
     } catch (error) {
       if (!(error instanceof TlsError)) throw error;
       (isMaster ? problems : warnings).push(at(error.message));
     }
   }
-  return { problems, warnings };
+  return { problems, warnings: [...warnings, ...checkClientDates(loaded)] };
 }
 
 /** Whether security.ssl.enabled has enabled TLS on a port, and was therefore meant for the other, too. */
@@ -46,12 +45,25 @@ function isEnabledForBoth({ configuration: { http }, places }: Loaded): boolean 
     .some((port) => http[port] !== undefined && !places.has(KEYS[port].name));
 }
 
-/** Certificates that last only days are renewed automatically, so only their last tenth counts. */
-function expiryWarning(cert: string): string | undefined {
-  const { validFrom, validTo } = parseCertificate(cert);
-  const end = new Date(validTo);
-  const leftMs = end.getTime() - Date.now();
-  if (leftMs <= 0) return `expired at ${end.toISOString()}`;
-  const soonMs = Math.min(WARNING_DAYS * 86_400_000, (end.getTime() - Date.parse(validFrom)) / 10);
-  return leftMs < soonMs ? `expires at ${end.toISOString()}` : undefined;
+function checkClientDates({ configuration, places }: Loaded): Problem[] {
+  return tlsSettings(configuration).flatMap(({ key, files }) => {
+    if (key === KEYS.restTls || key === KEYS.internalTls) return [];
+    try {
+      return expiryWarnings(files).map((message) => ({
+        ...places.get(key.name),
+        key: key.name,
+        message,
+      }));
+    } catch (error) {
+      // The checks of ZooKeeper, the storage and the command report unusable files.
+      if (!(error instanceof TlsError)) throw error;
+      return [];
+    }
+  });
+}
+
+/** @throws {TlsError} */
+function expiryWarnings(files: TlsFiles): string[] {
+  return certificatesInUse(readCredentials(files), files)
+    .flatMap((one) => expiryWarning(one) ?? []).map(({ text }) => `${text}; replace it`);
 }

@@ -1,7 +1,13 @@
 import process from "node:process";
 import { abortable } from "../../base/async/abortable.ts";
-import { CHECKS_CLIENT_CERTIFICATES, closedInHandshake, explainTlsError } from "./errors.ts";
-import { currentCredentials, type TlsFiles } from "./files.ts";
+import {
+  CHECKS_CLIENT_CERTIFICATES,
+  closedInHandshake,
+  explainTlsError,
+  TlsError,
+} from "./errors.ts";
+import { type Validity, validityOf } from "./expiry.ts";
+import { currentCredentials, parseCertificate, type TlsFiles } from "./files.ts";
 import { type PeerRules, verifyPeer } from "./peer.ts";
 import { type ByteSocket, NodeSocket, plainSocket, TlsTransport } from "./socket.ts";
 import { connectTcp } from "../connect.ts";
@@ -38,16 +44,43 @@ export async function connectTls(
     return await (isDefault ? connectWithDeno : connectWithNode)(server, options);
   } catch (error) {
     signal.throwIfAborted();
-    throw explainTlsError(error, { isHandshake: true });
+    const isVague =
+      (error as { code?: string } | undefined)?.code === "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
+    throw isVague && await findExpiry(server, options) ||
+      explainTlsError(error, { isHandshake: true });
   }
 }
 
-/** Faster, and it follows DENO_CERT, but it supports none of the settings. */
+const serverCertificates = new WeakMap<object, Uint8Array>();
+
+/** The dates of the server's certificate. Undefined for a connection without settings, where Deno hides it. */
+export function serverValidity(socket: object): Validity | undefined {
+  const raw = serverCertificates.get(socket);
+  return raw && validityOf(parseCertificate(raw));
+}
+
+/**
+ * node:tls of Deno 2.9 has one code for an unknown CA and for wrong dates, and does not show a rejected certificate.
+ * Deno's own client names the cause, so it repeats the handshake. That connection carries no data.
+ */
+async function findExpiry(
+  server: TlsServerAddress,
+  options: ConnectOptions,
+): Promise<TlsError | undefined> {
+  const error = await connectWithDeno(server, options).then(
+    (socket) => socket.close(),
+    explainTlsError,
+  );
+  options.signal.throwIfAborted();
+  return error instanceof TlsError && error.kind === "expired" ? error : undefined;
+}
+
+/** Faster, and it follows DENO_CERT, but it can only add a ca-file to the public CAs, and supports no other setting. */
 async function connectWithDeno(
   { address, port, serverName }: TlsServerAddress,
-  { signal, openTcp = connectTcp }: ConnectOptions,
+  { caFile, signal, openTcp = connectTcp }: ConnectOptions,
 ): Promise<ByteSocket> {
-  const caCerts = (await abortable(currentCredentials({}), signal)).ca;
+  const caCerts = (await abortable(currentCredentials({ caFile }), signal)).ca;
   const tcp = await openTcp({ hostname: address, port, signal });
   const socket = await Deno.startTls(tcp, { hostname: serverName, caCerts });
   try {
@@ -93,7 +126,9 @@ async function connectWithNode(
   try {
     await abortable(transport?.during(handshake) ?? handshake, signal);
     const hostName = verifiesHostName ? serverName : undefined;
-    verifyPeer(tls.getPeerCertificate(true), credentials, {
+    const peer = tls.getPeerCertificate(true);
+    serverCertificates.set(socket, peer.raw);
+    verifyPeer(peer, credentials, {
       hostName,
       fingerprint,
       side: "server",

@@ -48,9 +48,7 @@ export function readCredentials(
   const previous = loaded.get(id);
   if (previous?.version === version) return previous.credentials;
   try {
-    const ca = caFile === undefined ? [] : readCertificates(caFile);
-    if (files.caFile !== undefined) checkCertificates(ca, files.caFile);
-    const credentials = { ca, ...readPair(files) };
+    const credentials = loadCredentials(files, caFile);
     loaded.set(id, { version, credentials });
     return credentials;
   } catch (error) {
@@ -59,6 +57,19 @@ export function readCredentials(
     previous.reported = version;
     return previous.credentials;
   }
+}
+
+/**
+ * Reads the files as a new process would, without falling back on an earlier content.
+ * @throws {TlsError} `files`
+ */
+export function loadCredentials(
+  files: TlsFiles,
+  caFile: string | undefined = files.caFile,
+): Credentials {
+  const ca = caFile === undefined ? [] : readCertificates(caFile);
+  if (files.caFile !== undefined) checkCertificates(ca, files.caFile);
+  return { ca, ...readPair(files) };
 }
 
 /** Like `readCredentials()`, for a connection: a file system that hangs does not block the process. */
@@ -164,7 +175,7 @@ function readKey(path: string): string {
 }
 
 /** Finds the blocks with this label, whatever text, indentation and line ends are around them. */
-function pemBlocks(text: string, label: string): string[] {
+export function pemBlocks(text: string, label: string): string[] {
   const block = new RegExp(`-----BEGIN (${label})-----([A-Za-z0-9+/=\\s]+)-----END \\1-----`, "g");
   return [...text.matchAll(block)].map(([, name, content]) => {
     const lines = content!.replace(/\s/g, "").replace(/.{1,64}/g, "$&\n");

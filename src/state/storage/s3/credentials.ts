@@ -56,7 +56,8 @@ function missing(key: string, variable: string): StorageError {
   );
 }
 
-async function readProfile(path: string, profile: string): Promise<Credentials> {
+/** @throws {SecretFileError} */
+export async function readProfile(path: string, profile: string): Promise<Credentials> {
   const values = parseProfile(await readSecretFile(path), profile);
   const [accessKey, secretKey, sessionToken] = [
     "access_key_id",
