@@ -95,7 +95,7 @@ export interface LeaseStatus {
 }
 
 /** A leadership without the fields that only masters use. */
-export type PastLeadership = Omit<RecordedLeadership, "ending" | "stopMs" | "process">;
+export type PastLeadership = Omit<RecordedLeadership, "ending" | "stopMs" | "servedMs" | "process">;
 
 /** `degraded`: it runs, but some clients may not reach it. */
 export const SERVICE_STATES = ["up", "degraded", "down", "unknown"] as const;

@@ -1,3 +1,4 @@
+/** The history of leaderships and outages, and its format in ZooKeeper. */
 import * as v from "valibot";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { Digits, NonEmpty, orAbsent, orNull, Port, tryParse, validItems } from "../base/schema.ts";
@@ -12,6 +13,7 @@ const BASIC_ENDINGS = {
   "maintenance": "switchover",
   "rolling restart": "switchover",
   "drill": "switchover",
+  "forced takeover ended": "switchover",
   "stopped": "stopped",
   "command failed": "command failed",
   "host check failed": "command failed",
@@ -21,6 +23,10 @@ const BASIC_ENDINGS = {
 } as const;
 export type Ending = keyof typeof BASIC_ENDINGS;
 const ENDINGS = Object.keys(BASIC_ENDINGS) as Ending[];
+
+export function isFailure(ending: Ending): boolean {
+  return BASIC_ENDINGS[ending] === "command failed";
+}
 
 /** Why a leadership started: the reason for the end of the previous one. */
 export type LeadershipCause = typeof CAUSES[number];
@@ -36,6 +42,35 @@ const CAUSES = [
 /** Limits texts that anyone with write access can store. */
 const Text = v.pipe(NonEmpty, v.maxLength(255));
 const Span = v.pipe(v.number(), v.minValue(0));
+
+/** A failure after less than this time of service counts as a repetition of the previous one. */
+export const REPEAT_MS = 300_000;
+/** For each leadership. */
+export const MAX_OUTAGES = 10;
+
+export type OutageCause = typeof OUTAGE_CAUSES[number];
+const OUTAGE_CAUSES = [
+  "command failed",
+  "command stopped",
+  "move cancelled",
+  "host check failed",
+  "address failed",
+  "zookeeper unavailable",
+  "various",
+  "unknown",
+] as const;
+
+/** A time without service within one leadership, or `count` of them with service in between. */
+export type Outage = v.InferOutput<typeof Outage>;
+const Outage = v.object({
+  from: Text,
+  /** Null if the service has not returned in this leadership. The outage is then a part of the next gap. */
+  until: orNull(Text),
+  /** The sum of their lengths; null like `until`. */
+  downMs: orNull(Span),
+  count: Span,
+  cause: v.fallback(v.picklist(OUTAGE_CAUSES), "unknown"),
+});
 
 /** A leadership in the history. All times are for display only. */
 export type PastLeadership = v.InferOutput<typeof PastLeadership>;
@@ -54,8 +89,16 @@ const PastLeadership = v.object({
   ending: orNull(v.picklist(ENDINGS)),
   /** The time from its last evidence of service until it gave up leadership. */
   stopMs: orAbsent(Span),
-  /** Its command is being restarted after a failure, or its host check or an address fails. */
+  /** Its newest outage has not ended. */
   isDown: orAbsent<boolean>(v.literal(true)),
+  /** Newest first. Absent once a master of 0.2.0 or earlier has written the node: it drops the fields that it does not know. */
+  outages: orAbsent(validItems(Outage, MAX_OUTAGES)),
+  /** Its time of service, when it was last down or ended. */
+  servedMs: orAbsent(Span),
+  /** The failed leaderships immediately before it that have no entry of their own. */
+  omitted: orAbsent(v.object({ from: Text, count: Span, servedMs: Span })),
+  /** It began with `takeover --force`. */
+  isForced: orAbsent<boolean>(v.literal(true)),
   /** Its command did not stop in time, and got SIGKILL. */
   wasKilled: orAbsent<boolean>(v.literal(true)),
   /** The time without service before it, including `stopMs` of the previous one; null if unknown. */
@@ -101,7 +144,7 @@ export type HistoryDocument =
 
 /** The version of the format. */
 const FORMAT = 1;
-const MAX_LEADERSHIPS = 50;
+export const MAX_LEADERSHIPS = 50;
 
 /** Encodes the newest leaderships as JSON, newest first. */
 export function encodeHistory(leaderships: readonly PastLeadership[]): Uint8Array {
@@ -116,43 +159,4 @@ export function decodeHistory(bytes: Uint8Array): HistoryDocument {
   const valid = format === FORMAT &&
     tryParse(validItems(StoredLeadership, MAX_LEADERSHIPS), leaderships);
   return valid ? { kind: "readable", leaderships: valid } : { kind: "garbage" };
-}
-
-/**
- * Adds a new leadership, unless it is already in the history. The previous one ends at the time
- * that the new leader noticed, unless its end is already recorded.
- */
-export function withBegun(
-  leaderships: readonly PastLeadership[],
-  begun: PastLeadership,
-  seen: { endedAt: string | null },
-): readonly PastLeadership[] {
-  if (leaderships.some(({ epoch }) => epoch === begun.epoch)) return leaderships;
-  const [newest, ...older] = leaderships;
-  if (newest === undefined) return [begun];
-  return [begun, { ...newest, endedAt: newest.endedAt ?? seen.endedAt }, ...older];
-}
-
-/** Records the end of a leadership, if it is in the history. */
-export function withEnded(
-  leaderships: readonly PastLeadership[],
-  { epoch, ...end }: {
-    epoch: string;
-    endedAt: string;
-    ending: Ending;
-    stopMs?: number;
-    wasKilled?: boolean;
-  },
-): readonly PastLeadership[] {
-  return leaderships.map((one) => one.epoch === epoch ? { ...one, ...end } : one);
-}
-
-/** Records whether the service of a leadership is down; returns the same list if nothing changes. */
-export function withDown(
-  leaderships: readonly PastLeadership[],
-  { epoch, isDown }: { epoch: string; isDown: boolean },
-): readonly PastLeadership[] {
-  const [newest, ...older] = leaderships;
-  if (newest?.epoch !== epoch || Boolean(newest.isDown) === isDown) return leaderships;
-  return [{ ...newest, isDown: isDown || undefined }, ...older];
 }

@@ -19,8 +19,10 @@ export interface HistoryKeeper {
   zk: ZooKeeper;
   path: string;
   acl: readonly Acl[];
-  /** Each write checks this node in the same transaction: a former leader cannot write. */
-  latchPath: string;
+  /** A leader checks this node in each write. Absent for a master that only completes its past leaderships. */
+  latchPath?: string;
+  /** Called when the node changes after it was read. */
+  watch?: Watcher;
   logger: Logger;
 }
 
@@ -35,7 +37,7 @@ export class HistoryFormatError extends Error {
   override readonly name = "HistoryFormatError";
 }
 
-/** Only the leader writes here, so repeated conflicts mean that another program interferes. */
+/** Masters rarely write here at the same time, so repeated conflicts mean that another program interferes. */
 const MAX_ATTEMPTS = 5;
 
 /**
@@ -101,7 +103,10 @@ export async function writeHistory(
   const write: TransactionStep = version === undefined
     ? { kind: "create", path, data, acl }
     : { kind: "setData", path, data, version };
-  await zk.multi([{ kind: "check", path: latchPath }, write], { signal });
+  const checks: TransactionStep[] = latchPath === undefined
+    ? []
+    : [{ kind: "check", path: latchPath }];
+  await zk.multi([...checks, write], { signal });
   return { leaderships, version: version === undefined ? 0 : nextVersion(version) };
 }
 
@@ -110,10 +115,12 @@ async function createParent({ zk, path, acl }: HistoryKeeper, signal: AbortSigna
 }
 
 async function readVersion(
-  { zk, path, logger }: HistoryKeeper,
+  { zk, path, watch, logger }: HistoryKeeper,
   signal: AbortSignal,
 ): Promise<WrittenHistory | undefined> {
-  const node = await orGone(retryOnConnectionLoss(() => zk.getData(path, { signal }), { signal }));
+  const node = await orGone(
+    retryOnConnectionLoss(() => zk.getData(path, { watch, signal }), { signal }),
+  );
   if (node === undefined) return undefined;
   const { data, stat: { version } } = node;
   const document = decodeHistory(data);

@@ -14,6 +14,8 @@ export interface MasterObserver {
   elected?(leadership: Leadership): void;
   /** Its address was published: this master leads. */
   published?(leadership: Leadership): void;
+  /** The command is being stopped for a planned move, which may still be cancelled. */
+  stopsForMove?(): void;
   /** The command has stopped; leadership is released next, unless it was lost. */
   leadershipEnded?(leadership: Leadership, end: LeadershipEnd): void;
   /** The role may have changed. */
@@ -77,6 +79,7 @@ export function observeTogether(
   return {
     elected: (leadership) => notify((observer) => observer.elected?.(leadership)),
     published: (leadership) => notify((observer) => observer.published?.(leadership)),
+    stopsForMove: () => notify((observer) => observer.stopsForMove?.()),
     leadershipEnded: (leadership, end) =>
       notify((observer) => observer.leadershipEnded?.(leadership, end)),
     roleChanged: () => notify((observer) => observer.roleChanged?.()),

@@ -4,6 +4,7 @@ import { leaderEntry } from "./masters.js";
 import { mark } from "./mark.js";
 import { addressText, countText, durationText, secondsText, timeText } from "./format.js";
 /** @import { PastLeadership } from "../../api/cluster_document.ts" */
+/** @import { OutageCause } from "../../election/history.ts" */
 /** @import { Cluster } from "./types.ts" */
 
 /** Failovers after a crash are faster; after a longer gap, a session probably had to expire first. */
@@ -24,10 +25,12 @@ export function renderHistory(cluster, { nowMs, isCurrent }) {
     ...(index === 0 && leader === null && isCurrent ? [renderOpenGap(leadership)] : []),
     renderLeadership(leadership, {
       nowMs,
-      isActive: leadership.epoch === activeEpoch,
+      isActive: leadership.epoch === activeEpoch && !leadership.isForced,
       next: history[index - 1],
     }),
+    ...renderOutages(leadership, nowMs),
     renderGap(leadership),
+    ...renderOmitted(leadership, nowMs),
   ]);
   return [
     element("p", {}, summaryOf(history)),
@@ -59,7 +62,8 @@ function renderOpenGap({ epoch }) {
  * @param {PastLeadership} leadership
  * @param {{nowMs: number, isActive: boolean, next: PastLeadership | undefined}} view
  */
-function renderLeadership({ epoch, host, port, publishedAt, endedAt }, { nowMs, isActive, next }) {
+function renderLeadership(leadership, { nowMs, isActive, next }) {
+  const { epoch, host, port, publishedAt, endedAt, isForced } = leadership;
   // If its end was not recorded, it ended before the next one began.
   const end = endedAt ?? next?.publishedAt ?? null;
   const length = secondsText(since(publishedAt, end === null ? nowMs : Date.parse(end)));
@@ -67,7 +71,7 @@ function renderLeadership({ epoch, host, port, publishedAt, endedAt }, { nowMs, 
   const duration = end === null && !isActive ? "last known leader" : `for ${limit}${length}`;
   return element(
     "li",
-    { key: epoch, class: isActive ? "leadership active" : "leadership" },
+    { key: keyOf(leadership), class: isActive ? "leadership active" : "leadership" },
     element("b", {}, addressText({ host, port })),
     element("span", {}, isActive ? `${duration} so far` : duration),
     element(
@@ -75,17 +79,59 @@ function renderLeadership({ epoch, host, port, publishedAt, endedAt }, { nowMs, 
       { class: "muted" },
       element("time", { datetime: publishedAt }, `from ${timeText(publishedAt, nowMs)}`),
       ", ",
-      element("span", { class: "nowrap" }, `epoch ${epoch}`),
+      element("span", { class: "nowrap" }, isForced ? "forced takeover" : `epoch ${epoch}`),
     ),
   );
+}
+
+/**
+ * A forced leadership has the epoch of an earlier one.
+ * @param {PastLeadership} leadership
+ */
+function keyOf({ epoch, publishedAt, isForced }) {
+  return isForced ? `forced at ${publishedAt}` : epoch;
+}
+
+/**
+ * @param {PastLeadership} leadership
+ * @param {number} nowMs
+ */
+function renderOutages(leadership, nowMs) {
+  return (leadership.outages ?? []).map(({ from, downMs, count, cause }, index) =>
+    element(
+      "li",
+      { key: `outage ${index} of ${keyOf(leadership)}`, class: "gap long" },
+      mark("warning"),
+      element("b", {}, countText(count, "outage")),
+      `${downMs === null ? "" : ` for ${durationText(downMs)}`} in this leadership, ` +
+        `from ${timeText(from, nowMs)}, ${REASONS[cause] ?? REASONS.unknown}`,
+    )
+  );
+}
+
+/**
+ * @param {PastLeadership} leadership
+ * @param {number} nowMs
+ */
+function renderOmitted(leadership, nowMs) {
+  if (leadership.omitted === undefined) return [];
+  const { count, from, servedMs } = leadership.omitted;
+  return [element(
+    "li",
+    { key: `omitted before ${keyOf(leadership)}`, class: "gap long" },
+    mark("warning"),
+    element("b", {}, countText(count, "failed leadership")),
+    ` from ${timeText(from, nowMs)}, with ${durationText(servedMs)} of service`,
+  )];
 }
 
 /**
  * The time without service before a leadership, and its cause.
  * @param {PastLeadership} leadership
  */
-function renderGap({ epoch, gapMs, cause }) {
-  const key = `gap before ${epoch}`;
+function renderGap(leadership) {
+  const { gapMs, cause } = leadership;
+  const key = `gap before ${keyOf(leadership)}`;
   if (cause === "first") {
     return element("li", { key, class: "gap" }, "The first leadership of this cluster");
   }
@@ -100,7 +146,7 @@ function renderGap({ epoch, gapMs, cause }) {
   );
 }
 
-/** @type {Readonly<Record<Exclude<PastLeadership["cause"], "first">, string>>} */
+/** @type {Readonly<Record<Exclude<PastLeadership["cause"], "first"> | OutageCause, string>>} */
 const REASONS = {
   switchover: "at a switchover",
   stopped: "after a stop",
@@ -116,5 +162,9 @@ const REASONS = {
   "address failed": "after a virtual IP address failed",
   "storage failed": "after the storage failed",
   "host unfit": "after the host became unfit",
+  "forced takeover ended": "at the end of a forced takeover",
+  "command stopped": "after the command was stopped",
+  "move cancelled": "for a move that was cancelled",
+  various: "for various reasons",
   unknown: "for an unknown reason",
 };

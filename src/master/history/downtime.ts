@@ -1,48 +1,99 @@
-import { LatestValue } from "../../base/async/latest_value.ts";
+/** Measures when the service of one leadership was down, from the state of its command and the tests of the service. */
 import { monotonicNow } from "../../base/clock.ts";
+import { type Outage, type OutageCause, REPEAT_MS } from "../../election/history.ts";
+import { withOutage } from "../../election/history_changes.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 
-/** For how long this leader has had no evidence of service. All times are those of monotonicNow(). */
+/** A test of the service that fails. `since` is when it last passed. */
+export interface FailingTest {
+  cause: OutageCause;
+  since: number;
+}
+
+/** An orderly stop is reported only if it lasts this long, so that a switchover need not wait for that write. */
+export const LASTING_STOP_MS = 2000;
+
+/** Begins with the publication, because the time before it belongs to the gap. Times are those of monotonicNow(). */
 export class Downtime {
-  /** Whether the service has failed and is not back yet. An orderly stop is no failure. */
-  readonly isDown = new LatestValue(false);
-  #publishedAt = -Infinity;
-  /** Since when the command is not ready: its stop signal, its exit, or the last health check that it passed. */
-  #unreadySince: number | undefined;
-  #hasCommandFailed = false;
-  /** The earliest last success of the tests that fail. */
-  #failingSince: number | undefined;
+  readonly #now: () => number;
+  readonly #publishedAt: number;
+  /** The publication, or the end of the last outage. */
+  #upSince: number;
+  #current: { since: number; from: string; cause: OutageCause } | undefined;
+  #ended: readonly Outage[] = [];
+  #isMoving = false;
 
-  /** Undefined while it serves. The time before its publication belongs to the previous gap. */
+  constructor(now: () => number = () => monotonicNow()) {
+    this.#now = now;
+    this.#publishedAt = this.#upSince = now();
+  }
+
+  /** The length of the current outage; undefined while the leader serves. */
   get ms(): number | undefined {
-    const since = earliest([this.#unreadySince, this.#failingSince]);
-    return since === undefined ? undefined : Math.round(monotonicNow() - since);
+    return this.#current && Math.round(this.#now() - this.#current.since);
   }
 
-  published(): void {
-    this.#publishedAt = monotonicNow();
-    if (this.#unreadySince !== undefined) this.#unreadySince = this.#publishedAt;
-    if (this.#failingSince !== undefined) this.#failingSince = this.#publishedAt;
+  get servedMs(): number {
+    const downMs = this.#ended.reduce((sum, { downMs }) => sum + downMs!, 0);
+    const until = this.#current?.since ?? this.#now();
+    return Math.max(0, Math.round(until - this.#publishedAt - downMs));
   }
 
-  /** `missingSince` has the value of each `ServiceEvidence`. */
-  observe(command: CommandState | undefined, missingSince: readonly (number | undefined)[]): void {
+  /** Whether the current outage belongs in the history. */
+  get isDown(): boolean {
+    if (this.#current === undefined) return false;
+    return this.#current.cause !== "command stopped" || this.ms! >= LASTING_STOP_MS;
+  }
+
+  /** Newest first. */
+  get outages(): Outage[] {
+    if (!this.isDown) return [...this.#ended];
+    const { from, cause } = this.#current!;
+    return [{ from, until: null, downMs: null, count: 1, cause }, ...this.#ended];
+  }
+
+  /** If the command runs again in this leadership, the move was cancelled. */
+  stopsForMove(): void {
+    this.#isMoving = true;
+  }
+
+  observe(command: CommandState | undefined, failing: readonly FailingTest[]): void {
     if (command === undefined || command.kind === "running" && command.isReady) {
-      const since = earliest(missingSince);
-      this.#failingSince = since === undefined ? undefined : Math.max(since, this.#publishedAt);
-      this.#unreadySince = undefined;
-      this.#hasCommandFailed = false;
-    } else {
-      // A test that starts to fail now only shows the stop of the command, whose time is known exactly.
-      const unhealthyMs = command.kind === "stopping" ? command.unhealthyMs ?? 0 : 0;
-      this.#unreadySince ??= monotonicNow() - unhealthyMs;
-      this.#hasCommandFailed ||= command.kind === "waiting";
+      const [first] = failing.toSorted((a, b) => a.since - b.since);
+      return first === undefined ? this.#end() : this.#begin(first);
     }
-    this.isDown.set(this.#hasCommandFailed || this.#failingSince !== undefined);
+    // A test that starts to fail now only shows the stop of the command, whose time is known exactly.
+    const unhealthyMs = command.kind === "stopping" ? command.unhealthyMs ?? 0 : 0;
+    const cause = causeOf(command);
+    this.#begin({ since: this.#now() - unhealthyMs, cause });
+    // Only the end of the command shows whether its stop was a failure.
+    if (this.#current?.cause === "command stopped") this.#current.cause = cause;
+  }
+
+  #begin({ since: lastEvidence, cause }: FailingTest): void {
+    const since = Math.max(lastEvidence, this.#upSince);
+    this.#current ??= { since, from: timeAgo(this.#now() - since), cause };
+  }
+
+  #end(): void {
+    if (this.#current === undefined) return;
+    const { since, from } = this.#current;
+    const isCancelled = this.#isMoving && this.#current.cause === "command stopped";
+    const cause = isCancelled ? "move cancelled" : this.#current.cause;
+    const outage = { from, until: timeAgo(0), downMs: this.ms!, count: 1, cause };
+    // Each stop was an operator's decision, and is no repetition.
+    const mayRepeat = cause !== "command stopped" && since - this.#upSince < REPEAT_MS;
+    this.#ended = withOutage(this.#ended, outage, { mayRepeat });
+    [this.#current, this.#upSince, this.#isMoving] = [undefined, this.#now(), false];
   }
 }
 
-function earliest(times: readonly (number | undefined)[]): number | undefined {
-  const known = times.filter((time) => time !== undefined);
-  return known.length === 0 ? undefined : Math.min(...known);
+/** By the wall clock, for display only. */
+export function timeAgo(ms: number): string {
+  return new Date(Date.now() - ms).toISOString();
+}
+
+function causeOf(command: CommandState): OutageCause {
+  if (command.kind !== "waiting") return "command stopped";
+  return command.lastEnd.cause === "deadline" ? "zookeeper unavailable" : "command failed";
 }

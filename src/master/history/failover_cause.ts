@@ -23,11 +23,15 @@ const ENDINGS: Record<SwitchoverCause, Ending> = {
 };
 
 /** Why this master releases a leadership that it has not lost. */
-export function endingOf({ handover }: Pick<Leadership, "handover">, end: LeadershipEnd): Ending {
+export function endingOf(
+  { handover, isForced }: Pick<Leadership, "handover" | "isForced">,
+  end: LeadershipEnd,
+): Ending {
   const { aborted, reason } = handover;
   if (reason instanceof MaintenanceError) return "maintenance";
   if (end.kind === "gave-up") return ENDINGS[end.defect.cause];
   if (!aborted) return "stopped";
+  if (isForced) return "forced takeover ended";
   const cause = reason instanceof SwitchoverRequestedError && reason.request.cause;
   return cause ? ENDINGS[cause] : "switchover";
 }

@@ -1,4 +1,5 @@
-import type { Acl } from "zookeeper";
+/** Records the leaderships of this master and their outages in ZooKeeper, at once or as soon as that is possible. */
+import type { Acl, ZooKeeper } from "zookeeper";
 import { abandonAfter, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
@@ -7,25 +8,23 @@ import type { LeaderInformation, Leadership, LeadershipEnd } from "../../electio
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
   type LeadershipCause,
+  MAX_LEADERSHIPS,
   type PastLeadership,
-  withBegun,
-  withDown,
-  withEnded,
 } from "../../election/history.ts";
 import {
-  changeHistory,
-  type HistoryKeeper,
-  writeHistory,
-  type WrittenHistory,
-} from "../../election/history_node.ts";
+  isSameLeadership,
+  withBegun,
+  withInserted,
+  withOwnFacts,
+} from "../../election/history_changes.ts";
+import { changeHistory, type HistoryKeeper, writeHistory } from "../../election/history_node.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "../master_observer.ts";
-import type { FencedLeadership } from "../state/state_service.ts";
 import { type AskLeader, causeOf, endingOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";
-import { Downtime } from "./downtime.ts";
-import { nextVersion } from "../../zookeeper/wire/constants.ts";
+import { Downtime, LASTING_STOP_MS, timeAgo } from "./downtime.ts";
 
 export interface HistoryWriterOptions {
   /** The node that holds the history. */
@@ -39,30 +38,46 @@ export interface HistoryWriterOptions {
   limitMs?: number;
 }
 
-interface PublishedLeadership {
-  leadership: FencedLeadership;
-  publishedAt: string;
-  /** A forced leadership is not recorded, but has served for a part of the gap. */
+type History = readonly PastLeadership[];
+
+/** A leadership that this master has published. */
+interface OwnLeadership {
+  leadership: Leadership;
+  /** Its entry as it was known at the publication. */
+  begun: PastLeadership;
+  downtime: Downtime;
+  /** A forced leadership, which nobody observes in ZooKeeper, has served for a part of the gap. */
   followsForced: boolean;
+  ended: AbortController;
+  /** The history when it was last read or written; undefined until this leadership is in it. */
+  history?: History;
+  hasWarned?: boolean;
+}
+
+/** A leadership whose end the history lacks. One that `wasListed` and is missing now was pushed out. */
+interface LateEntry {
+  entry: PastLeadership;
+  wasListed: boolean;
 }
 
 /** Timeout for writing the end of a leadership. Its release does not wait for this write. */
 const ENDING_LIMIT_MS = 2000;
+const RETRY_MS = 5000;
+const ANY_VERSION = -1;
 
-/**
- * Writes the leaderships of this master into the history in ZooKeeper. Errors are logged; leadership never
- * waits for the history or ends because of it.
- */
+/** Errors are logged; leadership never waits for the history or ends because of it. */
 export class HistoryWriter implements MasterObserver, AsyncDisposable {
   readonly #options: HistoryWriterOptions;
-  readonly #published = new LatestValue<PublishedLeadership | undefined>(undefined);
   readonly #failoverTimer = new FailoverTimer();
   readonly #leaderChange = new LatestValue<LeaderChange | undefined>(undefined);
-  #written: WrittenHistory & { epoch: string } | undefined;
-  readonly #downtime = new Downtime();
-  /** Changes whenever `isDown` in the history may be out of date. */
-  readonly #markRequests = new LatestValue(0);
-  #isMarking = false;
+  /** Changes whenever there may be something to write. */
+  readonly #requests = new LatestValue(0);
+  #values: FollowedValues | undefined;
+  #own: OwnLeadership | undefined;
+  /** Newest first. */
+  #late: readonly LateEntry[] = [];
+  /** The node may have changed since it was read, or has no watch. */
+  #isStale = true;
   #wasForced = false;
   #lastEnding: Promise<void> = Promise.resolve();
 
@@ -73,10 +88,18 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   published(leadership: Leadership): void {
     const followsForced = this.#wasForced;
     this.#wasForced = leadership.isForced ?? false;
-    if (leadership.fence === undefined) return;
-    this.#downtime.published();
-    const publishedAt = new Date().toISOString();
-    this.#published.set({ leadership: leadership as FencedLeadership, publishedAt, followsForced });
+    if (leadership.fence === undefined && !leadership.isForced) return;
+    const [begun, downtime, ended] = [
+      this.#begun(leadership),
+      new Downtime(),
+      new AbortController(),
+    ];
+    this.#own = { leadership, begun, downtime, followsForced, ended };
+    this.#observe();
+  }
+
+  stopsForMove(): void {
+    this.#own?.downtime.stopsForMove();
   }
 
   /**
@@ -84,35 +107,23 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
    * requests of a session in order.
    */
   leadershipEnded(leadership: Leadership, end: LeadershipEnd): void {
-    const { fence, lost } = leadership;
-    const epoch = String(leadership.epoch);
-    const written = this.#written;
-    if (fence === undefined || lost.aborted || written?.epoch !== epoch) return;
-    if (end.kind === "ended" && end.wasLost) return;
-    const ending = endingOf(leadership, end);
-    this.#written = undefined;
-    const endedAt = new Date().toISOString();
-    const leaderships = withEnded(written.leaderships, {
-      epoch,
-      endedAt,
-      stopMs: this.#downtime.ms,
-      ending,
-      wasKilled: end.wasKilled,
-    });
-    const keeper = this.#keeper(fence);
-    // There is no time to learn whether a write of `isDown` comes first, so both cases are tried.
-    const versions = [written.version, ...this.#isMarking ? [nextVersion(written.version)] : []];
-    const write = (signal: AbortSignal) =>
-      Promise.any(
-        versions.map((version) => writeHistory(keeper, { leaderships, version }, signal)),
-      );
-    this.#lastEnding = abandonAfter(write, { act: "Writing the end", timeoutMs: ENDING_LIMIT_MS })
-      .then(() => {}, (error) => {
-        this.#options.logger.debug("could not write the end of the leadership to the history", {
-          epoch,
-          error,
-        });
-      });
+    const own = this.#own;
+    if (own?.leadership !== leadership) return;
+    this.#own = undefined;
+    own.ended.abort();
+    const entry = finalEntry(own, end);
+    const writeLater = (): void => {
+      const late = { entry, wasListed: own.history !== undefined };
+      this.#late = [late, ...this.#late].slice(0, MAX_LEADERSHIPS);
+      this.#request();
+    };
+    if (own.history === undefined || entry.ending === null) return writeLater();
+    // There is no time to read the node. The watch has kept `history` current.
+    const next = { leaderships: withOwnFacts(own.history, entry), version: ANY_VERSION };
+    this.#lastEnding = abandonAfter(
+      (signal) => writeHistory(this.#keeper(leadership.fence!), next, signal),
+      { act: "Writing the end", timeoutMs: ENDING_LIMIT_MS },
+    ).then(() => {}, writeLater);
   }
 
   /** Waits for the last write. */
@@ -120,25 +131,30 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     return this.#lastEnding;
   }
 
-  async follow(
-    { leader, connection, heartbeat, command, evidence = [] }: FollowedValues,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const tests = evidence.map(({ missingSince }) => missingSince);
-    const observe = () => this.#downtime.observe(command?.value, tests.map(({ value }) => value));
+  async follow(values: FollowedValues, signal: AbortSignal): Promise<void> {
+    const { leader, connection, heartbeat, command, evidence = [] } = this.#values = values;
+    const observe = () => this.#observe();
     await runTogether([
       (signal) =>
-        connection.follow(
-          ({ kind }) => this.#failoverTimer.connected(kind === "connected"),
-          signal,
-        ),
+        connection.follow(({ kind }) => {
+          this.#failoverTimer.connected(kind === "connected");
+          this.#readAgain();
+        }, signal),
       (signal) => leader.follow((seen) => this.#leaderSeen(seen, heartbeat?.silentSince), signal),
       (signal) => command?.follow(observe, signal) ?? aborted(signal),
-      ...tests.map((test) => (signal: AbortSignal) => test.follow(observe, signal)),
-      (signal) => this.#downtime.isDown.follow(() => this.#requestMark(), signal),
+      ...evidence.map((test) => (signal: AbortSignal) => test.missingSince.follow(observe, signal)),
       (signal) => this.#recordAll(signal),
-      (signal) => this.#recordFailures(signal),
     ], signal);
+  }
+
+  #observe(): void {
+    if (this.#own === undefined) return;
+    const { command, evidence = [] } = this.#values ?? {};
+    const failing = evidence.flatMap(({ cause, missingSince: { value: since } }) =>
+      since === undefined ? [] : { cause, since }
+    );
+    this.#own.downtime.observe(command?.value, failing);
+    this.#request();
   }
 
   #leaderSeen(
@@ -147,101 +163,161 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   ): void {
     this.#failoverTimer.observe(leader, silentSince);
     this.#leaderChange.set(this.#failoverTimer.leaderChange);
+    this.#request();
   }
 
-  #requestMark(): void {
-    this.#markRequests.set(this.#markRequests.value + 1);
+  #request(): void {
+    this.#requests.set(this.#requests.value + 1);
   }
 
-  /** If this master dies while its service is down, the next one must not count the gap from that death. */
-  async #recordFailures(signal: AbortSignal): Promise<void> {
-    const { limitMs: timeoutMs = 10_000, logger } = this.#options;
-    for await (const _ of this.#markRequests.changes({ signal })) {
-      const isDown = this.#downtime.isDown.value;
-      const [before, leadership] = [this.#written, this.#published.value?.leadership];
-      if (before === undefined || before.epoch !== String(leadership?.epoch)) continue;
-      const { epoch } = before;
-      const mark = (all: readonly PastLeadership[]) =>
-        Promise.resolve(withDown(all, { epoch, isDown }));
-      using ended = new AnySignal([signal, leadership!.lost]);
-      this.#isMarking = true;
-      try {
-        const written = await abandonAfter(
-          (signal) => changeHistory(this.#keeper(leadership!.fence), mark, signal),
-          { act: "Writing the history", timeoutMs, signal: ended.signal },
-        );
-        if (this.#written === before) this.#written = { ...written, epoch };
-      } catch (error) {
-        logger.debug("could not write the state of the service to the history", {
-          epoch,
-          error: error as Error,
-        });
-      }
-      this.#isMarking = false;
-    }
-  }
+  readonly #readAgain = (): void => {
+    this.#isStale = true;
+    this.#request();
+  };
 
   async #recordAll(signal: AbortSignal): Promise<void> {
-    const { limitMs: timeoutMs = 10_000, logger } = this.#options;
-    for await (const published of this.#published.changes({ signal })) {
-      if (published === undefined) continue;
-      using ended = new AnySignal([signal, published.leadership.lost]);
-      const limit = { act: "Writing the history", timeoutMs, signal: ended.signal };
-      await abandonAfter((signal) => this.#write(published, signal), limit).catch((error) => {
-        if (ended.signal.aborted) return;
-        const { epoch } = published.leadership;
-        logger.warn("could not write the leadership to the history", { epoch, error });
+    const { limitMs: timeoutMs = 10_000 } = this.#options;
+    for await (const request of this.#requests.changes({ signal })) {
+      if (this.#values?.connection.value.kind !== "connected") continue;
+      const own = this.#own;
+      const isWritten = await abandonAfter(async (signal) => {
+        if (own?.leadership.fence) await this.#writeCurrent(own, signal);
+        if (this.#late.length > 0) await this.#writeLate(signal);
+      }, { act: "Writing the history", timeoutMs, signal }).then(() => true, (error) => {
+        this.#isStale = true;
+        if (!signal.aborted) this.#logFailure(own, error);
+        return false;
       });
+      const isUnreported = own?.downtime.ms !== undefined && !own.history?.[0]?.isDown;
+      if (isWritten && !isUnreported) continue;
+      await abandonAfter(
+        (signal) => this.#requests.until((next) => next !== request, { signal }),
+        { act: "Waiting for a change", timeoutMs: isWritten ? LASTING_STOP_MS : RETRY_MS, signal },
+      ).catch(() => this.#request());
     }
   }
 
-  async #write(published: PublishedLeadership, signal: AbortSignal): Promise<void> {
-    const { leaderSessionId, fence } = published.leadership;
+  #logFailure(own: OwnLeadership | undefined, error: Error): void {
+    const { logger } = this.#options;
+    if (own?.ended.signal.aborted || own?.leadership.lost.aborted) return;
+    if (own === undefined || own.history !== undefined || own.hasWarned) {
+      return logger.debug("could not update the history", { error });
+    }
+    own.hasWarned = true;
+    logger.warn("could not write the leadership to the history", {
+      epoch: own.leadership.epoch,
+      error,
+    });
+  }
+
+  async #writeCurrent(own: OwnLeadership, limit: AbortSignal): Promise<void> {
+    const { leadership, history } = own;
+    if (!this.#isStale && history && withOwnFacts(history, entryOf(own)) === history) return;
+    using ended = new AnySignal([limit, leadership.lost, own.ended.signal]);
+    const { signal } = ended;
+    this.#isStale = false;
+    const add = history === undefined ? await this.#addition(own, signal) : undefined;
+    const change = async (stored: History): Promise<History> => {
+      const begun = await add?.(stored) ?? stored;
+      signal.throwIfAborted();
+      return withOwnFacts(begun, entryOf(own));
+    };
+    own.history =
+      (await changeHistory(this.#keeper(leadership.fence!), change, signal)).leaderships;
+    // The read has set no watch if the node did not exist.
+    if (history === undefined) this.#readAgain();
+  }
+
+  /** Returns the change that adds a leadership, with the gap before it and its cause. */
+  async #addition(
+    own: OwnLeadership,
+    signal: AbortSignal,
+  ): Promise<(history: History) => Promise<History>> {
     const isOwn = (seen: LeaderChange | undefined): seen is LeaderChange =>
-      seen?.leaderSessionId === leaderSessionId;
+      seen?.leaderSessionId === own.leadership.leaderSessionId;
     const leaderChange = await this.#leaderChange.until(isOwn, { signal });
-    let cause: Promise<LeadershipCause> | undefined;
-    const add = async (leaderships: readonly PastLeadership[]) => {
-      const [newest] = leaderships;
+    let cause: LeadershipCause | undefined;
+    return async (history) => {
+      const [newest] = history;
       const { predecessor, followsOutage } = leaderChange;
-      cause ??= causeOf({ newest, predecessor, followsOutage }, { ask: this.#options.ask, signal });
+      cause ??= await causeOf({ newest, predecessor, followsOutage }, {
+        ask: this.#options.ask,
+        signal,
+      });
       const isNewest = String(predecessor?.details?.epoch) === newest?.epoch;
       // A leader that has lost its lease, but not its session, stops serving long before it can withdraw.
       const isEndUnknown = isNewest && !this.#failoverTimer.sawSilence &&
-        ["unknown", "zookeeper unavailable"].includes(await cause);
+        ["unknown", "zookeeper unavailable"].includes(cause);
       const endedAt = isNewest && !isEndUnknown ? leaderChange.endedAt : null;
-      const gapMs = isEndUnknown || published.followsForced ? null : gapAfter(newest, leaderChange);
-      return withBegun(leaderships, this.#begun(published, gapMs, await cause), { endedAt });
+      const gapMs = isEndUnknown || own.followsForced ? null : gapAfter(newest, leaderChange);
+      return withBegun(history, { ...own.begun, gapMs, cause }, { endedAt });
     };
-    const written = await changeHistory(this.#keeper(fence), add, signal);
-    this.#written = { ...written, epoch: String(published.leadership.epoch) };
-    if (this.#downtime.isDown.value) this.#requestMark();
   }
 
-  #begun(
-    { leadership: { epoch, fence }, publishedAt }: PublishedLeadership,
-    gapMs: number | null,
-    cause: LeadershipCause,
-  ): PastLeadership {
+  /** Adds what this master could not write as leader. An entry that must wait for its successor is kept. */
+  async #writeLate(signal: AbortSignal): Promise<void> {
+    const zk = await this.#values?.zookeeper?.connected(signal);
+    if (zk === undefined) return;
+    const late = this.#late;
+    // A leader of 0.2.0 does not watch the node, and could not record its end after another master has written it.
+    const isWritable = ([newest]: History): boolean => newest?.outages !== undefined;
+    const complete = (history: History, { entry, wasListed }: LateEntry): History =>
+      withOwnFacts(wasListed ? history : withInserted(history, entry), entry);
+    const { leaderships } = await changeHistory(
+      this.#keeper({ zk }),
+      (stored) => Promise.resolve(isWritable(stored) ? late.reduce(complete, stored) : stored),
+      signal,
+    );
+    if (!isWritable(leaderships)) return;
+    const done = late.filter(({ entry, wasListed }) =>
+      wasListed || leaderships.some((one) => isSameLeadership(one, entry))
+    );
+    this.#late = this.#late.filter((one) => !done.includes(one));
+  }
+
+  #begun({ epoch, fence, isForced }: Leadership): PastLeadership {
     const { host, webuiPort: port, pid, startedAt } = this.#options.node();
-    const sessionId = formatSessionId(fence.zk.credentials.id);
     return {
       epoch: String(epoch),
       host,
       port,
-      publishedAt,
+      publishedAt: timeAgo(0),
       endedAt: null,
       ending: null,
-      gapMs,
-      cause,
-      process: { pid, startedAt, sessionId },
+      gapMs: null,
+      cause: "unknown",
+      process: fence
+        ? { pid, startedAt, sessionId: formatSessionId(fence.zk.credentials.id) }
+        : null,
+      ...isForced && { isForced },
     };
   }
 
-  #keeper({ zk, path: latchPath }: FencedLeadership["fence"]): HistoryKeeper {
+  #keeper({ zk, path: latchPath }: { zk: ZooKeeper; path?: string }): HistoryKeeper {
     const { path, acl, logger } = this.#options;
-    return { zk, path, acl, latchPath, logger };
+    return { zk, path, acl, latchPath, watch: this.#readAgain, logger };
   }
+}
+
+/** If this master dies while `isDown` is recorded, the next one does not count the gap from that death. */
+function entryOf(
+  { begun, downtime: { outages, isDown, servedMs } }: OwnLeadership,
+): PastLeadership {
+  return { ...begun, outages, ...isDown && { isDown, servedMs } };
+}
+
+function finalEntry(own: OwnLeadership, end: LeadershipEnd): PastLeadership {
+  const { leadership, downtime: { ms: stopMs, servedMs, isDown } } = own;
+  const entry = { ...entryOf(own), servedMs, ...end.wasKilled && { wasKilled: true } };
+  if (leadership.lost.aborted || end.kind === "ended" && end.wasLost) {
+    // A daemon that was frozen learns only now that its guard has ended the service with the lease.
+    const overdueMs = monotonicNow() - leadership.deadline();
+    const unlistedMs = isDown ? 0 : stopMs ?? 0;
+    const endedAt = timeAgo(Math.max(unlistedMs, Number.isFinite(overdueMs) ? overdueMs : 0));
+    return { ...entry, endedAt };
+  }
+  const ending = endingOf(leadership, end);
+  return { ...entry, endedAt: timeAgo(0), ending, ...stopMs !== undefined && { stopMs } };
 }
 
 /** The time without service since the newest recorded leadership; null if a part of it is unknown. */

@@ -72,7 +72,7 @@ const SETTLING = { initialMs: 50, maxMs: 1000 };
 
 /** The addresses that this host has while its master leads. It holds those that it can, and retries the others. */
 export class VirtualIps implements AsyncDisposable {
-  readonly evidence = new ServiceEvidence();
+  readonly evidence = new ServiceEvidence("address failed");
   readonly #options: VirtualIpsOptions;
   readonly #system: AddressSystem;
   readonly #addresses: GuardedAddresses;

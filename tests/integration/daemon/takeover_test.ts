@@ -56,4 +56,6 @@ Deno.test("takeover --force serves without ZooKeeper, until that elects the mast
   const refused = await takeOver(master);
   assert.equal(refused.code, 1);
   assert.match(refused.text, /ZooKeeper has a quorum/);
+  const both = /forced takeover ended\n.* first +forced takeover/;
+  await until(() => home.run("history"), ({ text }) => both.test(text));
 });

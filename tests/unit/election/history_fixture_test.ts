@@ -29,3 +29,18 @@ Deno.test("newer causes are stored beside one that earlier releases know", () =>
   });
   assert.deepEqual(decodeHistory(bytes), { kind: "readable", leaderships });
 });
+
+const STORED_BY_0_3 = `{"format":1,"leaderships":[{"epoch":"9","host":"a","port":8081,
+"publishedAt":"2026-01-02T03:04:05.678Z","endedAt":null,"ending":null,"gapMs":null,"cause":"expired",
+"process":null,"isDown":true,"isForced":true,"servedMs":40,
+"omitted":{"from":"2026-01-01T00:00:00.000Z","count":4000,"servedMs":0},"outages":[
+{"from":"2026-01-02T03:07:00.000Z","until":null,"downMs":null,"count":1,"cause":"command stopped"},
+{"from":"2026-01-02T03:05:00.000Z","until":"2026-01-02T03:06:00.000Z","downMs":900,"count":3,"cause":"command failed"}]}]}`;
+
+Deno.test("outages and omitted leaderships are further fields of format 1", () => {
+  const stored = JSON.parse(STORED_BY_0_3);
+  const { leaderships } = stored;
+  const bytes = encodeHistory(leaderships);
+  assert.deepEqual(JSON.parse(new TextDecoder().decode(bytes)), stored);
+  assert.deepEqual(decodeHistory(bytes), { kind: "readable", leaderships });
+});

@@ -3,9 +3,8 @@ import {
   decodeHistory,
   encodeHistory,
   type PastLeadership,
-  withBegun,
-  withEnded,
 } from "../../../src/election/history.ts";
+import { withBegun, withInserted, withOwnFacts } from "../../../src/election/history_changes.ts";
 import { led } from "../../support/examples/past_leaderships.ts";
 
 const ENDED_AT = "2026-01-02T00:00:00.000Z";
@@ -67,9 +66,49 @@ Deno.test("withBegun() changes nothing if the leadership is already in the histo
   assert.equal(withBegun(history, led("3", { cause: "expired" }), { endedAt: ENDED_AT }), history);
 });
 
-Deno.test("withEnded() ends one leadership, and ignores an unknown one", () => {
-  const history = [led("3"), led("2")];
+Deno.test("withOwnFacts() changes one leadership once, and keeps what others have recorded", () => {
+  const history = [led("3"), led("2", { gapMs: 5, isDown: true })];
   const end = { endedAt: ENDED_AT, ending: "switchover" } as const;
-  assert.deepEqual(withEnded(history, { epoch: "2", ...end }), [led("3"), led("2", end)]);
-  assert.deepEqual(withEnded(history, { epoch: "9", ...end }), history);
+  const changed = withOwnFacts(history, led("2", end));
+  assert.deepEqual(changed, [led("3"), led("2", { ...end, gapMs: 5 })]);
+  assert.equal(withOwnFacts(changed, led("2", end)), changed);
+  assert.equal(withOwnFacts(history, led("9", end)), history);
+});
+
+Deno.test("withInserted() puts a leadership before its successor, whose gap it has interrupted", () => {
+  const history = [led("5", { gapMs: 9000, cause: "expired" }), led("2")];
+  const late = led("3", { ending: "stopped" });
+  const changed = withInserted(history, late);
+  assert.deepEqual(changed, [
+    led("5", { gapMs: null, cause: "stopped" }),
+    { ...late, cause: "expired" },
+    led("2"),
+  ]);
+  assert.equal(withInserted(changed, late), changed);
+  assert.equal(withInserted(history, led("6")), history);
+});
+
+Deno.test("a day of turns every 20 s leaves the first and the last of them, and all earlier entries", () => {
+  const turns = 24 * 60 * 3;
+  let history: readonly PastLeadership[] = [
+    led("2", { ending: "host check failed", servedMs: 3_600_000 }),
+    led("1", { ending: "switchover", servedMs: 5 }),
+  ];
+  for (let turn = 0; turn < turns; turn++) {
+    const own = led(String(100 + turn), { publishedAt: `turn ${turn}` });
+    // Some masters cannot record their end.
+    const ending = turn % 7 === 0 ? null : "host check failed";
+    const begun = withBegun(history, own, { endedAt: null });
+    const stored = encodeHistory(
+      withOwnFacts(begun, { ...own, ending, isDown: true, servedMs: 2 }),
+    );
+    history = decoded(JSON.parse(new TextDecoder().decode(stored)));
+  }
+  history = withBegun(history, led("9000"), { endedAt: null });
+  assert.deepEqual(history.map(({ epoch }) => epoch), ["9000", "4419", "100", "2", "1"]);
+  assert.deepEqual(history[1]!.omitted, {
+    from: "turn 1",
+    count: turns - 2,
+    servedMs: 2 * (turns - 2),
+  });
 });

@@ -47,22 +47,53 @@ async function read(
 }
 
 export function historyTable(leaderships: readonly PastLeadership[], style: Style): string {
-  const rows = leaderships.map((
-    { host, port, epoch, publishedAt, endedAt, gapMs, cause, wasKilled },
-  ) => [
-    formatHostPort({ host, port }),
-    epoch,
-    publishedAt,
-    endedAt ?? "-",
-    gapMs === null ? "-" : `${Math.round(gapMs)} ms`,
-    cause,
-    wasKilled ? "warning: its command was killed at the end" : "",
-  ]);
+  const rows = leaderships.flatMap(rowsOf);
   const titles = ["LED BY", "EPOCH", "FROM", "UNTIL", "GAP BEFORE", "CAUSE", ""];
   return table(titles, rows, styledTitles(style));
 }
 
+/** The leadership, its outages, and the leaderships before it that have no entry. */
+function rowsOf(leadership: PastLeadership): string[][] {
+  const { epoch, publishedAt, endedAt, gapMs, cause, outages = [], omitted } = leadership;
+  const remarks = [
+    leadership.isForced && "forced takeover",
+    leadership.wasKilled && "warning: its command was killed at the end",
+  ].filter(Boolean).join("; ");
+  const rows = [
+    [formatHostPort(leadership), epoch, publishedAt, endedAt ?? "-", msText(gapMs), cause, remarks],
+    ...outages.map(({ from, until, downMs, count, cause }) => {
+      const length = downMs === null
+        ? ""
+        : `down for ${msText(downMs)}${count > 1 ? " in total" : ""}`;
+      return [
+        count > 1 ? `  ${count} outages` : "  outage",
+        "",
+        from,
+        until ?? "-",
+        "",
+        cause,
+        length,
+      ];
+    }),
+  ];
+  if (omitted === undefined) return rows;
+  const { count, from, servedMs } = omitted;
+  const served = `served for ${msText(servedMs)} in total`;
+  return [...rows, [`${count} more`, "", from, "-", "-", "repeated failures", served]];
+}
+
+function msText(ms: number | null): string {
+  return ms === null ? "-" : `${Math.round(ms)} ms`;
+}
+
 function publicPart(leadership: PastLeadership) {
-  const { epoch, host, port, publishedAt, endedAt, gapMs, cause, wasKilled } = leadership;
-  return { epoch, host, port, publishedAt, endedAt, gapMs, cause, wasKilled };
+  const {
+    ending: _,
+    stopMs: _stop,
+    servedMs: _served,
+    isDown: _down,
+    process: _process,
+    ...shown
+  } = leadership;
+  return shown;
 }

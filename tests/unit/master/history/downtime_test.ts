@@ -1,14 +1,61 @@
 import assert from "node:assert/strict";
-import { delay } from "../../../../src/base/async/delay.ts";
-import { monotonicNow } from "../../../../src/base/clock.ts";
-import { Downtime } from "../../../../src/master/history/downtime.ts";
-import { testTimeout } from "../../../support/test_timeout.ts";
+import { MAX_OUTAGES, REPEAT_MS } from "../../../../src/election/history.ts";
+import { Downtime, LASTING_STOP_MS } from "../../../../src/master/history/downtime.ts";
+import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 
-Deno.test("the downtime of a leader with a stopped program excludes its time as a standby", async () => {
-  const downtime = new Downtime();
-  downtime.observe({ kind: "idle" }, []);
-  await delay(50, { signal: testTimeout() });
-  const electedAt = monotonicNow();
-  downtime.published();
-  assert.ok(downtime.ms! <= Math.ceil(monotonicNow() - electedAt));
+const PAST = { restarts: 0, lastEnd: { cause: "not-started", error: "", isGone: true } } as const;
+const READY: CommandState = { kind: "running", pid: 1, startedAt: "", isReady: true, ...PAST };
+const FAILED: CommandState = { kind: "waiting", pauseMs: 1, ...PAST };
+const STOPPED: CommandState = { kind: "idle" };
+
+function published() {
+  let now = 1_000_000;
+  const downtime = new Downtime(() => now);
+  return {
+    downtime,
+    spend(ms: number, state: CommandState): void {
+      downtime.observe(state, []);
+      now += ms;
+    },
+    listed: () => downtime.outages.map(({ cause, count, downMs }) => [cause, count, downMs]),
+  };
+}
+
+Deno.test("Downtime excludes the time before the publication", () => {
+  const { downtime } = published();
+  downtime.observe(undefined, [{ cause: "host check failed", since: -Infinity }]);
+  assert.deepEqual([downtime.ms, downtime.servedMs, downtime.isDown], [0, 0, true]);
+});
+
+Deno.test("Downtime lists a stop when it lasts or ends, and tells a cancelled move from a restart", () => {
+  const { downtime, spend, listed } = published();
+  downtime.stopsForMove();
+  spend(10, STOPPED);
+  assert.deepEqual(listed(), []);
+  spend(500, READY);
+  spend(20, STOPPED);
+  spend(500, READY);
+  spend(LASTING_STOP_MS, STOPPED);
+  assert.deepEqual(listed(), [["command stopped", 1, null], ["command stopped", 1, 20], [
+    "move cancelled",
+    1,
+    10,
+  ]]);
+  assert.equal(downtime.servedMs, 1000);
+});
+
+Deno.test("Downtime counts repeated failures in one entry, and loses none beyond its limit", () => {
+  const { downtime, spend, listed } = published();
+  const fail = (times: number, upMs: number): void => {
+    for (let round = 0; round < times; round++) {
+      spend(10, FAILED);
+      spend(upMs, READY);
+    }
+  };
+  fail(1000, 2000);
+  assert.deepEqual(listed(), [["command failed", 1000, 10_000]]);
+  fail(30, REPEAT_MS);
+  spend(10, FAILED);
+  assert.equal(downtime.outages.length, MAX_OUTAGES);
+  assert.equal(downtime.outages.reduce((sum, { count }) => sum + count, 0), 1031);
 });

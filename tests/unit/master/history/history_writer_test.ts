@@ -54,9 +54,15 @@ async function start(
   const connection = new LatestValue<ConnectionState>(CONNECTED);
   const stop = new AbortController();
   const command = new LatestValue<CommandState>({ kind: "idle" });
-  const evidence = new ServiceEvidence();
+  const evidence = new ServiceEvidence("host check failed");
   const following = recorder.follow(
-    { leader, connection, command, evidence: [evidence] },
+    {
+      leader,
+      connection,
+      command,
+      evidence: [evidence],
+      zookeeper: { connected: () => Promise.resolve(zk.asZooKeeper) },
+    },
     stop.signal,
   );
   const fence = { zk: zk.asZooKeeper, path: "/latch/mine" };
@@ -67,6 +73,7 @@ async function start(
     zk,
     log,
     leader,
+    connection,
     command,
     evidence,
     recorder,
@@ -107,6 +114,7 @@ Deno.test("HistoryWriter records the leader once it is published, and the end of
     ending: null,
     gapMs: null,
     cause: "crashed",
+    outages: [],
     process: { pid: 20, startedAt: NODE.startedAt, sessionId: "0x1f" },
   });
   assert.deepEqual(before, led("7"));
@@ -139,17 +147,53 @@ Deno.test("HistoryWriter records how its own leadership ended", async () => {
   }
 });
 
-Deno.test("HistoryWriter does not record the end of a leadership that was lost or not recorded", async () => {
+Deno.test("HistoryWriter adds the outages and the end of a lost leadership when ZooKeeper is back", async () => {
   await using started = await start();
-  const { recorder, zk, leadership } = started;
-  recorder.leadershipEnded(leadership, ENDED);
+  const { recorder, zk, leadership, connection, command } = started;
   recorder.published(leadership);
   started.see();
   await begun(zk);
+  connection.set({ kind: "none" });
+  command.set({
+    kind: "running",
+    pid: 1,
+    startedAt: "",
+    isReady: true,
+    restarts: 0,
+    lastEnd: undefined,
+  });
+  await tick();
   leadership.lose("expired");
   recorder.leadershipEnded(leadership, ENDED);
+  await zk.asZooKeeper.delete("/latch/mine");
+  connection.set(CONNECTED);
+  const [own] = await until(() => historyOf(zk), ([own]) => own!.endedAt !== null);
+  assert.deepEqual([own!.ending, own!.outages!.length], [null, 1]);
+});
+
+Deno.test("HistoryWriter inserts a leadership that ended unrecorded, but not under a leader of 0.2.0", async () => {
+  await using started = await start();
+  const { recorder, zk, leadership } = started;
+  recorder.published(leadership);
+  recorder.leadershipEnded(leadership, ENDED);
+  await zk.asZooKeeper.setData(PATH, encodeHistory([led("9"), led("7")]));
+  await tick();
+  assert.equal(historyOf(zk).length, 2);
+  await zk.asZooKeeper.setData(PATH, encodeHistory([led("10", { outages: [] }), ...historyOf(zk)]));
+  const history = await until(() => historyOf(zk), ({ length }) => length === 4);
+  assert.deepEqual(history.map(({ epoch }) => epoch), ["10", "9", "8", "7"]);
+});
+
+Deno.test("HistoryWriter keeps what another master has added when it records its end", async () => {
+  await using started = await start();
+  const { recorder, zk, leadership } = started;
+  recorder.published(leadership);
+  started.see();
+  await zk.asZooKeeper.setData(PATH, encodeHistory([...await begun(zk), led("6")]));
+  await tick();
+  recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
-  assert.equal(zk.transactions.length, 1);
+  assert.deepEqual(historyOf(zk).map(({ ending }) => ending), ["stopped", null, null]);
 });
 
 Deno.test("HistoryWriter does not delay the leader while a write hangs, and logs the failure", async () => {
@@ -237,10 +281,11 @@ Deno.test("HistoryWriter records that the command is down, and since when it was
   await show(ready, undefined);
   await show({ kind: "waiting", pauseMs: 1, restarts: 1, lastEnd }, true);
   await show(ready, undefined);
-  await show({ kind: "stopping", pid: 1, unhealthyMs: 30_000 }, undefined);
+  await new Promise((resolve) => setTimeout(resolve, 60));
+  await show({ kind: "stopping", pid: 1, unhealthyMs: 50 }, undefined);
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
-  assert.ok(historyOf(zk)[0]!.stopMs! >= 30_000);
+  assert.ok(historyOf(zk)[0]!.stopMs! >= 50);
 });
 
 Deno.test("HistoryWriter counts a failing check from the publication at most, and its mark does not prevent the end", async () => {
@@ -254,14 +299,14 @@ Deno.test("HistoryWriter counts a failing check from the publication at most, an
     restarts: 0,
     lastEnd: undefined,
   });
-  evidence.record({ hasPassed: false, at: 0 });
-  await tick();
   zk.beforeTransaction = (count) => {
     if (count === 2) queueMicrotask(() => recorder.leadershipEnded(leadership, ENDED));
   };
   const before = performance.now();
   recorder.published(leadership);
   started.see();
+  await begun(zk);
+  evidence.record({ hasPassed: false, at: 0 });
   await until(() => zk.transactions, ({ length }) => length > 2);
   await recorder[Symbol.asyncDispose]();
   const { ending, stopMs } = historyOf(zk)[0]!;
