@@ -2,7 +2,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Machines } from "./machines.ts";
 import { serverMode } from "./server_mode.ts";
 import type { Effect, Limits, RunRecord } from "./record.ts";
-import { type Condition, hostsUp, type Setup, type Situation } from "./situation.ts";
+import { type Condition, has, hostsUp, type Setup, type Situation } from "./situation.ts";
+
+/** The end of a repeated problem is reported after 60 s, and may then wait 30 s for its turn. */
+const ALL_CLEAR_MS = 100_000;
 
 interface RunOptions {
   /** By default, the first host that is up. */
@@ -33,19 +36,22 @@ export class Cluster implements Situation {
   readonly limits: Limits;
   readonly user: string;
   readonly systemctl: string;
-  /** The default includes 90 s for a stop, which the program does not need. */
-  readonly timeoutOption: string;
 
   constructor(readonly machines: Machines, readonly record: RunRecord) {
     ({ setup: this.setup, limits: this.limits } = record.last("run")!);
     // User units cannot have the capabilities for an address.
     this.user = this.setup.hasAddress ? "root" : "ann";
     this.systemctl = this.setup.hasAddress ? "systemctl" : "systemctl --user";
-    this.timeoutOption = `--timeout ${Math.ceil(this.limits.noticeMs / 1000)}`;
   }
 
   get conditions(): Condition[] {
     return this.record.last("conditions")?.conditions ?? [];
+  }
+
+  /** The default includes 90 s for a stop, which the program does not need. A failing hook has a shorter default. */
+  get timeoutOption(): string {
+    const isOnlyHook = has(this, ["failing_hook"]) && hostsUp(this).length === 3;
+    return isOnlyHook ? "" : `--timeout ${Math.ceil(this.limits.noticeMs / 1000)}`;
   }
 
   /** Runs a shell command in the installation, and returns whether it has succeeded. */
@@ -63,6 +69,8 @@ export class Cluster implements Situation {
         this.limits.effectMs,
         () => (effect === undefined || this.isServedSince(to)) && inspect().length === 0,
       );
+    } else if (effect !== undefined) {
+      await within(this.limits.noticeMs, () => this.isServedSince(to));
     }
     const defects = code === 0 ? inspect() : [];
     this.record.add("operation", {
@@ -101,6 +109,16 @@ export class Cluster implements Situation {
       0,
       () => this.run(`./masterd status --wait=${this.limits.quorumMs / 1000}`),
     );
+  }
+
+  async awaitAllClear(): Promise<void> {
+    const { record, setup } = this;
+    if (!setup.hasNotifications) return;
+    await this.expect("a last notification that agrees with the client", ALL_CLEAR_MS, () => {
+      const verdict = record.all("notification").findLast(({ event }) => event === "verdict");
+      return (verdict?.severity ?? "ok") === "ok" &&
+        record.last("notification")?.leader === record.last("answer")?.host;
+    });
   }
 
   /** Waits until the ZooKeeper server of one of these hosts serves. */

@@ -9,8 +9,6 @@ import { type Condition, conditionsAfter, hasQuorum, isMasterUp } from "./situat
 
 /** The leader removes a member this long after the end of its session. */
 const MEMBER_REMOVAL_MS = 30_000;
-/** The end of a repeated problem is reported after 60 s, and may then wait 30 s for its turn. */
-const ALL_CLEAR_MS = 100_000;
 
 /** The course of a run: the drawn steps, the repair of what is left, and two fixed trials. */
 export class Course {
@@ -25,7 +23,9 @@ export class Course {
 
   async take(step: Step, number: number): Promise<void> {
     const cluster = this.#cluster;
-    if (!(step.name in FAULT_STEPS) || step.name === "replace") await this.#awaitOperations();
+    if (!(step.name in FAULT_STEPS) || ["replace", "relapses"].includes(step.name)) {
+      await this.#awaitOperations();
+    }
     this.#announce(`step ${number}: ${describeStep(step)}`);
     const canAim = this.#overlapping.length === 0 && hasQuorum(cluster) &&
       isMasterUp(cluster, step.host);
@@ -38,12 +38,11 @@ export class Course {
     if (step.pause === "long") await expectService(cluster);
     await sleep(step.pause === "long" ? expiryMs + MEMBER_REMOVAL_MS + 2000 : expiryMs);
     await expectService(cluster);
-    await tryPromise(cluster, this.#harmedAt);
+    if (!step.isUnattended) await tryPromise(cluster, this.#harmedAt);
   }
 
   async restore(): Promise<void> {
     const cluster = this.#cluster;
-    const { record } = cluster;
     await this.#awaitOperations();
     while (cluster.conditions.length > 0) {
       const repair = { ...possibleRepairs(cluster)[0]!, isRepair: true };
@@ -53,12 +52,7 @@ export class Course {
     await expectService(cluster);
     await cluster.awaitHealth();
     await tryPromise(cluster, this.#harmedAt);
-    if (!cluster.setup.hasNotifications) return;
-    await cluster.expect("a last notification that agrees with the client", ALL_CLEAR_MS, () => {
-      const verdict = record.all("notification").findLast(({ event }) => event === "verdict");
-      return (verdict?.severity ?? "ok") === "ok" &&
-        record.last("notification")?.leader === record.last("answer")?.host;
-    });
+    await cluster.awaitAllClear();
   }
 
   /** systemd must restart the standby before its last promise ends. A busy machine needs a longer failover time. */

@@ -4,7 +4,7 @@ import { type Cluster, within } from "./cluster.ts";
 import { isLeader } from "./observers.ts";
 import { switchOver } from "./operations.ts";
 import { serverMode } from "./server_mode.ts";
-import { BARS, canServe, FAULTS, has, hostsUp } from "./situation.ts";
+import { BARS, canServe, FAULTS, has, HOST_FAULTS, hostsUp } from "./situation.ts";
 
 /** Waits until a leader serves the client, if that is possible and safe. */
 export async function expectService(cluster: Cluster): Promise<void> {
@@ -15,14 +15,15 @@ export async function expectService(cluster: Cluster): Promise<void> {
     const { host = 0, at = 0 } = cluster.record.last("answer") ?? {};
     return cluster.isServedSince(since) && Date.now() - at < 1000 &&
       !has(cluster, BARS, host) &&
-      (has(cluster, ["stall_disk", "slow_link"], host) || await isLeader(host));
+      (has(cluster, ["slow_link"], host) || await isLeader(host));
   };
   await cluster.expect(
     "service",
     0,
     async () =>
       await within(serviceMs, isServed) ||
-      (await resetFailsafe(cluster) && await within(serviceMs, isServed)),
+      ((await skipDamping(cluster) || await resetFailsafe(cluster)) &&
+        await within(serviceMs, isServed)),
   );
 }
 
@@ -39,8 +40,8 @@ export async function tryPromise(cluster: Cluster, changedAt: number): Promise<v
   if (!await cluster.run("./masterd status --json")) return;
   if (/"severity": ?"(warning|critical)"/.test(record.last("operation")!.output)) return;
   const suspect = standbys.find((host) => cluster.conditions.some((each) => each.host === host));
-  // Nothing shows how a congested link will behave, that a hook will fail, or that it will not mount a missing volume.
-  const isPromised = !has(cluster, ["failing_hook", "slow_link"]) &&
+  // Nothing shows how a congested link will behave, that a hook or the command will fail, or that a hook will not mount a missing volume.
+  const isPromised = !has(cluster, ["failing_hook", "failing_command", "slow_link"]) &&
     !(setup.hasHooks && has(cluster, ["late_mount"]));
   await switchOver(cluster, suspect ?? standbys.find((host) => host > leader) ?? standbys[0]!, {
     isPromised,
@@ -55,6 +56,16 @@ async function awaitQuorum(cluster: Cluster): Promise<boolean> {
   }
   await cluster.awaitServer(hosts);
   return true;
+}
+
+/** Switches over if damping holds a leader whose command runs, but whose host check fails. */
+async function skipDamping(cluster: Cluster): Promise<boolean> {
+  const { hasCommand, masters } = cluster.setup;
+  const failing = masters.filter((host) => has(cluster, ["failing_check"], host));
+  const target = masters.find((host) => !has(cluster, [...HOST_FAULTS, ...BARS], host))!;
+  return hasCommand && (await Promise.all(failing.map(isLeader))).includes(true) &&
+    await cluster.run("./masterd status --json | grep -o repeated-moves") &&
+    await switchOver(cluster, target);
 }
 
 /** Follows the advice of status if failsafe mode has members, and none is up with the disk that it had then. */

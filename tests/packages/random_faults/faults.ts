@@ -1,8 +1,11 @@
 /** What hosts suffer. */
+import { setTimeout as sleep } from "node:timers/promises";
 import type { Cluster } from "./cluster.ts";
 import { addMachine } from "./installation.ts";
 import {
+  BARS,
   type FaultName,
+  FAULTS,
   has,
   HOST_FAULTS,
   hostsUp,
@@ -13,6 +16,13 @@ import {
 import type { StepKind } from "./step_kind.ts";
 
 const CLONE = 4;
+/** Damping would delay the last of these moves by minutes. */
+const RELAPSES = 6;
+/** A master that serves nothing lets one that is no better try after this time. */
+const TURN_MS = 20_000;
+/** Without a command, a failing host check delays a move by at most this time. */
+const CHECK_DELAY_MS = 30_000;
+const FAILING_COMMAND = ofFile("/var/tmp/failing_command");
 
 export const FAULT_STEPS: Record<FaultName, StepKind> = {
   power_off: {
@@ -23,8 +33,8 @@ export const FAULT_STEPS: Record<FaultName, StepKind> = {
   },
   cut: { ...ofMachine("cut_off", "reconnect"), isPossible: isUp },
   cut_zookeeper: { ...ofMachine("cut_zookeeper", "reconnect_zookeeper"), isPossible: isUp },
-  slow_link: { ...ofMachine("slow_down", "speed_up"), isPossible: isCurrentMaster },
-  stall_disk: { ...ofMachine("stall_disk", "resume_disk"), isPossible: isCurrentMaster },
+  slow_link: { ...ofMachine("slow_down", "speed_up"), isPossible: isMasterUp },
+  stall_disk: { ...ofMachine("stall_disk", "resume_disk"), isPossible: isMasterUp },
   stall_binary: { ...ofMachine("stall_binary", "resume_disk"), isPossible: isCurrentMaster },
   unplug_clients: {
     ...ofMachine("unplug_clients", "plug_clients"),
@@ -38,6 +48,25 @@ export const FAULT_STEPS: Record<FaultName, StepKind> = {
   failing_hook: {
     ...ofFile("/var/tmp/failing_hook"),
     isPossible: (now, host) => now.setup.hasHooks && isCurrentMaster(now, host),
+    cards: 3,
+  },
+  failing_command: {
+    ...FAILING_COMMAND,
+    isPossible: (now, host) => now.setup.hasCommand && isCurrentMaster(now, host),
+    async take(cluster, host) {
+      await FAILING_COMMAND.take(cluster, host);
+      await killCommand(cluster, host);
+    },
+  },
+  crash_command: {
+    isPossible: (now, host) => now.setup.hasCommand && isMasterUp(now, host),
+    aimsAtLeader: true,
+    take: killCommand,
+  },
+  relapses: {
+    isPossible: (now) => !has(now, [...FAULTS, ...BARS, "program_stop", "downgrade"]),
+    take: relapse,
+    cards: 2,
   },
   late_mount: {
     isPossible: isMasterUp,
@@ -60,7 +89,8 @@ export const FAULT_STEPS: Record<FaultName, StepKind> = {
   },
   clone: {
     isPossible: (now, host) =>
-      isCurrentMaster(now, host) && !has(now, ["clone", "failing_check", "failing_hook"]),
+      isMasterUp(now, host) &&
+      !has(now, ["clone", "failing_check", "failing_command", "failing_hook"]),
     aimsAtLeader: true,
     async take({ machines }, host) {
       await machines.call("clone_machine", host, machines.renumber(CLONE));
@@ -118,7 +148,7 @@ function isUp(now: Situation, host: number): boolean {
   return hostsUp(now).includes(host);
 }
 
-/** For the faults that earlier releases are known not to survive. */
+/** For the faults that the earlier release is known not to survive. */
 function isCurrentMaster(now: Situation, host: number): boolean {
   return isMasterUp(now, host) && !has(now, ["downgrade"]);
 }
@@ -139,4 +169,35 @@ async function replace(cluster: Cluster, host: number): Promise<void> {
   await cluster.insist(`./masterd maintenance off host${host}`, options);
   await cluster.insist("bin/start-cluster.sh", options);
   await cluster.insist("./masterd reload", options);
+}
+
+async function killCommand(cluster: Cluster, host: number): Promise<void> {
+  const { instance } = cluster.record.last("start") ?? {};
+  const [name, pid] = instance?.split("/") ?? [];
+  if (name !== `host${host}`) return;
+  await cluster.run(`grep -qs /srv/app/server /proc/${pid}/cmdline && kill -KILL ${pid}`, { host });
+}
+
+/** One leader after the other has the same fault, and no switchover resets the damping. `variant` selects the fault. */
+async function relapse(cluster: Cluster, variant: number): Promise<void> {
+  const { record, setup, limits, conditions } = cluster;
+  const [name, delayMs]: [FaultName, number] = setup.hasAddress && variant > 1
+    ? ["unplug_clients", 0]
+    : setup.hasCommand
+    ? ["failing_command", TURN_MS]
+    : ["failing_check", CHECK_DELAY_MS];
+  await cluster.awaitHealth();
+  for (let round = 1; round <= RELAPSES; round++) {
+    const { host } = record.last("answer")!;
+    record.add("conditions", { conditions: [...conditions, { name, host }] });
+    await FAULT_STEPS[name].take(cluster, host);
+    await cluster.expect(
+      `another leader after ${name} number ${round}`,
+      limits.noticeMs + delayMs,
+      () => record.last("answer")?.host !== host,
+    );
+    await FAULT_STEPS[name].repair!(cluster, host);
+    record.add("conditions", { conditions });
+    await sleep(limits.effectMs);
+  }
 }

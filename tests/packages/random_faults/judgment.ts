@@ -16,8 +16,9 @@
  * history and notifications are not judged.
  */
 import type { Effect, Entry, RunRecord } from "./record.ts";
-import { FAULTS, OUTAGES } from "./situation.ts";
-import { Timeline } from "./timeline.ts";
+import { BARS, FAULTS, OUTAGES, STALLS } from "./situation.ts";
+import { missingOutages, missingService } from "./history_rules.ts";
+import { type Breaches, Timeline } from "./timeline.ts";
 
 export interface Violation {
   rule: string;
@@ -25,24 +26,29 @@ export interface Violation {
   text: string;
 }
 
-type Breaches = Iterable<[at: number, text: string]>;
-
 /** A master that has used up its burst reports one event in this time. */
 const NOTIFY_INTERVAL_MS = 30_000;
+/** A planned move is cancelled this long after the first failure of the hook. */
+const CANCELLATION_MS = 10_000;
 /** A violation that is seen again within this time is the same one. */
 const REPEAT_MS = 30_000;
 
 const RULES: Record<string, (record: RunRecord, timeline: Timeline) => Breaches> = {
   "one copy": secondCopies,
+  "one mount": secondMounts,
+  "stalled disk": stallsThatStop,
   "state is kept": lostWrites,
   "files are kept": lostFiles,
   "in time": missedLimits,
   "exit code 0": missingEffects,
+  "failed operation": harmfulFailures,
   "no findings": brokenPromises,
   "true status": falseStatuses,
   "true notification": falseNotifications,
   "no false alarm": falseAlarms,
-  "true history": shortenedOutages,
+  "quiet operation": needlessWarnings,
+  "true history": missingOutages,
+  "complete history": missingService,
 };
 
 export function judge(record: RunRecord): Violation[] {
@@ -63,28 +69,52 @@ function pairs<T>(items: readonly T[]): [T, T][] {
   return items.slice(1).map((item, index) => [items[index]!, item]);
 }
 
-/** From this failover time on, `init` lets the kernel remove the address in time. */
-const KERNEL_REMOVAL_MS = 6000;
-/** Otherwise the address can outlast the lease by this much. */
-const BACKSTOP_MS = 3300;
-
-function* secondCopies(record: RunRecord, timeline: Timeline): Breaches {
+function* secondCopies(record: RunRecord): Breaches {
   for (const [before, { at, instance, isSecond }] of pairs(record.all("start"))) {
     if (isSecond) yield [at, `${instance} has started beside ${before.instance}`];
   }
-  const { failoverMs } = timeline.limits;
   for (const { at, hosts } of record.all("holders")) {
-    const before = at - failoverMs - BACKSTOP_MS;
-    const hasJustStalled = (host: number): boolean =>
-      timeline.had(["stall_binary"], [at, at], host) &&
-      !timeline.had(["stall_binary"], [before, before], host);
-    if (failoverMs < KERNEL_REMOVAL_MS && hosts.some(hasJustStalled)) continue;
     yield [at, `the hosts ${hosts.join(" and ")} have the address`];
   }
   for (const [before, { at, askedAt, host, epoch }] of pairs(record.all("answer"))) {
     if (askedAt >= before.at && BigInt(epoch) < BigInt(before.epoch)) {
       yield [at, `host${host} has answered with epoch ${epoch} after ${before.epoch}`];
     }
+  }
+}
+
+function* secondMounts(record: RunRecord, timeline: Timeline): Breaches {
+  const { noticeMs } = timeline.limits;
+  const mounts = record.all("mounts");
+  for (const [index, { at, hosts }] of mounts.entries()) {
+    const until = mounts[index + 1]?.at ?? record.last("status")?.at ?? at;
+    for (const host of hosts.slice(0, -1)) {
+      const cannotUnmount = (time: number): boolean =>
+        timeline.had(["failing_hook", ...STALLS], [time - noticeMs, time], host);
+      const mountedAt = mounts.findLast((each) => each.at < at && !each.hosts.includes(host))?.at;
+      const answer = record.between("answer", 0, at).findLast((each) => each.host === host);
+      const activeAt = Math.max(mountedAt ?? 0, answer?.at ?? 0);
+      const leftAt = mounts.find((each) => each.at > activeAt && each.hosts.length > 1)?.at ?? at;
+      if (!cannotUnmount(leftAt) || !timeline.wasOusted(host, [activeAt - noticeMs, leftAt])) {
+        yield [at, `the hosts ${hosts.join(" and ")} have the mount`];
+      } else if (!cannotUnmount(until)) {
+        yield [until, `host${host} has kept the mount, although its hook works again`];
+      }
+    }
+  }
+}
+
+function* stallsThatStop(record: RunRecord, timeline: Timeline): Breaches {
+  for (const { at, host } of record.all("miss")) {
+    const span = [at - timeline.limits.noticeMs, at] as const;
+    const isOnlyStall = timeline.conditionsIn(span)
+      .every((each) => each.host === host && STALLS.includes(each.name));
+    if (!isOnlyStall || !timeline.had(STALLS, [at, at])) continue;
+    if (timeline.had(["stall_binary"], span) && !timeline.setup.hasAddress) continue;
+    const { instance } = record.last("answer", at)!;
+    const hasStopped = record.between("answer", at, Infinity)[0]?.instance !== instance;
+    const isRequested = timeline.operationsIn([at - timeline.limits.effectMs, at]).length > 0;
+    if (hasStopped && !isRequested) yield [at, `the service on host${host} has stopped`];
   }
 }
 
@@ -151,6 +181,46 @@ function missingEffect(
   return undefined;
 }
 
+/** An operation fails only for a reason, and then leaves the service as it has found it. */
+function* harmfulFailures(record: RunRecord, timeline: Timeline): Breaches {
+  const { noticeMs, effectMs, serviceMs } = timeline.limits;
+  for (const operation of record.all("operation")) {
+    const { at, from, to, code, command, output, effect } = operation;
+    if (code === 0 || effect === undefined) continue;
+    const span = [from - noticeMs, at] as const;
+    const failure = `${command} exits with ${code}`;
+    const isAlone = timeline.operationsIn([from + 1, at - 1]).length === 1;
+    if (!isAlone || timeline.wasStruck(span) || timeline.had(["program_stop"], span)) continue;
+    const reasons = [...FAULTS, ...BARS, "edit", "change", "restart_daemon"] as const;
+    if (!timeline.had(reasons, [from - serviceMs, to])) {
+      yield [at, `${failure} in a healthy cluster: ${output.trim()}`];
+    }
+    const { before, after } = timeline.answersAround(operation);
+    if (before === undefined || from - before.at > effectMs) continue;
+    // A target with a fault can take leadership and then fail. That is a failover, with the limit of one.
+    const isFailover = timeline.had(FAULTS.filter((name) => name !== "failing_hook"), span);
+    const limitMs = isFailover ? serviceMs : CANCELLATION_MS + noticeMs;
+    const outage = timeline.outages().find(([start, end]) =>
+      start >= from && start <= to && end - start > limitMs &&
+      !timeline.wasStruck([start, start + limitMs])
+    );
+    if (outage) yield [at, `${failure}, and stops the service for ${outage[1] - outage[0]} ms`];
+    else if (!isFailover && after === undefined) yield [at, `${failure}, and ends the service`];
+  }
+}
+
+function* needlessWarnings(record: RunRecord, timeline: Timeline): Breaches {
+  for (const { at, from, code, command, effect } of record.all("operation")) {
+    if (code !== 0 || !effect?.isQuiet) continue;
+    if (timeline.had([...FAULTS, "receiver_down"], [from - NOTIFY_INTERVAL_MS, at])) continue;
+    const until = record.between("step", at, Infinity)[0]?.at ?? at;
+    for (const event of record.between("notification", from, until)) {
+      if (["info", "ok"].includes(event.severity) || event.isFromEarlierRelease) continue;
+      yield [event.at, `${command} sends a ${event.severity}: ${event.message}`];
+    }
+  }
+}
+
 function* brokenPromises(record: RunRecord, timeline: Timeline): Breaches {
   for (const operation of record.all("operation")) {
     const { at, code, command, output, effect } = operation;
@@ -187,6 +257,12 @@ function* falseStatuses(record: RunRecord, timeline: Timeline): Breaches {
 /** Checks the last notification at the time of each status. One that the receiver has refused counts as sent. */
 function* falseNotifications(record: RunRecord, timeline: Timeline): Breaches {
   const { noticeMs, effectMs } = timeline.limits;
+  for (
+    const { at, severity, service, message, isFromEarlierRelease } of record.all("notification")
+  ) {
+    if (severity !== "ok" || isFromEarlierRelease) continue;
+    if (service === "down" || service === "unknown") yield [at, `severity ok: ${message}`];
+  }
   for (const { at } of record.all("status")) {
     const last = record.last("notification", at);
     if (last === undefined || !last.isAccepted || at - last.at < noticeMs) continue;
@@ -218,21 +294,6 @@ function* falseAlarms(record: RunRecord, timeline: Timeline): Breaches {
     const server = timeline.steadyServer(span);
     if (typeof server === "number") {
       yield [at, `host${server} serves, but host${host} reports: ${message}`];
-    }
-  }
-}
-
-function* shortenedOutages(record: RunRecord, timeline: Timeline): Breaches {
-  const leaderships = record.all("leadership").toSorted((a, b) => a.publishedAt - b.publishedAt);
-  for (const [before, { publishedAt, gapMs, cause }] of pairs(leaderships)) {
-    const outage = timeline.outageBetween(before, publishedAt);
-    if (gapMs === null || outage === undefined) continue;
-    if (timeline.had(["program_stop", "slow_link"], outage) || timeline.hadEarlierRelease(outage)) {
-      continue;
-    }
-    const outageMs = outage[1] - outage[0];
-    if (gapMs < outageMs - timeline.limits.checkMs) {
-      yield [publishedAt, `an outage of ${outageMs} ms is listed as ${gapMs} ms, ${cause}`];
     }
   }
 }

@@ -4,9 +4,12 @@ import { type Effect, type Facts, limitsFor, RunRecord } from "./record.ts";
 import type { StepName } from "./situation.ts";
 
 /** Host 1 serves until second 100, and host 2 from second `resumesAt` until 300. */
-function move({ resumesAt = 101, version = "1.1", lostCounts = 0, epoch = "2" } = {}): RunRecord {
+function move(
+  { resumesAt = 101, version = "1.1", lostCounts = 0, epoch = "2", host = 2 } = {},
+): RunRecord {
   const record = new RunRecord();
   const setup = {
+    form: "tarball" as const,
     masters: [1, 2, 3],
     hasCommand: true,
     hasHooks: true,
@@ -26,7 +29,7 @@ function move({ resumesAt = 101, version = "1.1", lostCounts = 0, epoch = "2" } 
   }
   record.add("miss", { host: 1 }, 100_200);
   for (let second = resumesAt; second <= 300; second++) {
-    serve(second, { host: 2, instance: "b", epoch, version, count: second - lostCounts });
+    serve(second, { host, instance: "b", epoch, version, count: second - lostCounts });
   }
   return record;
 }
@@ -62,7 +65,26 @@ function say(record: RunRecord, second: number, facts: Partial<Facts["status"]>)
   return record;
 }
 
+function list(record: RunRecord, ...entries: Partial<Facts["leadership"]>[]): RunRecord {
+  for (const entry of entries) {
+    record.add("leadership", {
+      host: 1,
+      epoch: "1",
+      publishedAt: 0,
+      gapMs: null,
+      cause: "",
+      ...entry,
+    });
+  }
+  return record;
+}
+
+/** Unless the test has given a history, that lists both hosts with a gap of unknown length. */
 function assertBreaks(record: RunRecord, ...rules: string[]): void {
+  if (record.all("leadership").length === 0) {
+    const publishedAt = record.all("answer").find(({ host }) => host === 2)!.at;
+    list(record, {}, { host: 2, publishedAt });
+  }
   assert.deepEqual(judge(record).map(({ rule }) => rule), rules);
 }
 
@@ -89,7 +111,7 @@ Deno.test("judge() lets only a fault lose files, and only their last changes", (
 Deno.test("judge() holds exit code 0 to its effect, unless a fault came in between", () => {
   for (const effect of [{ host: 3 }, { formerHost: 2 }, { version: ".2" }, { isStopped: true }]) {
     assertBreaks(operate(move(), effect), "exit code 0");
-    assertBreaks(operate(move(), effect, { code: 75 }));
+    assertBreaks(operate(move(), effect, { code: 75 }), "failed operation");
     assertBreaks(operate(suffer(move(), "crash"), effect));
   }
   assertBreaks(operate(move({ resumesAt: 110 }), {}), "exit code 0");
@@ -102,7 +124,11 @@ Deno.test("judge() holds exit code 0 to its effect, unless a fault came in betwe
 
 Deno.test("judge() expects the same version from a switchover after a status without findings", () => {
   assertBreaks(operate(move({ version: "1.2" }), { isPromised: true }), "no findings");
-  assertBreaks(operate(move(), { isPromised: true }, { code: 1 }), "no findings");
+  assertBreaks(
+    operate(move(), { isPromised: true }, { code: 1 }),
+    "failed operation",
+    "no findings",
+  );
   assertBreaks(operate(move({ version: "1.2" }), {}));
 });
 
@@ -135,12 +161,8 @@ Deno.test("judge() expects the last notification to name the host that serves", 
 });
 
 Deno.test("judge() lets history shorten an outage by at most one check interval", () => {
-  const listed = (gapMs: number | null): RunRecord => {
-    const record = move({ resumesAt: 108 });
-    record.add("leadership", { host: 1, epoch: "1", publishedAt: 0, gapMs: null, cause: "first" });
-    record.add("leadership", { host: 2, epoch: "2", publishedAt: 108_000, gapMs, cause: "" });
-    return record;
-  };
+  const listed = (gapMs: number | null): RunRecord =>
+    list(say(move({ resumesAt: 108 }), 250, {}), {}, { host: 2, publishedAt: 108_000, gapMs });
   assertBreaks(listed(6800));
   assertBreaks(listed(null));
   assertBreaks(listed(6700), "true history");
@@ -157,10 +179,56 @@ Deno.test("judge() accepts the report of an outage only if there was one", () =>
   assertBreaks(alarmed(200_000), "no false alarm");
 });
 
-Deno.test("judge() accepts the address on a host with a stalled guard only for its lifetime", () => {
+Deno.test("judge() expects the outages within a leadership, and each time of service, in the history", () => {
+  const restart = (): RunRecord => say(move({ resumesAt: 108, host: 1 }), 250, {});
+  const outage = { from: 100_100, until: 108_000, downMs: 7900 };
+  assertBreaks(list(restart(), { outages: [outage] }));
+  assertBreaks(list(restart(), {}), "true history");
+  assertBreaks(list(restart(), { outages: [{ ...outage, downMs: 3000 }] }), "true history");
+  assertBreaks(list(say(move(), 250, {}), { outages: [outage] }), "complete history");
+});
+
+Deno.test("judge() lets a stalled disk neither stop the service nor keep the address", () => {
   const record = suffer(move(), "stall_binary");
   record.add("holders", { hosts: [1, 2] }, 104_000);
-  assertBreaks(record);
-  record.add("holders", { hosts: [1, 2] }, 107_000);
-  assertBreaks(record, "one copy");
+  assertBreaks(record, "one copy", "stalled disk");
+});
+
+Deno.test("judge() accepts a second mount only after a fault or a stop, and until the hook works", () => {
+  const mounted = (name: StepName, until: number): RunRecord => {
+    const record = move();
+    const conditions = [{ name: "failing_hook" as const, host: 1 }, { name, host: 1 }];
+    record.add("conditions", { conditions }, 100_000);
+    record.add("conditions", { conditions: [] }, 150_000);
+    record.add("mounts", { hosts: [1, 2] }, 101_000);
+    record.add("mounts", { hosts: [2] }, until);
+    return record;
+  };
+  assertBreaks(mounted("restart_daemon", 152_000));
+  assertBreaks(mounted("restart_daemon", 200_000), "one mount");
+  assertBreaks(mounted("program_restart", 152_000), "one mount");
+  assertBreaks(mounted("crash_command", 152_000), "one mount");
+});
+
+Deno.test("judge() expects the service back soon after a move that a hook has prevented", () => {
+  const failed = (resumesAt: number): RunRecord =>
+    operate(suffer(move({ resumesAt }), "failing_hook"), {}, { code: 75 });
+  assertBreaks(failed(103));
+  assertBreaks(failed(200), "failed operation");
+});
+
+Deno.test("judge() accepts no warning from an undisturbed rolling restart", () => {
+  const sent = (severity: string, record = move()): RunRecord => {
+    record.add("notification", {
+      host: 2,
+      event: "verdict",
+      severity,
+      message: "",
+      isAccepted: true,
+    }, 101_000);
+    return operate(record, { isQuiet: true });
+  };
+  assertBreaks(sent("info"));
+  assertBreaks(sent("warning"), "quiet operation");
+  assertBreaks(sent("warning", suffer(move(), "crash")));
 });

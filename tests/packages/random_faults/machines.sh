@@ -3,6 +3,8 @@
 # network of the virtual IP address, masterd on a disk that can stall, and the program and its data on a volume.
 # All share /observed, also when they are cut off. Unless noted, the argument of a function is a machine.
 
+# shellcheck source=tests/packages/evicted_pages.sh
+source tests/packages/evicted_pages.sh
 disks=()
 
 create_networks() {
@@ -26,6 +28,7 @@ attach_disks() {
 create_machine() { # MACHINE USER
   local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root"
   create_host "$1"
+  allow_eviction "$1"
   mkdir -p "${base}/disk/state" "${root}"/{observed,opt/masterd,srv/app,volume/data,var/lib/systemd/linger}
   cp -r tests/packages/random_faults/host "${root}/opt/app"
   mv "${root}/opt/app/server" "${root}/volume"
@@ -43,6 +46,7 @@ clone_machine() { # ORIGINAL COPY
   # Files disappear while the original runs.
   cp -a "${hosts_dir}/$1"/{upper,disk} "${base}" 2>/dev/null || true
   find "${base}/upper" -name 'masterd*zookeeper*.service' -delete
+  rm -f "${base}/upper/var/tmp/claimed"
   mount -t overlay -o "lowerdir=${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${base}/root"
   attach_disks "$2"
 }
@@ -89,17 +93,8 @@ plug_clients() { ip link set "client$1" up; }
 slow_down() { tc qdisc add dev "port$1" root tbf rate 64kbit burst 2kb latency 2s; }
 speed_up() { tc qdisc delete dev "port$1" root; }
 stall_disk() { kill -STOP "${disks[$1]}"; }
-# As if the pages of the binary had to be read again.
-stall_binary() { signal_master "$1" STOP && stall_disk "$1"; }
-resume_disk() { kill -CONT "${disks[$1]}" && signal_master "$1" CONT; }
-
-signal_master() { # MACHINE SIGNAL
-  local pid
-  while read -r pid; do
-    [[ "$(readlink "/proc/${pid}/exe")" != */opt/masterd/* ]] || kill "-$2" "${pid}" || true
-  done < <(find "${cgroups}/$1" -name cgroup.procs \
-    \( -path '*-jobmanager*' -o -path '*-release*' \) -exec cat {} + || true)
-}
+stall_binary() { evict_pages "$1" && stall_disk "$1"; }
+resume_disk() { kill -CONT "${disks[$1]}"; }
 
 keep_logs() { # DIRECTORY
   local n

@@ -54,6 +54,11 @@ export class Machines {
     }
   }
 
+  /** Whether the hooks have left the shared disk mounted. */
+  hasMount(host: number): boolean {
+    return this.read(host, "root/var/tmp/claimed") !== undefined && this.#isOn(host);
+  }
+
   async ssh(
     command: string,
     { user, host }: { user: string; host: number },

@@ -1,5 +1,6 @@
 /** Records what the client gets and what masterd reports, without starting a process. */
 import { setTimeout as sleep } from "node:timers/promises";
+import type { PastLeadership } from "../../../src/api/cluster_document.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Facts } from "./record.ts";
 import { has } from "./situation.ts";
@@ -13,28 +14,24 @@ interface ClusterReply {
   masters: { isSelf: boolean; startedAt: string | null }[];
   verdict: { name?: string; severity: string; sentence: string };
   service?: { state: string; master: string | null };
-  history: {
-    host: string;
-    epoch: string;
-    publishedAt: string;
-    gapMs: number | null;
-    cause: string;
-  }[];
+  history: PastLeadership[];
 }
 
 /** Observes until the signal is aborted. */
 export async function observe(cluster: Cluster, signal: AbortSignal): Promise<void> {
-  const { masters, hasAddress, hasCommand } = cluster.setup;
+  const { masters, hasAddress, hasCommand, hasHooks } = cluster.setup;
   const every = async (intervalMs: number, look: () => unknown): Promise<void> => {
     while (!signal.aborted) await Promise.all([look(), sleep(intervalMs)]);
   };
   const addresses = hasAddress ? [VIRTUAL_IP] : masters.map(addressOf);
+  const knownHistory = new Set<string>();
   await Promise.all([
     ...addresses.map((address) => every(200, client(cluster, address))),
-    ...masters.map((host) => every(2000, () => readStatus(cluster, host))),
+    ...masters.map((host) => every(2000, () => readStatus(cluster, host, knownHistory))),
     hasCommand && every(1000, () => write(cluster)),
     hasCommand && every(500, () => readStarts(cluster)),
     hasAddress && every(100, () => findHolders(cluster)),
+    hasHooks && every(50, () => findMounts(cluster)),
     Deno.serve({ ...RECEIVER, signal, onListen() {} }, (request) => receive(cluster, request))
       .finished,
   ]);
@@ -98,7 +95,15 @@ function findHolders({ machines, record }: Cluster): void {
   if (hosts.length > 1 && hosts.every(holds)) record.add("holders", { hosts });
 }
 
-async function readStatus({ record }: Cluster, host: number): Promise<void> {
+function findMounts({ machines, record }: Cluster): void {
+  const before = record.last("mounts")?.hosts ?? [];
+  const hasMount = (host: number): boolean => machines.hasMount(host);
+  // The mount may have moved between two reads.
+  const hosts = [...new Set([...before, 1, 2, 3, 4])].filter(hasMount).filter(hasMount);
+  if (hosts.join() !== before.join()) record.add("mounts", { hosts });
+}
+
+async function readStatus({ record }: Cluster, host: number, known: Set<string>): Promise<void> {
   const reply = await get<ClusterReply>(`${addressOf(host)}:8081/api/v1/cluster`, 3000);
   if (reply === undefined) return;
   const { name: finding, severity, sentence } = reply.verdict;
@@ -114,15 +119,34 @@ async function readStatus({ record }: Cluster, host: number): Promise<void> {
     sentence,
     service: reply.service?.state,
   });
-  for (const { epoch, gapMs, cause, ...past } of reply.history.toReversed()) {
-    if (record.all("leadership").some((known) => known.epoch === epoch)) continue;
-    const publishedAt = Date.parse(past.publishedAt);
-    record.add("leadership", { host: hostOf(past.host)!, epoch, publishedAt, gapMs, cause });
+  for (const past of reply.history.toReversed()) {
+    const version = JSON.stringify(past);
+    if (!known.has(version)) record.add("leadership", leadershipOf(past));
+    known.add(version);
   }
 }
 
+function leadershipOf(past: PastLeadership): Facts["leadership"] {
+  const { epoch, gapMs, cause } = past;
+  const timeOf = (text?: string | null): number | undefined => text ? Date.parse(text) : undefined;
+  return {
+    host: hostOf(past.host)!,
+    epoch,
+    publishedAt: timeOf(past.publishedAt)!,
+    gapMs,
+    cause,
+    endedAt: timeOf(past.endedAt),
+    outages: past.outages?.map(({ from, until, downMs }) => ({
+      from: timeOf(from)!,
+      until: timeOf(until),
+      downMs: downMs ?? undefined,
+    })),
+    omittedFrom: timeOf(past.omitted?.from),
+  };
+}
+
 async function receive(cluster: Cluster, request: Request): Promise<Response> {
-  const { reportedBy, event, leader, severity, message, service } = await request.json();
+  const { reportedBy, event, leader, severity, message, summary, service } = await request.json();
   const isAccepted = !has(cluster, ["receiver_down"]);
   cluster.record.add("notification", {
     host: hostOf(reportedBy)!,
@@ -132,6 +156,7 @@ async function receive(cluster: Cluster, request: Request): Promise<Response> {
     message,
     service: service?.state,
     isAccepted,
+    isFromEarlierRelease: summary === undefined,
   });
   return new Response(null, { status: isAccepted ? 204 : 503 });
 }

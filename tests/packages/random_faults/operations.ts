@@ -23,8 +23,7 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     aimsAtLeader: true,
     async take(cluster, host) {
       const command = `./masterd maintenance on host${host} ${cluster.timeoutOption}`;
-      const inspect = claimsOfLeader(cluster);
-      if (await cluster.run(command, { effect: { formerHost: host }, inspect })) return;
+      if (await cluster.run(command, { effect: { formerHost: host } })) return;
       await cluster.insist(`${command} --force`);
     },
     canRepair: hasQuorum,
@@ -67,6 +66,12 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     repair: (cluster) =>
       cluster.insist(`./masterd program start ${cluster.timeoutOption}`, { effect: {} }),
   },
+  restart_daemon: { isPossible: canOperateOn, aimsAtLeader: true, take: restartDaemon },
+  rolling_restart: {
+    isPossible: (now) => now.conditions.every(({ name }) => name === "failing_hook"),
+    take: restartAll,
+    cards: 2,
+  },
   downgrade: {
     isPossible: (now, host) => host === 1 && now.conditions.length === 0,
     take: (cluster) => upgrade(cluster, "earlier"),
@@ -85,7 +90,6 @@ export function switchOver(
 ): Promise<boolean> {
   return cluster.run(`./masterd switchover --to host${host}:8081 ${cluster.timeoutOption}`, {
     effect: { host, isPromised },
-    inspect: claimsOfLeader(cluster),
   });
 }
 
@@ -106,16 +110,24 @@ function canRestartAll(now: Situation): boolean {
   return !has(now, [...FAULTS, ...BARS, "program_stop"]);
 }
 
-/** Returns a check that the present leader does not have the shared disk together with another host. */
-function claimsOfLeader(cluster: Cluster): () => string[] {
-  const leader = cluster.record.last("answer")?.host ?? 0;
-  const hasClaim = (host: number): boolean =>
-    cluster.machines.read(host, "root/var/tmp/claimed") !== undefined;
-  return () => {
-    const successor = cluster.record.last("answer")?.host ?? leader;
-    const isShared = successor !== leader && isMasterUp(cluster, leader) && hasClaim(leader);
-    return isShared ? [`host${leader} has not released the shared disk`] : [];
-  };
+async function restartDaemon(cluster: Cluster, host: number): Promise<void> {
+  await cluster.run("bin/jobmanager.sh stop", {
+    host,
+    inspect: () => cluster.machines.hasMount(host) ? [`host${host} still has the mount`] : [],
+  });
+  await cluster.run(`${cluster.systemctl} start --all 'masterd*jobmanager*'`, { host });
+}
+
+async function restartAll(cluster: Cluster, host: number): Promise<void> {
+  const isQuiet = cluster.conditions.length === 1;
+  if (isQuiet) {
+    await cluster.awaitHealth();
+    await cluster.awaitAllClear();
+  }
+  await cluster.run("./masterd rolling-restart", {
+    host,
+    effect: { isRestarted: cluster.setup.hasCommand, isQuiet },
+  });
 }
 
 function versionOnDisk({ machines }: Cluster, host: number): number {
@@ -197,7 +209,7 @@ async function upgrade(cluster: Cluster, release: "earlier" | "current"): Promis
     record.all("status").some((status) => status.host === host && status.startedAt > from);
   await cluster.insist(command, {
     host: 1,
-    effect: { isRestarted: setup.hasCommand },
+    effect: { isRestarted: setup.hasCommand, isQuiet: release === "current" },
     inspect: () =>
       setup.masters.filter((host) => !isUpgraded(host)).map((host) =>
         `host${host} runs the other release`

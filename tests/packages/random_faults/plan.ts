@@ -3,6 +3,8 @@ import { type RandomSource, randomSource } from "../../support/random_source.ts"
 import {
   type Condition,
   conditionsAfter,
+  FORMS,
+  has,
   type Setup,
   type Situation,
   type StepName,
@@ -17,6 +19,8 @@ export interface Step extends Condition {
   isRepair: boolean;
   /** A switchover to the host comes first. Choosing the host by its role would depend on the timing. */
   hitsLeader: boolean;
+  /** It belongs to a stretch without the operations that reset the damping. */
+  isUnattended: boolean;
   /** Steps overlap, or last until sessions have expired, or until the leader has removed dead members. */
   pause: "none" | "short" | "long";
 }
@@ -29,21 +33,47 @@ export interface Plan {
 const PAUSES = ["none", "none", "short", "short", "short", "long"] as const;
 /** By the number of conditions that last. */
 const REPAIR_PERCENT = [0, 30, 60, 85];
+/** Every third stretch of this many steps is unattended. */
+const STRETCH = 7;
+const RESETS_DAMPING: readonly StepName[] = ["switchover", "program_stop", "rolling_restart"];
+/** A failing hook matters only when the command stops, so one of these follows on its host. */
+const STOPS: readonly StepName[] = [
+  "restart_daemon",
+  "restart_daemon",
+  "program_restart",
+  "crash_command",
+  "maintenance",
+  "rolling_restart",
+];
 
 export function drawPlan(seed: number, length: number): Plan {
   const random = randomSource(seed);
   const setup = drawSetup(random);
   const situation = { setup, conditions: firstConditions(setup) };
   const deck: StepName[] = [];
-  const steps = Array.from({ length }, (): Step => {
+  let previous: Condition | undefined;
+  const steps = Array.from({ length }, (_, index): Step => {
+    const isUnattended = Math.floor(index / STRETCH) % 3 === 1;
+    const isAllowed = ({ name, host }: Condition): boolean =>
+      STEPS[name].isPossible(situation, host) && !has(situation, [name], host) &&
+      !(isUnattended && RESETS_DAMPING.includes(name));
+    const stops = previous?.name === "failing_hook"
+      ? STOPS.map((name) => ({ name, host: previous!.host })).filter(isAllowed)
+      : [];
     const repairs = possibleRepairs(situation);
     const wantsRepair = random.below(100) < (REPAIR_PERCENT[situation.conditions.length] ?? 100);
-    const card = wantsRepair && repairs.length > 0 ? undefined : drawCard(deck, situation, random);
+    const card = stops.length > 0
+      ? pick(stops, random)
+      : wantsRepair && repairs.length > 0
+      ? undefined
+      : drawCard(deck, isAllowed, random);
+    previous = card;
     const { name, host } = card ?? pick(repairs, random);
     const isRepair = card === undefined;
-    const hitsLeader = !isRepair && STEPS[name].aimsAtLeader === true && random.below(3) > 0;
+    const hitsLeader = !isRepair && !isUnattended && STEPS[name].aimsAtLeader === true &&
+      random.below(3) > 0;
     situation.conditions = conditionsAfter(situation, { name, host, isRepair }, STEPS[name]);
-    return { name, host, isRepair, hitsLeader, pause: pick(PAUSES, random) };
+    return { name, host, isRepair, hitsLeader, isUnattended, pause: pick(PAUSES, random) };
   });
   return { setup, steps };
 }
@@ -72,20 +102,18 @@ function drawSetup(random: RandomSource): Setup {
     hasCheck: !hasCommand || chance(60),
     hasNotifications: chance(75),
     hasEarlierRelease: chance(30),
+    form: pick(FORMS, random),
   };
 }
 
 /** Draws the kinds like cards, so that a short run has many of them. */
 function drawCard(
   deck: StepName[],
-  situation: Situation,
+  isAllowed: (card: Condition) => boolean,
   random: RandomSource,
 ): Condition | undefined {
   const hostsFor = (name: StepName): number[] =>
-    [1, 2, 3].filter((host) =>
-      STEPS[name].isPossible(situation, host) &&
-      !situation.conditions.some((other) => other.name === name && other.host === host)
-    );
+    [1, 2, 3].filter((host) => isAllowed({ name, host }));
   const playable = (): StepName[] => deck.filter((name) => hostsFor(name).length > 0);
   if (playable().length === 0) {
     for (const [name, { cards = 1 }] of Object.entries<StepKind>(STEPS)) {

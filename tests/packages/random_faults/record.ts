@@ -37,6 +37,8 @@ export interface Effect {
   isStopped?: boolean;
   /** Status had no finding, so the operation must succeed, and keep the version. */
   isPromised?: boolean;
+  /** Unless a fault disturbs it, the operation must send no warning. */
+  isQuiet?: boolean;
 }
 
 export interface Facts {
@@ -60,6 +62,8 @@ export interface Facts {
   start: { instance: string; isSecond: boolean };
   /** Several hosts have the virtual IP address. */
   holders: { hosts: number[] };
+  /** These hosts have the shared disk until the next such entry, in the order in which they got it. */
+  mounts: { hosts: number[] };
   /** `defects`: what an inspection of the hosts has found afterwards. */
   operation: {
     command: string;
@@ -81,12 +85,16 @@ export interface Facts {
     sentence: string;
     service?: string;
   };
+  /** Each version of an entry of the history. An outage without `until` has not ended in that leadership. */
   leadership: {
     host: number;
     epoch: string;
     publishedAt: number;
     gapMs: number | null;
     cause: string;
+    endedAt?: number;
+    outages?: { from: number; until?: number; downMs?: number }[];
+    omittedFrom?: number;
   };
   notification: {
     host: number;
@@ -96,6 +104,7 @@ export interface Facts {
     message: string;
     service?: string;
     isAccepted: boolean;
+    isFromEarlierRelease?: boolean;
   };
 }
 

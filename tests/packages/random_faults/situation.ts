@@ -1,6 +1,10 @@
 /** What the test has done to the cluster, and what it may therefore expect. */
 
+/** What is copied to the first host: the tarball, or the binary into the installation or into /usr/local/bin. */
+export const FORMS = ["tarball", "binary", "system binary"] as const;
+
 export interface Setup {
+  form: typeof FORMS[number];
   /** Without host 3, that host is a witness. */
   masters: number[];
   /** Otherwise the program runs on all masters, and only the address moves. */
@@ -23,15 +27,25 @@ export const OUTAGES = [
   "stall_disk",
   "stall_binary",
 ] as const;
+export const STALLS: readonly StepName[] = ["stall_disk", "stall_binary"];
 /** Faults with which a host may be unable to serve. */
 export const HOST_FAULTS = [
   ...OUTAGES,
   "unplug_clients",
   "late_mount",
   "failing_check",
+  "failing_command",
   "failing_hook",
 ] as const;
-export const FAULTS = [...HOST_FAULTS, "crash", "wipe", "replace", "clone"] as const;
+export const FAULTS = [
+  ...HOST_FAULTS,
+  "crash",
+  "crash_command",
+  "relapses",
+  "wipe",
+  "replace",
+  "clone",
+] as const;
 /** Operations after which a host must not lead. */
 export const BARS = ["maintenance", "remove_host"] as const;
 
@@ -44,6 +58,8 @@ export type OperationName =
   | "deploy"
   | "program_restart"
   | "program_stop"
+  | "restart_daemon"
+  | "rolling_restart"
   | "downgrade"
   | "takeover"
   | "remove_host";

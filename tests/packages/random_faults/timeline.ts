@@ -1,7 +1,9 @@
 import type { Entry, Limits, RunRecord } from "./record.ts";
-import { FAULTS, has, type Setup, type StepName } from "./situation.ts";
+import { type Condition, FAULTS, has, OUTAGES, type Setup, type StepName } from "./situation.ts";
 
 export type Span = readonly [from: number, to: number];
+/** What a rule has found. */
+export type Breaches = Iterable<[at: number, text: string]>;
 
 /** Files are saved within this time while writes of the state succeed. */
 const SAVE_MS = 8000;
@@ -20,11 +22,46 @@ export class Timeline {
   }
 
   /** Whether one of these conditions held at some time of the span, on the host or anywhere. */
-  had(names: readonly StepName[], [from, to]: Span, host?: number): boolean {
+  had(names: readonly StepName[], span: Span, host?: number): boolean {
+    return has({ setup: this.setup, conditions: this.conditionsIn(span) }, names, host);
+  }
+
+  conditionsIn([from, to]: Span): Condition[] {
     return [this.#record.last("conditions", from), ...this.#record.between("conditions", from, to)]
-      .some((entry) =>
-        has({ setup: this.setup, conditions: entry?.conditions ?? [] }, names, host)
+      .flatMap((entry) => entry?.conditions ?? []);
+  }
+
+  /** The operations that can move or stop the service. */
+  operationsIn([from, to]: Span): Entry<"operation">[] {
+    return this.#record.all("operation")
+      .filter((each) => each.effect !== undefined && each.from <= to && each.to >= from);
+  }
+
+  /** Whether the host was a part of a quorum throughout the span. */
+  hadZooKeeper(host: number, span: Span): boolean {
+    const missing = [1, 2, 3].filter((each) => this.had(OUTAGES, span, each));
+    return missing.length < 2 && !missing.includes(host);
+  }
+
+  /** Whether a fault, a stop or `--force` can have ended the leadership of this host. One crash of the command cannot. */
+  wasOusted(host: number, span: Span): boolean {
+    const own = FAULTS.filter((name) => name !== "failing_hook" && name !== "crash_command");
+    return !this.hadZooKeeper(host, span) || this.had([...own, "restart_daemon"], span, host) ||
+      this.#record.all("operation").some(({ from, to, command }) =>
+        from <= span[1] && to >= span[0] && command.includes("--force")
       );
+  }
+
+  /** The times in which the client was certainly not served. A restart between two of its requests has the length 0. */
+  outages(): Span[] {
+    const answers = this.#record.all("answer");
+    return answers.slice(1).flatMap((next, index): Span[] => {
+      const last = answers[index]!;
+      const [miss] = this.#record.between("miss", last.at, next.at);
+      if (miss === undefined && last.instance === next.instance) return [];
+      const end = Math.max(last.at, next.askedAt - 1);
+      return [[Math.min(miss?.at ?? end, end), end]];
+    });
   }
 
   hadEarlierRelease(span: Span): boolean {
@@ -61,18 +98,6 @@ export class Timeline {
     const isSteady = this.#record.between("miss", first.at, to).length === 0 &&
       answers.every(({ instance }) => instance === first.instance);
     return isSteady ? first.host : undefined;
-  }
-
-  /** The time in which the client was certainly not served at the end of a leadership. */
-  outageBetween(former: Entry<"leadership">, nextPublishedAt: number): Span | undefined {
-    const answers = this.#record.between("answer", former.publishedAt, nextPublishedAt);
-    const last = answers.findLast(({ host, epoch }) =>
-      this.setup.hasCommand ? epoch === former.epoch : host === former.host
-    );
-    if (last === undefined) return undefined;
-    const end = answers.find(({ at }) => at > last.at)?.askedAt ?? nextPublishedAt;
-    const [miss] = this.#record.between("miss", last.at, end);
-    return miss && [miss.at, end];
   }
 
   /** The latest time before `at` whose files had time to be saved. */
