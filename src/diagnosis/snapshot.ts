@@ -63,6 +63,8 @@ export interface ElectionFacts {
   history?: readonly PastLeadership[];
   pause?: Pause;
   programStop?: ProgramStop;
+  /** Set if `remove-units` has run, and no master has since then. */
+  isRetired?: boolean;
   /** Absent if no host is in maintenance. */
   maintenance?: readonly Maintenance[];
   /** The hosts whose removal is not complete; absent if there are none. */
@@ -156,6 +158,8 @@ export interface ServerSnapshot {
   state: ServerState;
   /** Its host runs nothing else of this cluster. */
   isWitness?: boolean;
+  /** Set if it is unreachable, and this installation cannot start it. */
+  isExternal?: boolean;
 }
 
 /** A wall clock compared with that of this host. */

@@ -5,6 +5,7 @@ import { inParallel } from "../base/async/in_parallel.ts";
 import { SILENT_LOGGER } from "../base/log/logger.ts";
 import { formatHostPort, type HostPort, parseHostPort } from "../config/values/host_port.ts";
 import { isLoopback } from "../net/locality.ts";
+import { markExternal } from "../diagnosis/ensemble/external_servers.ts";
 import { stateOf } from "../diagnosis/ensemble/server_state.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
 import { failureText, isSameName } from "../diagnosis/text.ts";
@@ -115,7 +116,7 @@ export class FlinkCollector implements AsyncDisposable {
 
   /** Rejects only with the signal's reason: all other errors are part of the snapshot. */
   async collect(): Promise<FlinkSnapshot> {
-    const { configuration: { zookeeper, highAvailability }, workerHosts } = this.flink;
+    const { configuration: { zookeeper, highAvailability, confDir }, workerHosts } = this.flink;
     const limit = { limitMs: TIMEOUT_MS, tls: zookeeper.tls, signal: this.#signal };
     const [election, jobsOfOtherVersion, servers] = await Promise.all([
       this.#readElection(),
@@ -128,7 +129,7 @@ export class FlinkCollector implements AsyncDisposable {
           name: formatHostPort(server),
           state: await stateOf(server, limit),
         })),
-      ),
+      ).then((asked) => markExternal(asked, { confDir, signal: this.#signal })),
     ]);
     const published = await this.#locateLeader(election);
     const addresses = new Set([...this.flink.jobManagers, ...published ? [published] : []]);

@@ -5,7 +5,7 @@ import { connect } from "zookeeper";
 import { testTimeout } from "../support/test_timeout.ts";
 import { freePort, freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
-import { crash, Installation, lines } from "./installation.ts";
+import { crash, flinkConf, Installation, lines } from "./installation.ts";
 import { type Outcome, run } from "../support/login_shell.ts";
 import { isAlive } from "../support/process_tree.ts";
 
@@ -69,13 +69,23 @@ Deno.test("start-zookeeper-quorum.sh starts the embedded server if configured, w
 });
 
 Deno.test("start-zookeeper-quorum.sh reports a zoo.cfg without servers", async () => {
-  await using installation = await configured([`clientPort=${freePort()}`]);
-  const { code, lines, errors } = await installation.run("start-zookeeper-quorum.sh");
-  assert.deepEqual([code, lines], [78, []]);
-  assert.match(
-    errors,
-    /has no server line, such as server\.1=.* No server was started\.\n.*start 0\n$/,
-  );
+  await using installation = await configured(["clientPort=1"]);
+  const cases = [
+    ["localhost:1", false, /start 0\n$/],
+    ["localhost:1", true, /which has its data\.\n$/],
+    ["127.0.0.1:1,127.0.0.2:1,127.0.0.3:1", false, /which has its data\.\n$/],
+  ] as const;
+  for (const [quorum, isManaged, advice] of cases) {
+    const settings = {
+      "high-availability.zookeeper.quorum": quorum,
+      "masterd.cluster.managed": `${isManaged}`,
+    };
+    await installation.configure({ "flink-conf.yaml": flinkConf(settings) });
+    const { code, lines, errors } = await installation.run("start-zookeeper-quorum.sh");
+    assert.deepEqual([code, lines], [78, []]);
+    assert.match(errors, /has no server line, such as server\.1=.* No server was started\./);
+    assert.match(errors, advice);
+  }
 });
 
 Deno.test("zookeeper.sh runs three servers of one zoo.cfg on one host, and quorum-status shows them", async () => {

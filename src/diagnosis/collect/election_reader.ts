@@ -14,6 +14,7 @@ import { latchQueue } from "../../election/latch_order.ts";
 import type { ElectionLayout } from "../../election/layout.ts";
 import { isRemoval, readMaintenance } from "../../election/maintenance.ts";
 import { readProgramStop } from "../../election/program/records.ts";
+import { isRetired } from "../../election/retirement.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
 import { shortText } from "../../base/text/printable.ts";
@@ -23,7 +24,7 @@ export type Candidates =
   & Required<
     Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
   >
-  & Pick<ElectionFacts, "maintenance" | "removals" | "programStop">;
+  & Pick<ElectionFacts, "maintenance" | "removals" | "programStop" | "isRetired">;
 
 /** More nodes than any cluster has; limits the reads if another program creates many nodes there. */
 const MAX_READ = 200;
@@ -90,7 +91,10 @@ export class ElectionReader {
       }];
     });
     const registrations = newestRegistrations([...this.#masterNodes.values()]);
+    const mark = masterNames.length === 0 &&
+      await permitted("read", masters, [], () => this.#zk.getData(masters, { signal }));
     return {
+      ...(mark && isRetired(mark) && { isRetired: true }),
       queue,
       registrations,
       history: history ?? [],

@@ -5,6 +5,7 @@ import { formatHostPort } from "../../config/values/host_port.ts";
 import { hostKey } from "../../net/locality.ts";
 import type { WebClient } from "../../api/client/web_client.ts";
 import { stateOf } from "../ensemble/server_state.ts";
+import { markExternal } from "../ensemble/external_servers.ts";
 import { askMaster } from "./ask_master.ts";
 import type { ConfiguredCluster } from "./configured_cluster.ts";
 import { HostNames } from "./host_names.ts";
@@ -36,7 +37,7 @@ const PARALLEL_CALLS = 16;
 /** Shorter than for ZooKeeper, where finding a server may take time. */
 export const NODE_LIMIT_MS = 3000;
 
-type Settings = Pick<Configuration, "highAvailability" | "zookeeper">;
+type Settings = Pick<Configuration, "highAvailability" | "zookeeper" | "confDir">;
 
 /** Asks all masters and ZooKeeper servers. The CLI and the masters use it, so that they judge the same facts. */
 export class NodeSurvey {
@@ -76,11 +77,12 @@ export class NodeSurvey {
   ): Promise<ServerSnapshot[] | undefined> {
     const { highAvailability: { mode }, zookeeper: { servers, tls } } = this.#settings;
     if (mode.kind !== "zookeeper") return undefined;
-    return await Promise.all(servers.map(async (server) => ({
+    const asked = await Promise.all(servers.map(async (server) => ({
       name: formatHostPort(server),
       state: await stateOf(server, { ...options, tls }),
       ...witnessHosts.map(hostKey).includes(hostKey(server.host)) && { isWitness: true },
     })));
+    return await markExternal(asked, { ...options, confDir: this.#settings.confDir });
   }
 
   async #askMasters(

@@ -89,7 +89,7 @@ function absent(snapshot: ClusterSnapshot, master: MasterSnapshot): Finding {
     `${name} cannot lead: it does not answer (${cause})`,
     isSilent(answer)
       ? CHECK_HOST
-      : "If it is running, read its log; otherwise start it: bin/jobmanager.sh start",
+      : "If it is running, read its log; otherwise run `masterd start-cluster`",
   );
 }
 

@@ -1,12 +1,12 @@
 import { covers, type UnappliedChange } from "../../api/configuration_report.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { actingLeader, type ClusterSnapshot } from "../snapshot.ts";
+import { restartCommands } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
 
-const REMEDIES: Readonly<Record<UnappliedChange["needs"], string>> = {
+const REMEDIES: Readonly<Partial<Record<UnappliedChange["needs"], string>>> = {
   "correction":
     "Run `masterd check-config` on that host and fix the errors, or the next start fails",
-  "restart": "Run `masterd rolling-restart`",
   "reload": "Run `masterd reload`",
   "program-reload": "Run `masterd program reload` or `masterd program restart`; " +
     "if the program rereads or writes the file itself, list it in masterd.drift.ignore",
@@ -36,13 +36,11 @@ export const DRIFT_RULES: readonly Rule[] = [
       ));
       return `The configuration on disk differs from the one in use: ${describe(found)}`;
     },
-    advice: (changes, { mode }) => {
+    advice: (changes, snapshot) => {
       const needed = new Set(changes.map(({ needs }) => needs));
       if (needed.has("correction")) return REMEDIES.correction;
       if (!needed.has("restart")) return [...needed].map((needs) => REMEDIES[needs]).join(". ");
-      return mode === "none"
-        ? "Run `masterd stop-cluster` and `masterd start-cluster`"
-        : REMEDIES.restart;
+      return `Run ${restartCommands(snapshot)}`;
     },
   }),
 ];

@@ -72,7 +72,10 @@ export const HOST_RULES: readonly Rule[] = [
     advice: (masters) =>
       masters.some(({ status: { state } }) => state?.files && state.lastError)
         ? "Fix this now: switchovers are refused, and a failover goes back to the last save"
-        : "Run `masterd state fsck` to list the broken entries",
+        : masters.some(({ status }) => status.state?.lastError)
+        ? "Repair the storage; the leader notices that by itself. `masterd state fsck` checks the entries"
+        : "Run `masterd state fsck` to list the broken entries. Write each one again with " +
+          "`masterd state put NAME FILE`, or delete it",
   }),
   rule({
     name: "storage-unreachable",

@@ -10,6 +10,7 @@ import {
   seenElection,
   withEpoch,
 } from "../snapshot.ts";
+import { REPLACE_DEAD_MASTER } from "./remedies.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
 import { connectAdvice } from "./unreachable_masters.ts";
 
@@ -43,9 +44,7 @@ export const LEADER_RULES: readonly Rule[] = [
       if (leader?.answer.kind === "unreachable" && leader.answer.isUnknownHost) {
         return connectAdvice([leader]);
       }
-      return "If its process is dead, a standby takes over after the session timeout, or " +
-        "immediately if you run `masterd release` on its host. If it is frozen, kill it. If it " +
-        "is running, check the network and rest.bind-address";
+      return `${REPLACE_DEAD_MASTER}. If it is running, check the network and rest.bind-address`;
     },
   }),
   rule({

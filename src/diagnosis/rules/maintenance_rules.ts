@@ -12,6 +12,7 @@ import {
 } from "../snapshot.ts";
 import { modeOf } from "../ensemble/server_state.ts";
 import { describePause } from "../text.ts";
+import { movingCommand } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { isAway } from "./unreachable_masters.ts";
 
@@ -65,7 +66,8 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
     sentence: (lines) =>
       `No master takes part in the election: ${lines.join("; ")}. After ` +
       "`masterd maintenance off HOST`, the command starts there, also if work on it is unfinished",
-    advice: () => "Run `masterd maintenance off HOST`, or start another master",
+    advice: (_, snapshot) =>
+      `Start another master. Or, if the work is finished, ${endMaintenance(snapshot)}`,
     explains: ["no-leader", "no-lines"],
   }),
   rule({
@@ -89,12 +91,10 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
     sentence: (facts, snapshot) =>
       `The next failure of a host can stop the service: ${facts.join(", and ")} while ` +
       listed(maintenanceLines(snapshot)),
-    advice: (_, { election: { maintenance = [] } }) =>
-      "Stop no other host. When the work is finished and the host is up, run " +
-      `\`masterd maintenance off ${
-        maintenance.length === 1 ? maintenance[0]!.name : "HOST"
-      }\` and ` +
-      "`masterd start-cluster`",
+    advice: (_, snapshot) =>
+      `Stop no other host. When the work is finished and the host is up, ${
+        endMaintenance(snapshot)
+      }`,
   }),
   rule({
     name: "removed-master",
@@ -133,9 +133,15 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
       return failback?.inMs === null ? failback.to : undefined;
     },
     sentence: (to) => `There is no more failback to ${to}: ${MAX_FAILBACKS} attempts did not last`,
-    advice: (to) => `Read its log and fix the cause; then run \`masterd switchover ${to}\``,
+    advice: (to, snapshot) =>
+      `Read its log and fix the cause; then run ${movingCommand(`switchover ${to}`, snapshot)}`,
   }),
 ];
+
+function endMaintenance({ election: { maintenance = [] } }: ClusterSnapshot): string {
+  const host = maintenance.length === 1 ? maintenance[0]!.name : "HOST";
+  return `run \`masterd maintenance off ${host}\` and \`masterd start-cluster\``;
+}
 
 /** What the cluster lacks because a host in maintenance is down, so that it would not survive another failure. */
 function missingReserves(snapshot: ClusterSnapshot): string[] {

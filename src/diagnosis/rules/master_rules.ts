@@ -18,6 +18,7 @@ import {
   sandboxHint,
 } from "./command.ts";
 import { hasUnusableRunDirectory } from "./host_problem_rules.ts";
+import { restartCommands } from "./remedies.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
 import {
   connectAdvice,
@@ -32,6 +33,18 @@ import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 /** Findings about the masters, and about the leader's command. */
 export const MASTER_RULES: readonly Rule[] = [
   rule({
+    name: "retired",
+    // Not `ok`: scripts that wait for this service must not take it for running.
+    severity: "warning",
+    when: ({ election, masters }) => election.isRetired && masters.every(isAway) || undefined,
+    sentence: () => "The service is retired: it was stopped, and its units were removed",
+    advice: () => "Nothing, if that is intended. To use it again, run `masterd start-cluster`",
+    explains: [
+      ...["no-masters", "no-lines", "masters-missing", "no-leader", "paused-without-leader"],
+      ...["maintenance-without-leader", "program-stopped", "web-ui-port-taken", "port-range-full"],
+    ],
+  }),
+  rule({
     name: "no-masters",
     severity: "critical",
     when: ({ masters }) =>
@@ -42,7 +55,7 @@ export const MASTER_RULES: readonly Rule[] = [
     advice: (masters) =>
       masters.every(({ answer }) => isSilent(answer))
         ? CHECK_HOST
-        : "Start them with bin/start-cluster.sh; if they exited, their logs contain the reason",
+        : "Start them with `masterd start-cluster`; if they exited, their logs contain the reason",
     explains: ["masters-missing", "leader-silent", "no-leader"],
   }),
   rule({
@@ -193,14 +206,14 @@ export const MASTER_RULES: readonly Rule[] = [
       const texts = versions.map((version) => `${version} on ${listed(mastersWith(version))}`);
       return `Masters of different versions are running: ${texts.join("; ")}`;
     },
-    advice: () =>
-      "This is normal during a rolling upgrade; otherwise finish the upgrade " +
-      "(bin/rolling-restart.sh)",
+    advice: (_, snapshot) =>
+      "This is normal during an upgrade. Otherwise install the same version on all hosts, and run " +
+      restartCommands(snapshot),
   }),
 ];
 
-const START = "Start the missing masters (bin/jobmanager.sh start on that host, or " +
-  "bin/start-cluster.sh); `masterd doctor HOST:PORT` on that host checks its ports";
+const START = "Start the missing masters (`masterd start-cluster`); " +
+  "`masterd doctor` on that host checks its ports";
 
 export const VIRTUAL_IP_ADVICE = "Run `masterd check-config` on that host, and fix what it reports";
 

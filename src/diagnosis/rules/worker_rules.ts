@@ -14,7 +14,7 @@ export const WORKER_RULES: readonly Rule[] = [
       some(workers?.hosts.filter(({ registered, expected }) => registered < expected) ?? []),
     sentence: (hosts, { workers }) => hosts.map(shortage).join("; ") + unlistedHosts(workers!),
     advice: () =>
-      "Start the missing workers (bin/start-cluster.sh), or remove them from conf/workers",
+      "Start the missing workers (`masterd start-cluster`), or remove them from conf/workers",
     causedBy: (hosts, snapshot) => hostDownOf(hosts.map(({ host }) => ({ name: host })), snapshot),
   }),
   rule({

@@ -212,14 +212,16 @@ function unreachableAdvice(subject: string, snapshot: ClusterSnapshot): string {
     return `${connected.name} is connected to ZooKeeper, so check the network and firewalls ` +
       "between this host and the servers";
   }
-  const start =
-    `Start ${subject} (\`masterd start-zookeeper-quorum\`), or check firewalls if they are running`;
+  const start = away.some(({ isExternal }) => isExternal)
+    ? `Start ${subject} from the installation that runs ZooKeeper: conf/zoo.cfg of this one does not ` +
+      "list them, and a new server would have no data. If they are running, check firewalls"
+    : `Start ${subject} (\`masterd start-zookeeper-quorum\`), or check firewalls if they are running`;
   return [...new Set(away.map(({ state }) => isSilent(state) ? CHECK_HOST : start))].join(". ");
 }
 
 function lastResort(snapshot: ClusterSnapshot): string {
-  const [survivor] = answering(snapshot);
-  if (survivor === undefined || reportedLeaders(snapshot).length > 0) return "";
+  const [survivor, ...others] = answering(snapshot);
+  if (survivor === undefined || others.length > 0 || survivor.status.role === "leader") return "";
   return ". The last resort, if all other masters are stopped, is `masterd takeover --force` " +
     `on ${survivor.host}; read its --help`;
 }

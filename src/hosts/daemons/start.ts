@@ -164,7 +164,7 @@ async function hasContent(file: string): Promise<boolean> {
   return Boolean((await Deno.stat(file).catch(ignoreMissing))?.size);
 }
 
-async function lastLines(path: string): Promise<string[]> {
+export async function lastLines(path: string): Promise<string[]> {
   const file = await Deno.open(path);
   await file.seek(Math.max(0, (await file.stat()).size - LOG_TAIL.bytes), Deno.SeekMode.Start);
   const text = (await new Response(file.readable).text()).trimEnd();

@@ -3,6 +3,7 @@ import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNow } from "../../base/clock.ts";
 import { machineId } from "../../os/host_identity.ts";
+import { readKernelFile } from "../../os/libc.ts";
 import { enabledDirectory, type Scope } from "../../os/systemd/boot.ts";
 import { DAEMON_COMMANDS, findDaemons } from "../daemons/discovery.ts";
 import { type Instance, lockPidDirectory } from "../daemons/pid_file.ts";
@@ -14,6 +15,7 @@ import {
   type DaemonSettings,
   realPath,
 } from "../daemons/settings.ts";
+import { lastLines } from "../daemons/start.ts";
 import { stopInstances } from "../daemons/stop.ts";
 import { logDuring, printStopWarnings } from "../daemons/stop_warnings.ts";
 import { OperationError } from "../errors.ts";
@@ -29,6 +31,10 @@ export interface Unit {
   /** The file that install-units wrote. Absent for a unit of conf/systemd, which masterd never changes. */
   readonly text?: string;
 }
+
+/** A JVM needs seconds to get to the error that ends it. */
+const STABLE_MS = 15_000;
+const CRASH_POLL_MS = 500;
 
 type Place = Pick<DaemonSettings, "homeDir" | "confDir" | "environment">;
 
@@ -128,6 +134,9 @@ export async function startUnit(
   const { kind, host, timeouts: { startMs }, output } = settings;
   const { running, stopped: [unit] } = await selectUnits(name, settings);
   if (unit === undefined) {
+    if (kind === "zookeeper") {
+      for (const server of running) await rejectCrashLoop(server, settings);
+    }
     for (const { name } of running) output.print(`[INFO] ${name} is already running on ${host}.`);
     return running.length > 0;
   }
@@ -146,9 +155,48 @@ export async function startUnit(
     }
     return true;
   } catch (cause) {
-    output.printError(await unit.systemd.journal(unit.name));
+    output.printError(await lastOutput(unit));
     throw new OperationError(`${unit.name} did not start: ${(cause as Error).message}`, { cause });
   }
+}
+
+/**
+ * systemd restarts a crashing server for ever, so its unit seems to run. If it was restarted just now, this waits until
+ * a run lasts, or until one fails that began after this call, and so after a repair.
+ */
+async function rejectCrashLoop(
+  unit: Unit,
+  { host, timeouts, output }: DaemonSettings,
+): Promise<void> {
+  const read = async (property: string): Promise<number> =>
+    Number(await unit.systemd.property(unit.name, property));
+  const restartsBefore = await read("NRestarts");
+  const deadline = monotonicNow() + timeouts.startMs;
+  while (monotonicNow() < deadline) {
+    const restarts = await read("NRestarts");
+    if (restarts > restartsBefore + 1 || !await isRunning(unit)) {
+      output.printError(await lastOutput(unit));
+      throw new OperationError(`${unit.name} keeps crashing on ${host}, with the output above.`);
+    }
+    const hasProcess = await read("MainPID") > 0;
+    const ageMs = parseFloat(readKernelFile("/proc/uptime") ?? "0") * 1000 -
+      await read("ExecMainStartTimestampMonotonic") / 1000;
+    if (hasProcess && (restarts === 0 || ageMs > STABLE_MS)) return;
+    await sleep(CRASH_POLL_MS);
+  }
+}
+
+async function lastOutput(unit: Unit): Promise<string> {
+  const file = logFileOfUnit(unit);
+  return [
+    ...file ? await lastLines(file).catch(() => []) : [],
+    await unit.systemd.journal(unit.name),
+  ].join("\n");
+}
+
+/** The units of conf/systemd log to the journal, and the others to a file. */
+function logFileOfUnit({ text }: Unit): string | undefined {
+  return /MASTERD_LOG_FILE=([^"\n]+)/.exec(text ?? "")?.[1]?.replaceAll("%%", "%");
 }
 
 /** Stops daemons like `stopInstances()`, also those in units. The units stay enabled. */
@@ -172,15 +220,11 @@ export async function stopUnitsAndInstances(
   }
 }
 
-/** The units of conf/systemd log to the journal, and the others to a file. */
-async function logOfStop(
-  { name, text, systemd }: Unit,
-  stop: () => Promise<void>,
-): Promise<string> {
-  const file = /MASTERD_LOG_FILE=([^"\n]+)/.exec(text ?? "")?.[1];
-  if (file !== undefined) return await logDuring(stop, file.replaceAll("%%", "%"));
+async function logOfStop(unit: Unit, stop: () => Promise<void>): Promise<string> {
+  const file = logFileOfUnit(unit);
+  if (file !== undefined) return await logDuring(stop, file);
   await stop();
-  return (await systemd.journal(name)).split("stopping signal=").at(-1)!;
+  return (await unit.systemd.journal(unit.name)).split("stopping signal=").at(-1)!;
 }
 
 async function selectUnits(

@@ -1,4 +1,5 @@
 import { delay } from "../../base/async/delay.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { NotifyEvent } from "./event.ts";
@@ -24,6 +25,7 @@ interface Delivery {
 
 /** Beyond this number, the oldest waiting event is dropped. */
 export const MAX_WAITING = 20;
+const PROBLEM_LIFETIME_MS = 24 * 3_600_000;
 export const TOO_MANY = "too many events are waiting";
 const RETRY_PAUSES_MS = [1000, 4000, 15_000];
 const REMEMBERED_IDS = 200;
@@ -35,14 +37,15 @@ export class Outbox {
   /** Recent events by their ID. */
   readonly #known = new Map<string, Delivery>();
   #problem: string | undefined;
+  #lastRunAt = 0;
 
   constructor(options: OutboxOptions) {
     this.#options = options;
   }
 
-  /** Why the last run failed; undefined if it succeeded. */
+  /** Why the last run failed; undefined if it succeeded, or was too long ago to say anything about the next. */
   get problem(): string | undefined {
-    return this.#problem;
+    return monotonicNow() - this.#lastRunAt < PROBLEM_LIFETIME_MS ? this.#problem : undefined;
   }
 
   isFinished(id: string): boolean {
@@ -82,6 +85,7 @@ export class Outbox {
       // A run that failed may have delivered the event nevertheless.
       const mayBeDuplicate = event.mayBeDuplicate || delivery.runs > 0;
       this.#problem = await send({ ...event, mayBeDuplicate }, signal);
+      this.#lastRunAt = monotonicNow();
       if (this.#problem === undefined) {
         logger.info("notification sent", { id: event.id, text: event.message });
         return this.#finish(delivery);

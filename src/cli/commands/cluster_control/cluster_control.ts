@@ -1,4 +1,7 @@
 import type { Configuration } from "../../../config/configuration.ts";
+import { localHostTest } from "../../../config/local_host.ts";
+import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
+import { formatHostPort } from "../../../config/values/host_port.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { controlDaemons, stopDaemons } from "../../../hosts/cluster_control.ts";
 import { type ClusterLeadership, monitorCluster } from "../../../hosts/cluster_monitor.ts";
@@ -110,11 +113,25 @@ export async function startZooKeeperQuorum(
       "conf/zoo.cfg has no server line, such as server.1=localhost:2888:3888. No server was started.",
     );
     if (context.flink) return EXIT_CONFIGURATION;
-    context.printError(
-      "To run a single server on this host without such a line: bin/zookeeper.sh start 0",
-    );
+    context.printError(await withoutServersAdvice(configuration, operation));
     return EXIT_CONFIGURATION;
   });
+}
+
+/** A server without data on the port of a stopped one would let the masters lead without their state. */
+async function withoutServersAdvice(
+  { zookeeper: { servers }, isManaged }: Configuration,
+  { installation }: Operation,
+): Promise<string> {
+  const { clientPort } = await loadZooCfg(installation.confDir, installation);
+  const isLocal = localHostTest();
+  // `init` writes a line for each server of its own.
+  const mayBeOwn = !isManaged && servers.length <= 1 &&
+    servers.every(({ host, port }) => isLocal(host) && port === clientPort);
+  return mayBeOwn
+    ? "Unless another installation runs that ZooKeeper, start a single server on this host with: bin/zookeeper.sh start 0"
+    : `This service uses ZooKeeper at ${servers.map(formatHostPort).join(",")}. ` +
+      "Start it from the installation that runs it, which has its data.";
 }
 
 /** Stops the servers of conf/zoo.cfg. */

@@ -246,6 +246,14 @@ export const SITUATIONS: readonly [
     /^\/flink\/cluster_one\/leader\/latch\/x in the queue is a persistent node/,
   ],
   [
+    "retired",
+    {
+      election: election({ leader: undefined, queue: [], isRetired: true }),
+      masters: [master("a:8081", silent(), { isRegistered: false })],
+    },
+    /^The service is retired/,
+  ],
+  [
     "newer-files",
     {
       election: election({ leader: undefined }),

@@ -1,0 +1,27 @@
+/**
+ * Advice that several findings share. It takes the preconditions of its commands into account, so that they are not
+ * refused when an operator runs them as printed.
+ * @module
+ */
+import type { ClusterSnapshot } from "../snapshot.ts";
+
+/** A command that moves leadership, preceded by the end of a pause, during which it would be refused. */
+export function movingCommand(command: string, { election }: ClusterSnapshot): string {
+  const resume = election.pause ? "`masterd resume` when the pause may end, and then " : "";
+  return `${resume}\`masterd ${command}\``;
+}
+
+/** The commands that restart all daemons, to follow the word "run". Rules get no masters that are in maintenance. */
+export function restartCommands(snapshot: ClusterSnapshot): string {
+  if (snapshot.mode === "none") return "`masterd stop-cluster` and `masterd start-cluster`";
+  return snapshot.masters.length > 1
+    ? movingCommand("rolling-restart", snapshot)
+    : `${
+      movingCommand("rolling-restart --force", snapshot)
+    }, which interrupts the service because there is no standby`;
+}
+
+/** A new master closes the session of its dead predecessor. `masterd release` would need the path of a file. */
+export const REPLACE_DEAD_MASTER =
+  "If its process is dead, its session ends after the session timeout, or as soon as " +
+  "`masterd start-cluster` has started it again. If it is frozen, kill it";
