@@ -1,0 +1,203 @@
+/**
+ * The rows about masters, the election and ZooKeeper.
+ * @module
+ */
+import { encodeJson } from "../../../src/base/json_document.ts";
+import { markRetired } from "../../../src/election/retirement.ts";
+import { main } from "../../support/daemons/program.ts";
+import { sourceScript } from "../../support/hosts/installation.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { until } from "../../support/until.ts";
+import { type Row, untilFindings } from "./row.ts";
+import { LAYOUT, type Service } from "./service.ts";
+
+const ROOT = new URL("../../../", import.meta.url);
+const START = "masterd start-cluster";
+
+async function stop(service: Service, role: "leader" | "standby"): Promise<number> {
+  const port = await service.portOf(role);
+  await service.stop(port);
+  return port;
+}
+
+/** Real moves would take minutes, because of their delays. */
+async function recordMoves(service: Service, record: object): Promise<void> {
+  const zk = await service.connect();
+  await zk.createPath(LAYOUT.failback);
+  await zk.setData(LAYOUT.failback, encodeJson({ format: 1, ...record }));
+  await service.release();
+}
+
+/** Returns the master that is elected, but whose program is not ready. */
+async function electSlowly(service: Service): Promise<number> {
+  const next = await service.portOf("standby");
+  await service.sh("touch slow");
+  await stop(service, "leader");
+  await until(() => service.status(next), ({ command }) => command?.kind === "running");
+  await service.sh(START);
+  return next;
+}
+
+export const ELECTION_ROWS: readonly Row<Service>[] = [
+  {
+    finding: "paused",
+    cause: (service) => service.sh("masterd pause"),
+    follow: ["masterd resume"],
+  },
+  {
+    finding: "paused-without-leader",
+    cause: async (service) => {
+      await service.sh("masterd pause");
+      await stop(service, "leader");
+    },
+    follow: ["masterd resume"],
+    afterwards: (service) => service.sh(START),
+  },
+  {
+    finding: ["masters-missing", "remarks"],
+    cause: async (service) => {
+      await service.sh("echo localhost >conf/workers; masterd reload");
+      await stop(service, "standby");
+    },
+    follow: [START],
+    afterwards: (service) => service.revert("bin/taskmanager.sh stop; masterd reload"),
+  },
+  {
+    finding: "no-masters",
+    cause: (service) => service.sh("bin/jobmanager.sh stop-all"),
+    follow: [START],
+  },
+  {
+    finding: "leader-silent",
+    cause: async (service) => service.crash(await service.portOf("leader")),
+    follow: [START],
+  },
+  {
+    finding: "zombie-latch",
+    cause: async (service) => {
+      await service.crash(await electSlowly(service));
+      await service.sh("rm slow");
+    },
+    follow: [START],
+  },
+  {
+    finding: "no-leader",
+    cause: electSlowly,
+    follow: ["masterd deploy-cluster", "masterd reload", (service) => service.sh("rm slow")],
+  },
+  {
+    finding: "rivals",
+    cause: async (service) => {
+      await service.stop(service.ports[1]);
+      await service.sh(
+        `bin/jobmanager.sh start localhost ${service.ports[1]} -D high-availability=none`,
+      );
+    },
+    follow: [(service) => service.stop(service.ports[1])],
+    afterwards: (service) => service.sh(START),
+  },
+  {
+    finding: "maintenance-without-reserve",
+    cause: async (service) =>
+      service.sh(`masterd maintenance on localhost:${await stop(service, "standby")}`),
+    follow: ["masterd maintenance off", START],
+  },
+  {
+    finding: "maintenance-without-leader",
+    cause: (service) => service.sh("masterd maintenance on localhost --force"),
+    follow: ["masterd maintenance off", START],
+  },
+  {
+    finding: "repeated-moves",
+    cause: (service) => recordMoves(service, { moves: 3 }),
+    follow: ["masterd program start"],
+  },
+  {
+    finding: "failback-suspended",
+    cause: async (service) => {
+      const port = await service.portOf("standby");
+      await recordMoves(service, { attempts: Array(3).fill(`localhost:${port}`) });
+      await service.set("high-availability.failback-delay", "1 s");
+      await service.sh(`sed -i 's/:${port}/& priority=1/' conf/masters; masterd reload`);
+    },
+    follow: ["masterd switchover"],
+    afterwards: (service) => service.revert("masterd reload"),
+  },
+  {
+    finding: "different-versions",
+    cause: async (service) => {
+      const port = await stop(service, "standby");
+      const { home } = service;
+      await Deno.writeTextFile(
+        `${home}/other.js`,
+        `import manifest from "${ROOT}deno.json" with { type: "json" };
+        manifest.version = "0.2.99";
+        await import("${ROOT}main.ts");`,
+      );
+      const other = `--config '${ROOT.pathname}deno.json' '${home}/other.js' "$@"`;
+      await Deno.writeTextFile(
+        `${home}/masterd`,
+        sourceScript().replace(`'${main.pathname}' "$@"`, other),
+      );
+      await service.sh(`bin/jobmanager.sh start localhost ${port}`);
+    },
+    follow: [
+      ({ home }) => Deno.writeTextFile(`${home}/masterd`, sourceScript()),
+      "masterd rolling-restart",
+    ],
+  },
+  {
+    finding: "failsafe-off",
+    cause: async (service) => {
+      const zk = await service.connect();
+      await zk.create(`${LAYOUT.latch}/other-latch-`, new Uint8Array(), {
+        mode: "ephemeralSequential",
+      });
+      await untilFindings(service, (all) => all.some(({ name }) => name === "failsafe-off"));
+      await service.release();
+    },
+    follow: ["masterd reset-failsafe"],
+  },
+  {
+    finding: "failsafe-unconfirmed",
+    cause: async (service) => {
+      await Promise.all(service.ports.map((port) => service.crash(port)));
+      await service.sh(`rm state/masterd-host-*; ${START}`);
+    },
+    follow: ["masterd reset-failsafe"],
+  },
+  {
+    finding: "no-quorum",
+    cause: (service) => service.sh("masterd stop-zookeeper-quorum"),
+    follow: ["masterd start-zookeeper-quorum"],
+  },
+  {
+    finding: "connection-limit",
+    cause: async (service) => {
+      await service.sh(
+        "sed -i '/^maxClientCnxns/s/=.*/=1/' conf/zoo.cfg; bin/zookeeper.sh stop; bin/zookeeper.sh start 0",
+      );
+    },
+    fill: () => ({ N: "0" }),
+    follow: [
+      (service) => service.sh("cp conf.original/zoo.cfg conf"),
+      "bin/zookeeper.sh stop",
+      "bin/zookeeper.sh start",
+    ],
+  },
+  {
+    finding: "retired",
+    cause: async (service) => {
+      await service.sh("bin/jobmanager.sh stop-all");
+      await markRetired(await service.connect(), { layout: LAYOUT, signal: testTimeout() });
+      await service.release();
+    },
+    follow: [START],
+  },
+  {
+    finding: "zookeeper-lost-data",
+    cause: (service) =>
+      service.sh("bin/zookeeper.sh stop; rm -r state/zookeeper-0; bin/zookeeper.sh start 0"),
+    follow: ["masterd stop-cluster", (service) => service.sh(START)],
+  },
+];

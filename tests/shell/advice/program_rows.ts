@@ -1,0 +1,135 @@
+/**
+ * The rows about the program, the configuration and the state.
+ * @module
+ */
+import { encodeJson } from "../../../src/base/json_document.ts";
+import type { Row } from "./row.ts";
+import { LAYOUT, type Service } from "./service.ts";
+
+const READY_TIMEOUT = "masterd.jobmanager.ready-timeout";
+
+async function killProgram(service: Service): Promise<void> {
+  const { command } = await service.status(await service.portOf("leader"));
+  Deno.kill(Number(command!.pid), "SIGKILL");
+}
+
+/** The program is not ready until the advice has given it more time. */
+function slowStart(finding: string, timeout: string): Row<Service> {
+  return {
+    finding,
+    cause: async (service) => {
+      await service.set(READY_TIMEOUT, timeout);
+      await service.sh("masterd reload; touch slow");
+      await killProgram(service);
+    },
+    follow: [
+      (service) => service.revert(),
+      "masterd deploy-cluster",
+      "masterd reload",
+      (service) => service.sh("rm slow"),
+    ],
+    afterwards: (service) => service.sh("masterd program start"),
+  };
+}
+
+export const PROGRAM_ROWS: readonly Row<Service>[] = [
+  {
+    finding: "program-stopped",
+    cause: (service) => service.sh("masterd program stop"),
+    follow: ["masterd program start"],
+  },
+  {
+    finding: "program-stop-ignored",
+    cause: async (service) => {
+      await service.sh("masterd program stop");
+      const registration = encodeJson({ participant: "localhost:1", version: "0.1.0" });
+      await (await service.connect()).create(`${LAYOUT.masters}/old`, registration, {
+        mode: "ephemeral",
+      });
+    },
+    follow: ["masterd program start"],
+    afterwards: async (service) => {
+      await service.release();
+      await service.sh("masterd reset-failsafe");
+    },
+  },
+  {
+    finding: "cooling-down",
+    cause: async (service) => {
+      await service.sh(`touch broken-${await service.portOf("leader")}`);
+      await killProgram(service);
+    },
+    follow: [(service) => service.sh("rm broken-*"), "masterd program start"],
+  },
+  {
+    finding: "cannot-lead",
+    cause: (service) => service.sh("chmod -x program"),
+    follow: [(service) => service.sh("chmod +x program")],
+  },
+  slowStart("slow-start", "16 s"),
+  slowStart("command-failing", "1 s"),
+  {
+    finding: "notify-failing",
+    cause: async (service) => {
+      await service.set("masterd.notify", `test -e ${service.home}/delivers`);
+      await service.sh("masterd reload; masterd switchover");
+    },
+    follow: [(service) => service.sh("touch delivers"), "masterd notify", "masterd reload"],
+    afterwards: (service) => service.revert("masterd reload"),
+  },
+  {
+    finding: "configuration-not-applied",
+    when: "a key that can be reloaded",
+    cause: (service) => service.set(READY_TIMEOUT, "77 s"),
+    follow: ["masterd reload"],
+    afterwards: (service) => service.revert("masterd reload"),
+  },
+  {
+    finding: "configuration-not-applied",
+    when: "a file of the program",
+    cause: (service) => service.sh("echo changed >conf/program.conf"),
+    follow: ["masterd program reload"],
+  },
+  {
+    finding: "configuration-not-applied",
+    when: "a restart during a pause",
+    cause: async (service) => {
+      await service.sh("masterd pause");
+      await service.set("masterd.jobmanager.command", `${service.home}/program`);
+    },
+    follow: ["masterd resume", "masterd rolling-restart"],
+  },
+  {
+    finding: "configuration-not-applied",
+    when: "a restart without a standby",
+    cause: async (service) => {
+      const standby = await service.portOf("standby");
+      await service.stop(standby);
+      await service.revert(`sed -i /:${standby}/d conf/masters`);
+    },
+    follow: ["masterd rolling-restart"],
+    afterwards: (service) => service.revert("masterd reload; masterd start-cluster"),
+  },
+  {
+    finding: "doubtful-configuration",
+    cause: (service) => service.set("masterd.jobmanager.comand", "true"),
+    follow: [(service) => service.revert()],
+  },
+  {
+    finding: "state-degraded",
+    cause: (service) =>
+      service.sh(
+        "masterd state put jobs program; find storage -name 'jobs.*' -delete; masterd switchover",
+      ),
+    fill: () => ({ NAME: "jobs", FILE: "program" }),
+    follow: ["masterd state put"],
+  },
+  {
+    finding: "storage-failing",
+    cause: (service) => service.sh("cd storage/*/state-*; mv marker ..; ln -s marker marker"),
+    follow: [
+      (service) => service.sh("cd storage/*/state-*; rm marker; mv ../marker ."),
+      "masterd state fsck",
+    ],
+  },
+];

@@ -1,0 +1,35 @@
+/**
+ * Where the advice of each finding is followed. A new finding needs a row, or a place in one of these lists.
+ * @module
+ */
+import { ELECTION_ROWS } from "./election_rows.ts";
+import { FILES_ROWS } from "./files_rows.ts";
+import { PROGRAM_ROWS } from "./program_rows.ts";
+
+export interface Table {
+  rows: readonly { finding: string | readonly string[] }[];
+  /** The findings that need real hosts or a real Flink, by the file in `tests` that follows their advice. */
+  elsewhere: Readonly<Record<string, readonly string[]>>;
+  /** The findings whose advice names no command of masterd. */
+  withoutCommand: readonly string[];
+}
+
+export const TABLE: Table = {
+  rows: [...PROGRAM_ROWS, ...ELECTION_ROWS, ...FILES_ROWS],
+  elsewhere: {
+    "packages/advice.sh": [
+      ...["configuration-differs", "connections-exhausted", "failsafe-forced", "merged-clusters"],
+      ...["removed-master", "servers-missing", "unlisted-masters", "virtual-ip-unusable"],
+      ...["zookeeper-disk", "unit-outdated"],
+    ],
+  },
+  withoutCommand: `
+    clock-jump clocks-apart command-not-stopped command-untracked disk-full duplicate-identity
+    failsafe-active files-near-limit files-unrestorable foreign-candidates foreign-leader
+    host-check-failing host-down host-trouble leader-unreadable maintenance-ignored masters-busy
+    masters-disconnected masters-unreachable missing-protection name-service no-lines
+    port-range-full program-starting run-directory servers-alone state-unreadable
+    storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected wrong-acl
+    wrong-storage zombie-in-queue zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
+  `.trim().split(/\s+/),
+};
