@@ -24,12 +24,13 @@ check: ## The quick tests, with format, lint and types; installs no packages
 interop: ## Tests with Kazoo, Curator and Apache's clients, on Apache's server and the embedded one
 	@tools/test/interop.sh
 
-interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers and more clients; needs Maven, a JDK, Go, Node and Python
+interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers, Ansible and more clients; needs root, Maven, a JDK, Go, Node and Python
 	@tools/test/interop_extra_hdfs.sh
 	@tools/test/interop_extra_s3.sh
 	@tools/test/interop_extra_zookeeper.sh
 	@tools/test/interop_extra_secure.sh
 	@tools/test/interop_extra_programs.sh
+	@tools/test/interop_extra_ansible.sh
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes about half an hour
 	@tools/test/faults.sh

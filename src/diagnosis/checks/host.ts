@@ -21,7 +21,11 @@ export async function checkHost(
   const { env: { pidDir, logDir }, highAvailability: { storageDir } } = configuration;
   const paths = [pidDir, logDir, ...(storageDir?.scheme === "file" ? [storageDir.path] : [])];
   const disks = await findDisks(paths, options);
-  const { problems, warnings } = await runPreflight(loaded, options);
+  const skipsCapabilities = masters.some(({ isLocal, answer }) =>
+    isLocal && answer.kind === "master" &&
+    (answer.status.virtualIps !== undefined || answer.status.startsAtBoot)
+  );
+  const { problems, warnings } = await runPreflight(loaded, { ...options, skipsCapabilities });
   // What a master of this host reports has a finding of its own.
   const reported = masters.flatMap(({ isLocal, configuration }) =>
     isLocal ? [...configuration?.unusable ?? [], ...configuration?.expiring ?? []] : []

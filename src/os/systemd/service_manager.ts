@@ -21,6 +21,13 @@ const MAX_WATCHDOG_INTERVAL_MS = 60_000;
 /** systemd drops long messages, and the status contains addresses that other programs wrote. */
 const MAX_STATUS_LENGTH = 500;
 
+/** How the unit of a master differs from what its configuration on disk needs. */
+export interface UnitMismatch {
+  /** Phrases that follow "The unit". */
+  readonly problems: readonly string[];
+  readonly isUserUnit: boolean;
+}
+
 /**
  * Notifies the service manager that started this daemon, with systemd's sd_notify protocol. Does nothing without
  * a service manager. Only the first failure is logged.
@@ -30,6 +37,7 @@ export class ServiceManager implements AsyncDisposable {
   startsAtBoot: boolean | undefined;
   /** Whether the watchdog of its unit would leave the command running. */
   hasOutdatedUnit = false;
+  unitMismatch: UnitMismatch | undefined;
   readonly #environment: Environment;
   readonly #socket: string | undefined;
   readonly #watchdogIntervalMs: number | undefined;
