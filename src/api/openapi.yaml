@@ -651,6 +651,7 @@ components:
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
         priority: { type: integer, description: Absent if it is 0 }
         maintenance: { $ref: "#/components/schemas/Maintenance" }
+        isElected: { const: true, description: It has won the election but is not published yet }
         isStandbyStarting: { const: true, description: The hot standby has no process yet }
         hostCheck:
           type: object
@@ -668,7 +669,7 @@ components:
             level: { enum: [recovering, partial, failing, down, barred] }
             code:
               type: string
-              description: The kind of the reason, such as host-check, command, address, storage, host, state-access or newer-files
+              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, state-access or newer-files
             awaits: { type: string, description: The master that has newer files }
             reason: { type: string }
         moves:

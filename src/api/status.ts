@@ -84,6 +84,8 @@ export interface NodeStatus {
   maintenance?: Maintenance;
   /** True while the process of a hot standby is being started or restarted; otherwise absent. */
   isStandbyStarting?: boolean;
+  /** It has won the election and may hold the addresses, but is not published yet. Its role is still `standby`. */
+  isElected?: boolean;
   fitness?: Fitness;
   /** A standby has a higher priority than this leader. `inMs` is null after too many failbacks that did not last. */
   failback?: { to: string; inMs: number | null };

@@ -140,7 +140,9 @@ function whyNoneServes(snapshot: ClusterSnapshot): string {
   const starting = answering(snapshot).find(({ status }) =>
     status.command?.kind === "starting" || status.command?.kind === "running"
   );
-  return starting ? `the command on ${starting.name} is not ready yet` : "no master leads";
+  if (starting) return `the command on ${starting.name} is not ready yet`;
+  const elected = answering(snapshot).find(({ status }) => status.isElected);
+  return elected ? `${elected.name} is elected, but does not serve yet` : "no master leads";
 }
 
 /** Without ZooKeeper, views still show the last known leader, so they must say that it serves no more. */

@@ -11,13 +11,16 @@ export const RANKS = {
   partial: -2,
   /** It fails its host check. */
   failing: -3,
-  /** It serves nothing: its command fails, no address is reachable, or a takeover would fail. */
-  down: -4,
+  /** It is down, but another attempt may work: its command has failed, or a file seems to be missing. */
+  suspect: -4,
+  /** It knows that it cannot serve: no address is reachable, or a takeover would fail. */
+  down: -5,
   /** It must not lead: maintenance, newer files elsewhere, unrecoverable state, failed after-stop, no watchdog. */
-  barred: -5,
+  barred: -6,
 } as const;
 
-export type Level = keyof typeof RANKS;
+/** The status shows a suspect as `down`. */
+export type Level = Exclude<keyof typeof RANKS, "suspect">;
 
 /** Why leadership moves automatically. All but the first name the part that has a defect. */
 export const MOVE_CAUSES = [
@@ -31,7 +34,7 @@ export const MOVE_CAUSES = [
 export type MoveCause = typeof MOVE_CAUSES[number];
 
 /** What rules read instead of the reason: the part that has the defect, or a case that they treat specially. */
-export const DEFECT_CODES = [...MOVE_CAUSES, "state-access", "newer-files"] as const;
+export const DEFECT_CODES = [...MOVE_CAUSES, "state-access", "newer-files", "cool-down"] as const;
 export type DefectCode = typeof DEFECT_CODES[number];
 
 export interface Defect {
@@ -48,6 +51,10 @@ export interface Defect {
   isPending?: boolean;
   /** A standby cannot test it again. So a master that gives up because of it counts as `down` for a cool-down. */
   needsCoolDown?: boolean;
+  /** Although the level is `down`, another attempt may work. */
+  isSuspect?: boolean;
+  /** Why the leader does not end its turn for a master that is no better. */
+  keepsTurn?: string;
 }
 
 /** The worst defect, as the status shows it. */
@@ -59,9 +66,13 @@ export interface Fitness {
   reason?: string;
 }
 
+export function rankWith({ level, isSuspect }: Defect): number {
+  return RANKS[level === "down" && isSuspect ? "suspect" : level];
+}
+
 /** The first of those with the lowest rank. */
 export function worstOf(defects: readonly Defect[]): Defect | undefined {
-  return defects.toSorted((one, other) => RANKS[one.level] - RANKS[other.level])[0];
+  return defects.toSorted((one, other) => rankWith(one) - rankWith(other))[0];
 }
 
 export function fitnessOf(defect: Defect | undefined): Fitness {

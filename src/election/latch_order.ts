@@ -11,6 +11,7 @@ const LABELS = new Map<number, string>([
   [RANKS.recovering, "recovering-unfit-"],
   [RANKS.partial, "partial-unfit-"],
   [RANKS.failing, "failing-unfit-"],
+  [RANKS.suspect, "suspect-unfit-"],
   [RANKS.down, "unfit-"],
 ]);
 

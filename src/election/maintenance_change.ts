@@ -70,13 +70,14 @@ export async function enterMaintenance(
   const isAffected = ({ participant }: Candidate) => findMaintenance([entry], participant);
   let deadline = monotonicNow() + timeoutMs;
   let hasSwitched = false;
+  let unpublished: { problem?: string } | undefined;
   while (true) {
     const state = await readMaintenanceState(zk, options);
     const entries = [...without(state.entries, entry.name), entry];
     const others = state.queue.filter((one) =>
       one.isMaster && !findMaintenance(entries, one.participant)
     );
-    const { leader, version } = state;
+    const { leader, version, queue: [first] } = state;
     if (leader && isAffected(leader) && others.length > 0 && !hasSwitched) {
       const problem = await options.switchOver(bestOf(others)!.participant);
       if (problem !== undefined && !isForced) return { kind: "refused", problem };
@@ -91,8 +92,13 @@ export async function enterMaintenance(
       return { kind: "refused", problem: "no other master takes part in the election" };
     } else if (leader === undefined && await arePaused(zk, others, options)) {
       return { kind: "refused", problem: "no other master takes over before `masterd resume`" };
+    } else if (!leader && first && isAffected(first) && !unpublished) {
+      // Its start may hang. A refusal is not final, because it may not have been elected yet.
+      unpublished = { problem: await options.switchOver(bestOf(others)!.participant) };
+      if (unpublished.problem === undefined) deadline = monotonicNow() + timeoutMs;
     } else if (monotonicNow() >= deadline) {
-      return { kind: "refused", problem: "no other master has become the leader" };
+      const problem = unpublished?.problem ?? "no other master has become the leader";
+      return { kind: "refused", problem };
     } else if (leader && others.includes(leader)) {
       if (await write(zk, entries, { ...options, version, leader })) break;
     }

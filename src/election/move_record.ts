@@ -14,7 +14,18 @@ import {
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { orAbsent, Printable, tryParse, validItems } from "../base/schema.ts";
 import type { ElectionLayout } from "./layout.ts";
-import type { MoveRecord } from "./who_leads.ts";
+
+/** The recent automatic moves, which all masters share. An operator's switchover or `program start` clears it. */
+export interface MoveRecord {
+  /** The number of moves to a better master. */
+  moves: number;
+  /** The masters that have given up during the current outage; twice if they have done so repeatedly. */
+  tried: readonly string[];
+  /** The target of each failback that has not proved to last. */
+  attempts: readonly string[];
+  /** Why leadership has moved last. */
+  reason?: string;
+}
 
 interface Place {
   layout: ElectionLayout;

@@ -15,7 +15,7 @@ export interface Eligibility {
   rank: () => number;
   /** Called before it joins the queue, and while it stays out. */
   onMaintenance: (own: Maintenance | undefined) => void;
-  /** Called while its rank is low: whether it was left during an outage that is not over. */
+  /** Whether it has a defect, and has given up during an outage that is not over. */
   onTried: (isTried: boolean) => void;
 }
 
@@ -57,7 +57,7 @@ export async function watchPlace(
     if (rankOf(node.name) < 0) {
       const { record } = await readMoves(zk, { layout, ...round });
       eligibility.onTried(record.tried.includes(participant));
-    }
+    } else eligibility.onTried(false);
     rank = eligibility.rank();
     const reason = await reasonToLeave(zk, { ...options, rank }, round);
     if (reason !== undefined) onLeave(reason);

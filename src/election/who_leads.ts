@@ -3,7 +3,8 @@
  * replacement of a dead leader: standbys queue by rank, and the first takes over, however impaired it is.
  * @module
  */
-import { type Defect, type MoveCause, RANKS, worstOf } from "./fitness.ts";
+import { type Defect, type MoveCause, RANKS, rankWith, worstOf } from "./fitness.ts";
+import type { MoveRecord } from "./move_record.ts";
 
 /** What the elected master knows. */
 export interface Facts {
@@ -12,8 +13,6 @@ export interface Facts {
   defects: readonly Defect[];
   hasCommand: boolean;
   isPublished: boolean;
-  /** Whether it has served without a defect for `stable-after` during this leadership. */
-  hasServed: boolean;
   /** Whether its last switchover ran out of time. One master with a slow link can delay them all. */
   isSwitchoverStuck?: boolean;
   /** Undefined if failback is off. */
@@ -44,17 +43,6 @@ export interface Standby {
   sinceFailureMs: number;
 }
 
-/** The recent automatic moves, which all masters share. An operator's switchover or `program start` clears it. */
-export interface MoveRecord {
-  moves: number;
-  /** The masters that were left because they served nothing, since one last served. */
-  tried: readonly string[];
-  /** The target of each failback that has not proved to last. */
-  attempts: readonly string[];
-  /** Why leadership has moved last. */
-  reason?: string;
-}
-
 export type Decision =
   /** The leader serves what it can, and keeps retrying the part that fails. */
   | { kind: "stay"; why?: string }
@@ -63,61 +51,100 @@ export type Decision =
   /** It serves until the target is ready to take over, and leads again if the target fails. */
   | { kind: "switch-over"; to: string; cause: MoveCause; record: MoveRecord }
   /** It stops, and the next in the queue takes over. */
-  | { kind: "give-up"; defect: Defect; record?: MoveRecord };
+  | { kind: "give-up"; defect: Defect; record?: MoveRecord }
+  /** Like `give-up`, but the next master is no better. So the leader stays unless it can save its files. */
+  | { kind: "end-turn"; defect: Defect; record: MoveRecord };
 
-/** The time before the next move, by the number of recent ones. */
+/** How long a leader that serves waits before a move, by the number of recent moves. */
 export const DAMPING_MS = [0, 0, 10_000, 30_000, 90_000, 270_000, 600_000] as const;
+/** Without a command, a failing host check may mean that nothing is served, so damping is limited. */
+const CHECK_DAMPING_MS = 30_000;
+/** The shortest turn during an outage: in the first round, the second, and all later ones. */
+const TURN_MS = [10_000, 10_000, 20_000] as const;
 /** After this time without a move, the moves are forgotten, and so are the failbacks to the leader. */
 export const PROBATION_MS = 3_600_000;
 export const MAX_FAILBACKS = 3;
+/** The pause before a switchover is repeated that was refused or has failed. */
 const RETRY_MS = 2000;
 /** Standbys sort themselves within this time, except for those of earlier releases. */
 const SORTING_MS = 5000;
+/** An outage is over when a leader has served for this time, unless `stable-after` is configured. */
+export const STABLE_AFTER_MS = 60_000;
+/** How long a master that gave up is a suspect, unless `cool-down` is configured. */
+export const COOL_DOWN_MS = 60_000;
+/** How long a master that had to refuse a takeover is barred. Only another takeover shows whether it still must. */
+export const BARRED_MS = 5000;
 
 /** Decides whether the elected master keeps leadership. */
 export function decide(facts: Facts): Decision {
-  const { participant, cluster, hasServed } = facts;
+  const { cluster } = facts;
   const defect = impairmentOf(facts.defects);
   if (defect?.level === "barred") return { kind: "give-up", defect };
   const isDown = defect?.level === "down";
   if (cluster === "hidden") return isDown ? { kind: "give-up", defect } : { kind: "stay" };
   if (cluster === "unreachable") return { kind: "stay", why: "ZooKeeper is unreachable" };
   if (cluster.isPaused) return { kind: "stay", why: "failovers are paused" };
-  if (!isDown && !facts.isPublished) return { kind: "stay" };
+  return isDown ? whileDown(facts, cluster, defect) : whileServing(facts, cluster, defect);
+}
 
+/** The leader serves nothing. It joins the queue behind its equals, so each of them gets a turn before its next one. */
+function whileDown({ participant }: Facts, cluster: ClusterFacts, defect: Defect): Decision {
+  const { standbys, sinceMoveMs, record: { moves, tried, attempts } } = cluster;
+  const better = standbys.find(({ rank }) => rank > rankWith(defect));
+  const target = better ?? standbys.find(({ rank }) => rank === RANKS.suspect);
+  if (target === undefined) return { kind: "stay", why: "no standby could serve" };
+  if (!better && defect.keepsTurn) return { kind: "stay", why: defect.keepsTurn };
+
+  const lastRound = TURN_MS.length - 1;
+  const round = Math.min(tried.filter((one) => one === participant).length, lastRound);
+  const turnLeftMs = better ? 0 : TURN_MS[round]! - sinceMoveMs;
+  const sortingLeftMs = target === standbys[0] ? 0 : SORTING_MS - target.steadyMs;
+  const inMs = Math.ceil(Math.max(turnLeftMs, sortingLeftMs));
+  if (inMs > 0) return { kind: "wait", to: target.participant, cause: defect.cause, inMs };
+
+  const record = {
+    moves: better ? moves + 1 : moves,
+    tried: round < lastRound ? [...tried, participant] : tried,
+    attempts,
+    reason: `${participant}: ${defect.reason}`,
+  };
+  return { kind: better ? "give-up" : "end-turn", defect, record };
+}
+
+/** Each move interrupts what the leader serves, so it needs a better master, and repeated ones are damped. */
+function whileServing(facts: Facts, cluster: ClusterFacts, defect?: Defect): Decision {
+  const { participant, failbackDelayMs } = facts;
+  if (!facts.isPublished && defect?.cause !== "address") return { kind: "stay" };
   // Without a defect, the only reason to move is a failback to a higher priority.
-  const failbackDelayMs = cluster.isFailbackHeld ? undefined : facts.failbackDelayMs;
-  if (defect === undefined && failbackDelayMs === undefined) return { kind: "stay" };
-  const rank = defect ? RANKS[defect.level] : facts.priority;
-  const better = cluster.standbys.filter((one) => one.rank > rank && (isDown || one.isMaster));
-  const [target] = isDown ? better : better.toSorted(byTurn);
+  if (!defect && (failbackDelayMs === undefined || cluster.isFailbackHeld)) return { kind: "stay" };
+  const rank = defect ? rankWith(defect) : facts.priority;
+  const [target] = cluster.standbys.filter((one) => one.rank > rank && one.isMaster).sort(
+    bestFirst,
+  );
   if (target === undefined) return { kind: "stay", why: "no standby is better" };
   const move = { to: target.participant, cause: defect?.cause ?? "failback" } as const;
-  const { moves, attempts } = cluster.record;
+  const { moves, tried, attempts } = cluster.record;
   if (!defect && attempts.filter((to) => to === move.to).length >= MAX_FAILBACKS) {
     return { kind: "wait", ...move, inMs: null };
   }
 
-  // During an outage, each master is left once without damping. Without a command, the host check tests the service.
-  const isOutage = isDown || defect?.level === "failing" && !facts.hasCommand;
-  const tried = hasServed ? [] : cluster.record.tried;
-  const isDamped = !isOutage || tried.includes(participant);
-  const inMs = Math.max(
-    isDamped ? DAMPING_MS[Math.min(moves, DAMPING_MS.length - 1)]! - cluster.sinceMoveMs : 0,
-    defect ? 0 : failbackDelayMs! - target.steadyMs,
-    isDown && target !== cluster.standbys[0] ? SORTING_MS - target.steadyMs : 0,
-    isDown ? 0 : RETRY_MS - target.sinceFailureMs,
-  );
-  if (inMs > 0) return { kind: "wait", ...move, inMs: Math.ceil(inMs) };
+  const longestMs = defect?.level === "failing" && !facts.hasCommand ? CHECK_DAMPING_MS : Infinity;
+  const dampingMs = Math.min(DAMPING_MS[moves] ?? DAMPING_MS.at(-1)!, longestMs);
+  const dampingLeftMs = dampingMs - cluster.sinceMoveMs;
+  const failbackLeftMs = defect ? 0 : failbackDelayMs! - target.steadyMs;
+  const retryLeftMs = RETRY_MS - target.sinceFailureMs;
+  const inMs = Math.ceil(Math.max(dampingLeftMs, failbackLeftMs, retryLeftMs));
+  if (inMs > 0) return { kind: "wait", ...move, inMs };
 
   const record = {
     moves: moves + 1,
-    tried: isOutage ? [...new Set([...tried, participant])] : [],
+    tried,
     attempts: defect ? attempts : [...attempts, move.to],
     reason: defect ? `${participant}: ${defect.reason}` : `failback to ${move.to}`,
   };
-  const givesUp = defect !== undefined && (isDown || facts.isSwitchoverStuck);
-  return givesUp ? { kind: "give-up", defect, record } : { kind: "switch-over", ...move, record };
+  return defect && facts.isSwitchoverStuck
+    ? { kind: "give-up", defect, record }
+    : { kind: "switch-over", ...move, record };
 }
 
 /** The worst defect for which a leader would move. */
@@ -125,8 +152,8 @@ export function impairmentOf(defects: readonly Defect[]): Defect | undefined {
   return worstOf(defects.filter(({ isPending, level }) => !isPending && level !== "recovering"));
 }
 
-/** The best first, but a target that has failed lets the others have their turn. */
-function byTurn(one: Standby, other: Standby): number {
+/** The best first, but a target that has failed goes behind the others. */
+function bestFirst(one: Standby, other: Standby): number {
   return one.sinceFailureMs === other.sinceFailureMs
     ? other.rank - one.rank
     : other.sinceFailureMs - one.sinceFailureMs;

@@ -1,7 +1,7 @@
 import type { Acl, ZooKeeper } from "zookeeper";
 import type { NodeStatus } from "../api/status.ts";
-import { abandonAfter } from "../base/async/abortable.ts";
-import { delay, untilTickMs } from "../base/async/delay.ts";
+import { abandonAfter, abortable } from "../base/async/abortable.ts";
+import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { monotonicNow } from "../base/clock.ts";
@@ -10,7 +10,7 @@ import { readCandidates, STATE_COMMAND } from "../election/candidates.ts";
 import type { MoveCause } from "../election/fitness.ts";
 import { rankOf } from "../election/latch_order.ts";
 import type { ElectionLayout } from "../election/layout.ts";
-import { NO_MOVES, readMoves, writeMoves } from "../election/move_record.ts";
+import { type MoveRecord, NO_MOVES, readMoves, writeMoves } from "../election/move_record.ts";
 import {
   type ClusterFacts,
   DAMPING_MS,
@@ -18,8 +18,8 @@ import {
   type Decision,
   type Facts,
   impairmentOf,
-  type MoveRecord,
   PROBATION_MS,
+  STABLE_AFTER_MS,
 } from "../election/who_leads.ts";
 import type { MasterRole, Term } from "./role.ts";
 import type { Standing } from "./standing.ts";
@@ -30,12 +30,14 @@ export interface AutomaticMovesOptions {
   acl: readonly Acl[];
   usesModule?: boolean;
   role: Pick<MasterRole, "phase" | "term">;
-  standing: Pick<Standing, "defects" | "review" | "onStable">;
+  standing: Pick<Standing, "defects" | "review" | "onTried">;
   /** As last loaded. */
   settings: () => { priority: number; failbackDelayMs?: number; stableAfterMs?: number };
   /** Absent without a command. */
   isCommandReady?: () => boolean;
-  /** Tests the host and its links now. What all hosts share is back for the target first half of the time. */
+  /** Saves the files, if any are configured. Returns why that has failed. */
+  saveFiles: (signal: AbortSignal) => Promise<string | undefined> | undefined;
+  /** Tests the host and its links now. After a fault on all hosts, the target may just have noticed its end first. */
   retest: (signal: AbortSignal) => Promise<unknown>;
   /** Awaits `onPlan` before it changes anything. Returns why it was refused or failed; throws if it got no answer. */
   switchOver: (
@@ -48,8 +50,8 @@ export interface AutomaticMovesOptions {
 /** What was observed during one term. */
 interface Observed extends Term {
   movedAt: number;
+  /** Infinity while clients get nothing. */
   servingSince: number;
-  hasServed: boolean;
   isSwitchoverStuck?: boolean;
   /** When each latch node was first seen. A restart, a new session and a new rank replace the node. */
   seenAt: ReadonlyMap<string, number>;
@@ -63,9 +65,9 @@ type Switchover = Decision & { kind: "switch-over" };
 const INTERVAL_MS = 1000;
 /** Enough for a slow link, which can be the reason to move. */
 const REQUEST_LIMIT_MS = 30_000;
-/** Unless the command configures it. */
-const STABLE_AFTER_MS = 60_000;
-/** Moves are reported until the next one is long overdue. */
+/** How long a restart waits for the decision whether another master should run the command. */
+const DECISION_LIMIT_MS = 2000;
+/** The status shows the recent moves for this time after the last one. */
 const REPORTED_MS = 2 * DAMPING_MS.at(-1)!;
 const ALONE: ClusterFacts = {
   standbys: [],
@@ -84,6 +86,7 @@ export class AutomaticMoves {
   readonly #failedAt = new Map<string, number>();
   #observed: Observed | undefined;
   #review: Promise<void> | undefined;
+  #turnEnd: Promise<void> | undefined;
 
   constructor(options: AutomaticMovesOptions) {
     this.#options = options;
@@ -129,24 +132,40 @@ export class AutomaticMoves {
       .finally(() => this.#review = undefined);
   }
 
+  /** Waits between two runs of the command. The end of a turn delays the next run, which would change the files. */
+  async pause(ms: number, signal: AbortSignal): Promise<void> {
+    const limit = { act: "The decision", timeoutMs: DECISION_LIMIT_MS, signal };
+    // A late decision still takes effect.
+    await Promise.all([
+      sleep(ms, signal),
+      abandonAfter(() => this.review(), limit).catch(() => {}),
+    ]);
+    if (this.#turnEnd) await abortable(this.#turnEnd, signal).catch(() => {});
+  }
+
   #observe(term: Term): Observed {
-    const { role, standing, settings, isCommandReady } = this.#options;
+    const { role, standing, isCommandReady } = this.#options;
     const now = monotonicNow();
     if (this.#observed?.ended !== term.ended) {
       const seenAt = new Map<string, number>();
-      this.#observed = { ...term, movedAt: now, servingSince: now, hasServed: false, seenAt };
+      this.#observed = { ...term, movedAt: now, servingSince: now, seenAt };
     }
     const observed = this.#observed;
+    const defect = impairmentOf(standing.defects);
     const isServing = role.phase.kind === "leading" && isCommandReady?.() !== false &&
-      impairmentOf(standing.defects) === undefined;
-    observed.isSwitchoverStuck &&= !isServing;
-    if (!isServing) observed.servingSince = now;
-    else if (now - observed.servingSince >= (settings().stableAfterMs ?? STABLE_AFTER_MS)) {
-      observed.hasServed = true;
-      standing.onStable();
-      this.#failedAt.clear();
+      defect?.level !== "down";
+    observed.isSwitchoverStuck &&= defect !== undefined || !isServing;
+    observed.servingSince = isServing ? Math.min(observed.servingSince, now) : Infinity;
+    if (this.#isStable(observed)) {
+      standing.onTried(false);
+      if (defect === undefined) this.#failedAt.clear();
     }
     return observed;
+  }
+
+  #isStable({ servingSince }: Observed): boolean {
+    const { stableAfterMs = STABLE_AFTER_MS } = this.#options.settings();
+    return monotonicNow() - servingSince >= stableAfterMs;
   }
 
   async #decide(observed: Observed): Promise<void> {
@@ -160,7 +179,6 @@ export class AutomaticMoves {
       defects: standing.defects,
       hasCommand: isCommandReady !== undefined,
       isPublished: role.phase.kind === "leading",
-      hasServed: observed.hasServed,
       isSwitchoverStuck: observed.isSwitchoverStuck,
       failbackDelayMs,
       cluster,
@@ -170,6 +188,9 @@ export class AutomaticMoves {
         await this.#write(observed, decision.record)
           .catch((error) => logger.warn("cannot record the move", { error }));
         return observed.giveUp(decision.defect);
+      case "end-turn":
+        this.#turnEnd = this.#endTurn(observed, decision);
+        return await this.#turnEnd.finally(() => this.#turnEnd = undefined);
       case "switch-over":
         return this.#switchover.set(this.#switchover.value ?? [observed, decision]);
       case "wait":
@@ -181,6 +202,17 @@ export class AutomaticMoves {
     if (typeof cluster === "object") await this.#forgetOldMoves(observed, cluster);
   }
 
+  async #endTurn(observed: Observed, { record }: { record: MoveRecord }): Promise<void> {
+    const { saveFiles, standing, logger } = this.#options;
+    const problem = await saveFiles(observed.ended);
+    if (problem !== undefined) return this.#stays(observed, problem);
+    await this.#write(observed, record)
+      .catch((error) => logger.warn("cannot record the move", { error }));
+    // An operator may have restarted the command meanwhile.
+    const defect = impairmentOf(standing.defects);
+    if (defect?.level === "down" && !defect.keepsTurn) observed.giveUp(defect);
+  }
+
   async #clusterFacts(observed: Observed): Promise<Facts["cluster"]> {
     const { standing, settings, usesModule } = this.#options;
     const { leadership: { fence }, ended: signal, record, seenAt } = observed;
@@ -188,7 +220,8 @@ export class AutomaticMoves {
     if (fence === undefined) return usesModule ? "hidden" : ALONE;
     const defect = impairmentOf(standing.defects);
     // The standbys do not matter to a barred leader, nor to one without a reason to move or a move to forget.
-    const isIdle = !defect && settings().failbackDelayMs === undefined && record?.moves === 0;
+    const isIdle = !defect && settings().failbackDelayMs === undefined && record?.moves === 0 &&
+      record.tried.length === 0;
     if (isIdle || defect?.level === "barred") return ALONE;
     if (fence.zk.state.kind !== "connected") return "unreachable";
     return await abandonAfter((signal) => this.#read(fence.zk, observed, { seenAt, signal }), {
@@ -261,8 +294,8 @@ export class AutomaticMoves {
     const attempts = record.attempts.filter((to) => to !== this.#options.participant);
     const isClean = record.moves === 0 && attempts.length === record.attempts.length;
     if (sinceMoveMs >= PROBATION_MS && !isClean) {
-      await this.#write(observed, { ...NO_MOVES, attempts });
-    } else if (observed.hasServed && record.tried.length > 0 && !this.#switchover.value) {
+      await this.#write(observed, { ...NO_MOVES, tried: record.tried, attempts });
+    } else if (this.#isStable(observed) && record.tried.length > 0 && !this.#switchover.value) {
       await this.#write(observed, { ...record, tried: [] });
     }
   }

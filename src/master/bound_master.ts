@@ -96,6 +96,7 @@ export class BoundMaster {
       isCommandReady: programOf(jobmanager.command) === undefined
         ? undefined
         : () => isCommandReady(this.#components?.command?.state.value),
+      saveFiles: (signal) => this.#components?.state?.saveFiles(signal),
       retest: (signal) =>
         Promise.all([this.#check.retest(signal), this.#components?.virtualIps?.retest()]),
       logger,

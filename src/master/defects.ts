@@ -25,6 +25,8 @@ export interface CommandReport {
   isReloading?: boolean;
   /** Why the last run may still be active. */
   unfinished?: string;
+  /** Why after-stop has not released the resources of the last run. */
+  kept?: string;
 }
 
 const REASONS = {
@@ -36,7 +38,7 @@ const REASONS = {
 
 /** All defects of a master. Causes precede their effects, because the status shows the first of equals. */
 export function defectsOf(reports: Reports): Defect[] {
-  const { isElected, address, command } = reports;
+  const { isElected, command } = reports;
   const failure = command && commandDefect(command, isElected);
   // What would only hinder a takeover is no reason to stop a service that runs, but it can explain a failure.
   const obstacles = isElected && !failure
@@ -44,9 +46,9 @@ export function defectsOf(reports: Reports): Defect[] {
     : takeoverDefects(reports).map((defect) => ({ ...defect, isPending: isElected }));
   const unfenced: Defect | undefined = reports.watchdog &&
     { level: "barred", cause: "host", ...reports.watchdog };
-  return [unfenced, ...obstacles, address, failure, checkDefect(reports)].filter((one) =>
-    one !== undefined
-  );
+  return [unfenced, ...obstacles, addressDefect(reports), failure, checkDefect(reports)].filter((
+    one,
+  ) => one !== undefined);
 }
 
 export function isCommandReady(state: CommandState | undefined): boolean {
@@ -56,7 +58,10 @@ export function isCommandReady(state: CommandState | undefined): boolean {
 function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports): Defect[] {
   const defects: Defect[] = [];
   if (runDirectory) defects.push({ level: "down", cause: "host", ...runDirectory });
-  if (requiredFile) defects.push({ level: "down", cause: "command", ...requiredFile });
+  // The command or its hook may create the file.
+  if (requiredFile) {
+    defects.push({ level: "down", cause: "command", isSuspect: true, ...requiredFile });
+  }
   if (lease) defects.push({ level: "down", cause: "host", reason: lease });
   if (storage) {
     defects.push({ level: "down", cause: "storage", code: "state-access", reason: storage });
@@ -64,8 +69,14 @@ function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports
   return defects;
 }
 
+/** An address that no master can add must not move leadership in a tight loop, so the masters take turns. */
+function addressDefect({ address, command }: Reports): Defect | undefined {
+  const hasStarted = command !== undefined && !["idle", "standby"].includes(command.state.kind);
+  return address?.needsCoolDown && !hasStarted ? { ...address, isSuspect: true } : address;
+}
+
 function commandDefect(
-  { state, isReloading, unfinished }: CommandReport,
+  { state, isReloading, unfinished, kept }: CommandReport,
   isElected: boolean,
 ): Defect | undefined {
   const failure = isElected && "reason" in state ? state.reason : undefined;
@@ -78,8 +89,16 @@ function commandDefect(
     return { level: "recovering", cause: "host", reason: "its hot standby is being restarted" };
   }
   const isPending = state.kind !== "waiting" || isReloading;
-  return failure &&
-    { level: "down", cause: "command", reason: REASONS[failure], isPending, needsCoolDown: true };
+  const restartsFirst = "hasRestartFailed" in state ? undefined : "it restarts its command first";
+  return failure && {
+    level: "down",
+    cause: "command",
+    reason: REASONS[failure],
+    isPending,
+    needsCoolDown: true,
+    isSuspect: true,
+    keepsTurn: kept ?? restartsFirst,
+  };
 }
 
 function checkDefect({ hostCheck, command }: Reports): Defect | undefined {

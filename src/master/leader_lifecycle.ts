@@ -1,7 +1,7 @@
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay, sleep } from "../base/async/delay.ts";
+import { delay } from "../base/async/delay.ts";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { LeaderAddress, Leadership, LeadershipEnd } from "../election/leadership.ts";
 import type { ProgramFollower } from "../election/program/follower.ts";
@@ -25,7 +25,7 @@ export interface Candidate {
   address: LeaderAddress;
   role: Pick<MasterRole, "enter" | "phase">;
   standing: Pick<Standing, "worst" | "onElected" | "onGaveUp" | "onError">;
-  moves: Pick<AutomaticMoves, "review">;
+  moves: Pick<AutomaticMoves, "pause">;
   workers: Pick<WorkerRegistry, "open" | "close">;
   /** Absent where no state is kept. */
   state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare" | "openUnavailable">>;
@@ -48,8 +48,6 @@ export interface Candidate {
 }
 
 const BARRED_PAUSE_MS = 500;
-/** How long a restart waits for the decision whether another master should run the command. */
-const DECISION_LIMIT_MS = 2000;
 
 /**
  * Takes part in elections, and leads after winning one, until the signal aborts. Delays between attempts occur
@@ -254,9 +252,7 @@ async function beforeRestart(
   { moves, role, address }: Candidate,
   { state, ms, signal }: { state?: OpenedState; ms: number; signal: AbortSignal },
 ): Promise<void> {
-  const limit = { act: "The decision", timeoutMs: DECISION_LIMIT_MS, signal };
-  // A late decision still takes effect.
-  await Promise.all([sleep(ms, signal), abandonAfter(() => moves.review(), limit).catch(() => {})]);
+  await moves.pause(ms, signal);
   if (term.ended.aborted) return;
   // After the publication, the files of this host are the newest.
   const restoresFiles = role.phase.kind === "elected";

@@ -27,13 +27,20 @@ import { type OwnAddressOptions, verifyOwnAddress } from "./own_address.ts";
 import { requestStatus } from "../diagnosis/collect/master_status.ts";
 import { BoundMaster } from "./bound_master.ts";
 import { openComponents } from "./components.ts";
+import { limitRepetitions } from "../base/log/repetitions.ts";
+
+/** While the masters take turns, each of them logs the same events again and again. */
+const LOGGED_OUTAGE_MS = 600_000;
 
 /**
  * The life of a master: binds its ports, opens what it needs, serves until the signal aborts, and then closes
  * everything in reverse order. What it does as a leader is in leader_lifecycle.ts.
  */
-export async function runMaster(options: MasterOptions, signal: AbortSignal): Promise<void> {
-  const { configuration, logger } = options;
+export async function runMaster(given: MasterOptions, signal: AbortSignal): Promise<void> {
+  let outageMs = (): number => 0;
+  const logger = limitRepetitions(given.logger, () => outageMs() > LOGGED_OUTAGE_MS);
+  const options = { ...given, logger };
+  const { configuration } = options;
   const openServices = await (options.loadServices ?? loadHighAvailability)(configuration);
   const { isReadProtected } = configuration;
   const tokenFile = await TokenFile.open(
@@ -89,6 +96,7 @@ export async function runMaster(options: MasterOptions, signal: AbortSignal): Pr
     confinement,
     settings: () => applied.value,
   });
+  outageMs = () => master.standing.outageMs;
 
   // These report what the master does, and ask it for its status.
   const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));

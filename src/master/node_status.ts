@@ -103,6 +103,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.startsAtBoot !== undefined && { startsAtBoot: facts.startsAtBoot }),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
     ...(isStandbyStarting ? { isStandbyStarting } : {}),
+    ...(facts.role.kind === "elected" && isHeld(facts.role.term.leadership) && { isElected: true }),
     ...facts.standing,
   };
 }

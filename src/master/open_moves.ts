@@ -17,7 +17,7 @@ export interface Placed {
 
 type Parts = Pick<
   AutomaticMovesOptions,
-  "role" | "standing" | "isCommandReady" | "retest" | "logger"
+  "role" | "standing" | "isCommandReady" | "saveFiles" | "retest" | "logger"
 >;
 
 /** Applies the rule for who leads with the configuration of a master. */

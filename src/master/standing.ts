@@ -2,10 +2,10 @@ import type { NodeStatus } from "../api/status.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { describePause } from "../diagnosis/text.ts";
-import { type Defect, fitnessOf, RANKS, worstOf } from "../election/fitness.ts";
+import { type Defect, fitnessOf, rankWith, worstOf } from "../election/fitness.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Eligibility } from "../election/queue_place.ts";
-import { CoolDown } from "../supervisor/cool_down.ts";
+import { BARRED_MS, COOL_DOWN_MS } from "../election/who_leads.ts";
 import type { LeaderCommand } from "./leader_command.ts";
 
 export interface StandingOptions {
@@ -27,21 +27,13 @@ interface Failure {
   barredUntil: number;
   expiresAt: number;
   nextStart: AbortSignal | undefined;
-  /** Whether the same part has reported a defect since then. The end of that one ends the failure, too. */
-  isExplained: boolean;
-  /** No leader has served since. If it regained its priority, two broken masters could keep out a third for ever. */
-  isTried?: boolean;
 }
-
-/** Unless the command configures it. */
-const COOL_DOWN_MS = 60_000;
-/** Only another takeover shows whether a master that had to refuse still must not lead. */
-const BARRED_MS = 5000;
 
 /** The fitness of this master: the defects that its parts report, and those that it remembers. */
 export class Standing implements Eligibility {
   readonly #options: StandingOptions;
-  readonly #coolDown = new CoolDown(COOL_DOWN_MS);
+  /** When this master first gave up during the current outage. */
+  #triedAt: number | undefined;
   #failure: Failure | undefined;
   #maintenance: Maintenance | undefined;
   #error: string | undefined;
@@ -58,14 +50,13 @@ export class Standing implements Eligibility {
       defects.unshift({ level: "barred", cause: "host", reason });
     }
     if (this.#failure) {
-      const { defect: { cause, code, awaits, reason, advice }, barredUntil, expiresAt } =
-        this.#failure;
-      const now = monotonicNow();
-      const level = now < barredUntil ? "barred" : now < expiresAt ? "down" : "recovering";
+      const { defect: { cause, code, awaits, reason, advice }, barredUntil } = this.#failure;
+      const isBarred = monotonicNow() < barredUntil;
       defects.push({
-        level,
+        level: isBarred ? "barred" : "down",
+        isSuspect: true,
         cause,
-        code,
+        code: code ?? (isBarred ? cause : "cool-down"),
         awaits,
         reason: `it gave up leadership: ${reason}`,
         advice,
@@ -79,6 +70,11 @@ export class Standing implements Eligibility {
     return worstOf(this.defects);
   }
 
+  /** For how long the masters have been taking turns, as far as this one knows. */
+  get outageMs(): number {
+    return this.#triedAt === undefined ? 0 : monotonicNow() - this.#triedAt;
+  }
+
   get status(): Pick<NodeStatus, "priority" | "maintenance" | "fitness"> {
     const { priority } = this.#options.settings();
     return {
@@ -90,7 +86,7 @@ export class Standing implements Eligibility {
 
   readonly rank = (): number => {
     const { worst } = this;
-    return worst ? RANKS[worst.level] : this.#options.settings().priority;
+    return worst ? rankWith(worst) : this.#options.settings().priority;
   };
 
   readonly onMaintenance = (own: Maintenance | undefined): void => {
@@ -104,7 +100,7 @@ export class Standing implements Eligibility {
   };
 
   readonly onTried = (isTried: boolean): void => {
-    if (this.#failure) this.#failure.isTried = isTried;
+    this.#triedAt = isTried ? this.#triedAt ?? monotonicNow() : undefined;
   };
 
   /** Why an attempt to take part in the election has failed; undefined when this master is back in the queue. */
@@ -117,17 +113,13 @@ export class Standing implements Eligibility {
     this.#endCoolDown("no better master can lead");
   }
 
-  /** The next cool-down is the shortest. */
-  onStable(): void {
-    this.#coolDown.reset();
-  }
-
   /** Returns for how long the other masters go first because of this. */
   onGaveUp(defect: Defect): number {
     const { settings, command, nextStart, usesModule } = this.#options;
     const barredMs = defect.level === "barred" ? BARRED_MS : 0;
-    this.#coolDown.initialMs = settings().coolDownMs ?? COOL_DOWN_MS;
-    const coolDownMs = defect.needsCoolDown || usesModule ? this.#coolDown.giveUp() : barredMs;
+    const coolDownMs = defect.needsCoolDown || usesModule
+      ? settings().coolDownMs ?? COOL_DOWN_MS
+      : barredMs;
     if (coolDownMs === 0) return 0;
     const now = monotonicNow();
     this.#failure = {
@@ -135,25 +127,22 @@ export class Standing implements Eligibility {
       barredUntil: now + (usesModule ? coolDownMs : barredMs),
       expiresAt: now + coolDownMs,
       nextStart: nextStart(),
-      isExplained: false,
     };
     if (defect.cause === "command") command()?.showCoolDown(coolDownMs);
     return coolDownMs;
   }
 
-  /** Ends a cool-down that is no longer needed. Call it regularly. */
+  /**
+   * Ends a cool-down that is over; call it regularly. It lasts as long as the outage, because two broken masters
+   * that regain their ranks could keep a third one from its turn for ever.
+   */
   review(): void {
     const failure = this.#failure;
     if (failure === undefined) return;
-    const isReported = this.#options.defects().some(({ cause }) => cause === failure.defect.cause);
-    failure.isExplained ||= isReported;
-    if (failure.nextStart?.aborted) {
-      this.#coolDown.reset();
-      this.#endCoolDown("an operator has started the program");
-    } else if (failure.isExplained && !isReported) this.#endCoolDown("its cause has passed");
-    else if (monotonicNow() < failure.expiresAt) return;
-    else if (failure.isTried) this.#options.command()?.endCoolDown();
-    else this.#endCoolDown("its time is over");
+    if (failure.nextStart?.aborted) this.#endCoolDown("an operator has started the program");
+    else if (monotonicNow() >= failure.expiresAt && this.#triedAt === undefined) {
+      this.#endCoolDown("its time is over");
+    }
   }
 
   #endCoolDown(reason: string): void {

@@ -27,6 +27,7 @@ export function statusLine(status: NodeStatus): string {
         ...(isConnected(connection) ? [] : [NOT_CONNECTED]),
       ].join(", ");
     case "standby":
+      if (status.isElected) return "elected, not ready yet";
       if (status.maintenance) return "in maintenance";
       if (!isConnected(connection)) return `standby; ${NOT_CONNECTED}`;
       return `standby; ${leader ? `leader is ${place(leader.address)}` : "no leader"}`;

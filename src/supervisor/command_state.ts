@@ -83,6 +83,7 @@ export type CommandState =
   | { kind: "standby"; pid: number } & PastRuns
   /** `unhealthyMs`: the time since it last passed a check, if it is stopped for failing them. */
   | { kind: "stopping"; pid: number; unhealthyMs?: number } & Partial<PastRuns>
-  | { kind: "waiting"; pauseMs: number; lastEnd: RunEnd } & PastRuns
+  /** `hasRestartFailed`: with a `reason`, a restart has not helped, or a start has used up its timeout. */
+  | { kind: "waiting"; pauseMs: number; lastEnd: RunEnd; hasRestartFailed?: true } & PastRuns
   | { kind: "cooling-down"; coolDownMs: number; reason: GiveUpReason; lastEnd: RunEnd }
     & Pick<PastRuns, "checkError">;

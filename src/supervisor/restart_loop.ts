@@ -65,7 +65,14 @@ export async function runWithRestarts(
     };
     if (signal.aborted) break;
     logger.warn("restarting the command after a pause", { pauseMs, quickEnds, reason });
-    onState({ kind: "waiting", pauseMs, ...past, lastEnd });
+    const hasRestartFailed = reason === "not-ready" || reason && past.restarts > 1 && quickEnds > 0;
+    onState({
+      kind: "waiting",
+      pauseMs,
+      ...past,
+      lastEnd,
+      ...hasRestartFailed && { hasRestartFailed },
+    });
     await pause(pauseMs, signal);
   }
   onState({ kind: "idle" });

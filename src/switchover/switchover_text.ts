@@ -3,7 +3,7 @@ import { nearest } from "../base/text/edit_distance.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import { CONFIRMATION_LIMIT_MS } from "../election/switchover/documents.ts";
 import type { FailureReason } from "../election/switchover/switch_over.ts";
-import type { SwitchoverRefusal } from "../election/switchover/plan.ts";
+import { isOldLeader, type SwitchoverRefusal } from "../election/switchover/plan.ts";
 import type { PlannedSwitchover } from "./planned_switchover.ts";
 
 /** The result of a switchover on one line. */
@@ -23,7 +23,8 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
         ? `; warning: ${plan.from.participant} did not confirm the handover and may have failed: ` +
           "see `masterd history` for the time without service"
         : killWarning(result);
-      return `switched over from ${named(plan.leader)} to ${named(leader)}: ` +
+      const from = plan.leader ? named(plan.leader) : plan.from.participant;
+      return `switched over from ${from} to ${named(leader)}: ` +
         `gap ${gap}, total ${milliseconds(totalMs)}${warning}`;
     }
     case "failed": {
@@ -64,10 +65,10 @@ function failure(why: FailureReason, target: string, timeoutMs: number): string 
 
 function consequence({ plan, leader }: PlannedSwitchover & { kind: "failed" }): string {
   if (leader === undefined) return "no leader is known";
-  if (leader.leaderSessionId === plan.leader.leaderSessionId) {
+  if (isOldLeader(leader, plan)) {
     return `${named(leader)} is still the leader`;
   }
-  const isBack = leader.address === plan.leader.address;
+  const isBack = leader.address === plan.leader?.address;
   return `${isBack ? "rolled back: " : ""}${named(leader)} leads`;
 }
 

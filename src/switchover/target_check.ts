@@ -47,16 +47,23 @@ export async function checkSwitchover(
       findFilesProblem(configuration, check.plan, signal),
       askStatus(configuration, participant, signal),
     ]);
+    const isPublished = check.plan.leader !== undefined;
+    const leader = isPublished && !status?.cannotLead
+      ? undefined
+      : await askStatus(configuration, check.plan.from.participant, signal);
+    // The first candidate may be dead, or may still wait for its election.
+    if (!isPublished && !leader?.isElected && leader?.role !== "leader") {
+      return { kind: "refused", refusal: { kind: "no-leader" } };
+    }
     if (problem !== undefined) return { kind: "refused", refusal: { kind: "files", problem } };
-    // A target that lacks a link is good enough if the leader is impaired, too.
-    const isPartial = status?.fitness?.level === "partial";
-    const leader = isPartial && await askStatus(configuration, check.plan.from.participant, signal);
-    const isImpaired = cause === "host-check" ||
-      cause !== "address" && leader && leader.fitness?.kind === "impaired";
-    const neededRank = isImpaired ? RANKS.partial : RANKS.recovering;
-    const isAccepted = isPartial && isImpaired;
-    if (status?.cannotLead && !isAccepted) {
-      return unable(participant, status.cannotLead, { isImpaired: isOnlyImpaired(status) });
+    const neededRank = lowestRank({ leader, target: status }, { to, cause });
+    if (status?.cannotLead) {
+      const isImpaired = isOnlyImpaired(status);
+      // The rank in the queue lags behind the status.
+      const isAccepted = isImpaired && rankOf(name) < RANKS.recovering &&
+        rankOf(name) >= neededRank;
+      if (!isAccepted) return unable(participant, status.cannotLead, { isImpaired });
+      if (neededRank === RANKS.suspect) return check;
     }
     const isUnfit = rankOf(name) < neededRank;
     if (status === undefined) return isUnfit ? unable(participant, "its own checks fail") : check;
@@ -66,6 +73,21 @@ export async function checkSwitchover(
     if (round === 0) onWait?.(`waiting for ${participant}: ${reason}`);
     await delay(INTERVAL_MS, { signal });
   }
+}
+
+/** The worst rank that a target may have. It may be impaired if the leader is, too. */
+function lowestRank(
+  { leader, target }: { leader?: MasterStatus; target?: MasterStatus },
+  { to, cause }: Pick<CheckOptions, "to" | "cause">,
+): number {
+  if (cause === "host-check") return RANKS.partial;
+  if (cause === "address" || cause === "failback") return RANKS.recovering;
+  const isDown = leader?.isElected || leader?.fitness?.level === "down";
+  // A cool-down does not notice a repair.
+  const isRepair = target?.fitness?.code === "cool-down" &&
+    (cause === "rolling-restart" || cause === undefined && to !== undefined);
+  if (isDown || isRepair) return RANKS.suspect;
+  return leader?.fitness?.kind === "impaired" ? RANKS.partial : RANKS.recovering;
 }
 
 function reasonToWait(

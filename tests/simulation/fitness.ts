@@ -36,6 +36,7 @@ export function openFitness(
     standing,
     settings,
     isCommandReady: () => isCommandReady(restarts.state),
+    saveFiles: (signal) => master.state?.saveFiles(signal),
     retest: (signal) => Promise.all([master.check?.retest(signal), master.virtualIps?.retest()]),
     async switchOver(to, options) {
       const outcome = options.cause === "failback"

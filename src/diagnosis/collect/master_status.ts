@@ -213,6 +213,7 @@ const Status = v.object({
   startsAtBoot: orAbsent(v.boolean()),
   rejectedWorkers: orAbsent(Finite),
   priority: orAbsent(Amount),
+  isElected: orAbsent(v.boolean()),
   isStandbyStarting: orAbsent(v.boolean()),
   fitness: orAbsent(
     v.object({

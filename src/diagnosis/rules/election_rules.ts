@@ -229,8 +229,11 @@ function nextInQueue(snapshot: ClusterSnapshot): string {
   if (queue === undefined) return "";
   if (queue.length === 0) return ", and none of them takes part in the election";
   const { participant } = queue[0]!;
-  return startingMaster(snapshot)
-    ? `: ${participant} was elected, and its command is not ready yet`
+  if (startingMaster(snapshot)) {
+    return `: ${participant} was elected, and its command is not ready yet`;
+  }
+  return answering(snapshot).some(({ name, status }) => name === participant && status.isElected)
+    ? `: ${participant} was elected, and does not serve yet`
     : `: ${participant} is next in the queue`;
 }
 

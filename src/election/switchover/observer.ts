@@ -13,7 +13,7 @@ import type { ElectionLayout } from "../layout.ts";
 import { readLeader } from "../leader_retrieval.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { decodeHold, decodeReady, type Hold } from "./documents.ts";
-import type { SwitchoverPlan } from "./plan.ts";
+import { isOldLeader, type SwitchoverPlan } from "./plan.ts";
 import { watchUntil } from "../watch_loop.ts";
 
 /** The progress of a switchover. */
@@ -30,10 +30,10 @@ export type SwitchoverEnd =
 /** Decides whether a switchover has ended, and how; undefined while it is in progress. */
 export function switchoverEnd(
   { leader, isTargetPresent }: Progress,
-  { target, leader: old }: SwitchoverPlan,
+  plan: SwitchoverPlan,
 ): SwitchoverEnd | undefined {
-  if (leader !== undefined && leader.leaderSessionId !== old.leaderSessionId) {
-    return participantOf(leader) === target.participant
+  if (leader !== undefined && !isOldLeader(leader, plan)) {
+    return participantOf(leader) === plan.target.participant
       ? { kind: "switched", leader }
       : { kind: "failed", why: "another-leads" };
   }

@@ -6,8 +6,15 @@ import { type Candidate, isPublisher } from "../candidates.ts";
 export interface SwitchoverPlan {
   from: Candidate;
   target: Candidate;
-  /** The published information about the current leader. */
-  leader: LeaderInformation;
+  /** The published information about the current leader; absent while it is only elected. */
+  leader?: LeaderInformation;
+}
+
+/** Whether this is the leadership that the switchover ends, which may have been published since the plan. */
+export function isOldLeader(one: LeaderInformation, { from, leader }: SwitchoverPlan): boolean {
+  return leader
+    ? one.leaderSessionId === leader.leaderSessionId
+    : one.details?.epoch === from.czxid;
 }
 
 /** Why a switchover cannot start. */
@@ -45,12 +52,14 @@ export function planSwitchover(
   },
 ): SwitchoverCheck {
   const [from, ...others] = queue;
-  if (leader === undefined || from === undefined) return refused({ kind: "no-leader" });
-  if (leader.details === undefined) {
+  if (from === undefined || !leader && !from.isMaster) return refused({ kind: "no-leader" });
+  if (leader && leader.details === undefined) {
     return refused({ kind: "foreign-leader", address: leader.address });
   }
-  if (!isPublisher(from.owner, publisher)) return refused({ kind: "changing" });
-  if (to === from.participant) return { kind: "leads-already", leader };
+  if (leader && !isPublisher(from.owner, publisher)) return refused({ kind: "changing" });
+  if (to === from.participant) {
+    return leader ? { kind: "leads-already", leader } : refused({ kind: "no-leader" });
+  }
   const standbys = others.filter(({ isMaster }) => isMaster);
   const target = to === undefined
     ? bestOf(standbys)

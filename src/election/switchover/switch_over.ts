@@ -24,6 +24,7 @@ import {
 } from "./documents.ts";
 import { type SwitchoverEnd, switchoverEnd, SwitchoverObserver } from "./observer.ts";
 import {
+  isOldLeader,
   planSwitchover,
   type SwitchoverCheck,
   type SwitchoverPlan,
@@ -196,13 +197,15 @@ async function findConflict(
 /** The leader after a failed switchover; undefined if there is none within the timeouts. */
 async function leaderAfterFailure(
   observer: SwitchoverObserver,
-  { leader: old }: SwitchoverPlan,
+  plan: SwitchoverPlan,
   { failureTimeouts, signal }: SwitchoverOptions,
 ): Promise<LeaderInformation | undefined> {
+  // The master that stays has not been published so far, and may never be.
+  if (!plan.leader && (!observer.wasReady || observer.hold?.isCancelled)) return undefined;
   if (observer.wasReady) {
     // The old leader may still be handing over, and remains published until it has.
     const isSettled = (leader?: LeaderInformation) =>
-      observer.hold?.isCancelled || leader?.leaderSessionId !== old.leaderSessionId;
+      observer.hold?.isCancelled || leader && !isOldLeader(leader, plan);
     const next = await undefinedAfter(
       failureTimeouts.handoverMs,
       signal,

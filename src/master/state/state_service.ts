@@ -141,6 +141,11 @@ export class StateService implements AsyncDisposable {
     return isNeeded && (required.length > 0 || saved !== undefined) ? problem : undefined;
   }
 
+  /** Saves the files of this leader now; returns why that has failed. */
+  saveFiles(signal: AbortSignal): Promise<string | undefined> | undefined {
+    return this.#files?.saveNow(signal);
+  }
+
   /** Whether the command got this token for the latest leadership. */
   isCommandToken(token: string): boolean {
     return this.#token?.matches(token) ?? false;

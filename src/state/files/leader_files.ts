@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, sleep } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
 import type { FilesConfiguration } from "./options.ts";
 import type { FilesStatus } from "../status.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
@@ -69,6 +70,9 @@ export class LeaderFiles implements AsyncDisposable {
   #hasWarnedOfType = false;
   #backlogTimer: ReturnType<typeof setTimeout> | undefined;
   #saving: Promise<void> | undefined;
+  #hurry = new AbortController();
+  /** When the latest regular save that has ended began. */
+  readonly #attemptedAt = new LatestValue(-Infinity);
 
   constructor(options: LeaderFilesOptions) {
     this.#options = options;
@@ -123,6 +127,23 @@ export class LeaderFiles implements AsyncDisposable {
         ? { kind: "refused", reason: error.message, isHealthy: true, awaits: error.awaits }
         : { kind: "refused", reason: `cannot restore its files: ${explain(error)}` };
     }
+  }
+
+  /** Brings the next save forward, unless saves fail anyway. Returns why the current files are not saved. */
+  async saveNow(signal: AbortSignal): Promise<string | undefined> {
+    if (this.#started === undefined) return "the files are being restored";
+    if (this.#error !== undefined) return this.#error;
+    const now = monotonicNow();
+    this.#hurry.abort();
+    using ended = new AnySignal([signal, this.#stopping.signal]);
+    const limit = { act: "Saving", timeoutMs: LAST_SAVE_LIMIT_MS, signal: ended.signal };
+    try {
+      await abandonAfter((signal) => this.#attemptedAt.until((at) => at >= now, { signal }), limit);
+    } catch (error) {
+      if (ended.signal.aborted) return "the save was interrupted";
+      this.#report(explain(error));
+    }
+    return this.#error;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -262,10 +283,16 @@ export class LeaderFiles implements AsyncDisposable {
     const { signal } = this.#stopping;
     // The first save tells former leaders that their files are outdated. The start of the command has priority.
     let pauseMs = Math.min(intervalMs, 1000);
-    while (await delay(pauseMs, { signal }).then(() => true, () => false)) {
+    while (true) {
+      using woken = new AnySignal([signal, this.#hurry.signal]);
+      await sleep(pauseMs, woken.signal);
+      if (signal.aborted) return;
+      this.#hurry = new AbortController();
+      const startedAt = monotonicNow();
       const error = await this.#save(started, signal).then(() => undefined, asError);
       if (signal.aborted || ended.aborted) return;
       this.#report(error && explain(error));
+      this.#attemptedAt.set(startedAt);
       const backoffMs = error instanceof StateError ? Math.min(2 * pauseMs, MAX_RETRY_PAUSE_MS) : 0;
       pauseMs = Math.max(intervalMs, backoffMs);
       await started.store.thinOut({ damaged: this.#damaged(started), signal }).catch((error) => {

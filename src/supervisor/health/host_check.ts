@@ -3,7 +3,6 @@ import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { CoolDown } from "../cool_down.ts";
 import { describeProbe, probe, type ProbeTarget } from "./probe.ts";
 import { ServiceEvidence } from "./service_evidence.ts";
 
@@ -35,8 +34,9 @@ export interface HostCheckOptions {
   logger: Logger;
 }
 
-/** Doubles with each relapse, like a cool-down. */
+/** Doubles with each relapse. */
 export const RECOVERY_MS = 10_000;
+const MAX_RECOVERY_MS = 100_000;
 /** After this time without a failure, relapses are forgotten. */
 const STABLE_MS = 600_000;
 const RELOAD_INTERVAL_MS = 1000;
@@ -48,7 +48,6 @@ export class HostCheck {
   readonly status: LatestValue<HostCheckStatus | undefined>;
   readonly evidence = new ServiceEvidence();
   readonly #options: HostCheckOptions;
-  readonly #damping = new CoolDown(RECOVERY_MS);
   #failures = 0;
   #successes = 0;
   #failedAt = -Infinity;
@@ -124,7 +123,7 @@ export class HostCheck {
       return { kind: ++this.#failures >= failures ? "failing" : kind, error };
     }
     this.#failures = 0;
-    if (passedMs >= STABLE_MS) this.#damping.reset();
+    if (passedMs >= STABLE_MS) this.#recoveryMs = 0;
     if (kind === "passing" || before === UNCHECKED) return { kind: "passing" };
     if (kind === "failing" && ++this.#successes < successes) {
       return {
@@ -132,7 +131,9 @@ export class HostCheck {
         error: `It has passed only ${this.#successes} of ${successes} times in a row`,
       };
     }
-    if (kind === "failing") this.#recoveryMs = this.#damping.giveUp();
+    if (kind === "failing") {
+      this.#recoveryMs = Math.min(2 * this.#recoveryMs || RECOVERY_MS, MAX_RECOVERY_MS);
+    }
     return { kind: passedMs >= this.#recoveryMs ? "passing" : "recovering" };
   }
 

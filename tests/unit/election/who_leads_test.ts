@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type Defect, type Level, RANKS } from "../../../src/election/fitness.ts";
+import { type Defect, RANKS } from "../../../src/election/fitness.ts";
 import { NO_MOVES } from "../../../src/election/move_record.ts";
 import {
   type ClusterFacts,
@@ -13,7 +13,14 @@ type Situation = Partial<Facts & ClusterFacts & Reports>;
 
 const EXIT = { cause: "exit", code: 1, signal: null, leftovers: 0, isGone: true } as const;
 const CRASHES = {
-  state: { kind: "waiting", pauseMs: 1, restarts: 3, lastEnd: EXIT, reason: "crash-loop" },
+  state: {
+    kind: "waiting",
+    pauseMs: 1,
+    restarts: 3,
+    lastEnd: EXIT,
+    reason: "crash-loop",
+    hasRestartFailed: true,
+  },
 } as const;
 const STARTS = { state: { kind: "starting", restarts: 0, lastEnd: undefined } } as const;
 const FAILS = { kind: "failing", error: "Refused" } as const;
@@ -21,7 +28,7 @@ const ONE_LINK: Defect = { level: "partial", cause: "address", reason: "A link i
 const NO_LINK: Defect = { ...ONE_LINK, level: "down" };
 const FLAPPED = { ...NO_MOVES, moves: 6 };
 
-function standby(rank: Level | number = 0, more: Partial<Standby> = {}): Standby {
+function standby(rank: keyof typeof RANKS | number = 0, more: Partial<Standby> = {}): Standby {
   return {
     participant: "b",
     rank: typeof rank === "number" ? rank : RANKS[rank],
@@ -47,7 +54,6 @@ function factsOf(situation: Situation): Facts {
     defects: defectsOf({ isElected: true, ...situation }),
     hasCommand: true,
     isPublished: true,
-    hasServed: false,
     failbackDelayMs: undefined,
     cluster: { ...cluster, ...situation },
     ...situation,
@@ -73,7 +79,7 @@ const TWO_FAULTS: Record<string, [Situation, string]> = {
     command: { ...CRASHES, unfinished: "busy" },
     cluster: "unreachable",
   }, "give-up"],
-  "the command fails while the standby cools down": [{
+  "the command fails while the standby has no link": [{
     command: CRASHES,
     standbys: [standby("down")],
   }, "stay"],
@@ -91,15 +97,42 @@ const TWO_FAULTS: Record<string, [Situation, string]> = {
 };
 
 const TRIED = { ...FLAPPED, tried: ["a"] };
+const EQUALS = { command: CRASHES, standbys: [standby("suspect")] };
+const LATE = { ...EQUALS, sinceMoveMs: 10_000 };
 const PREFERRED = { standbys: [standby(5, { steadyMs: 400 })], failbackDelayMs: 1000 };
 const DETAILS: Record<string, [Situation, string]> = {
-  "the leader was left before in this outage": [{ command: CRASHES, record: TRIED }, "wait 600000"],
-  "it has served since": [{ command: CRASHES, record: TRIED, hasServed: true }, "give-up"],
+  "the leader was left before in this outage": [{ command: CRASHES, record: TRIED }, "give-up"],
+  "a turn has just begun": [EQUALS, "wait 10000"],
+  "a turn is over": [LATE, "end-turn"],
+  "a turn is over during a pause": [{ ...LATE, isPaused: true }, "stay"],
+  "a turn is over, but after-stop has failed": [
+    { ...LATE, command: { ...CRASHES, kept: "busy" } },
+    "stay",
+  ],
+  "a turn is over, but no restart was tried": [{
+    ...LATE,
+    command: {
+      state: { kind: "waiting", pauseMs: 1, restarts: 1, lastEnd: EXIT, reason: "unhealthy" },
+    },
+  }, "stay"],
+  "the leader has no link, and the standby cools down": [
+    { ...EQUALS, address: NO_LINK },
+    "give-up",
+  ],
+  "no master can add the address": [{
+    ...EQUALS,
+    command: undefined,
+    address: { ...NO_LINK, needsCoolDown: true },
+  }, "wait 10000"],
+  "one link fails during a slow start": [
+    { address: ONE_LINK, command: STARTS, isPublished: false },
+    "switch-over b",
+  ],
   "the check is the only test of the service": [{
     hostCheck: FAILS,
     hasCommand: false,
     record: FLAPPED,
-  }, "switch-over b"],
+  }, "wait 30000"],
   "a reload ends the command": [{ command: { ...CRASHES, isReloading: true } }, "stay"],
   "a leader that serves loses its run directory": [
     { runDirectory: { reason: "full", advice: "" } },
@@ -134,12 +167,15 @@ for (const [name, [situation, expected]] of Object.entries({ ...TWO_FAULTS, ...D
   });
 }
 
-Deno.test("decide() tries each master once without delay while the command fails on all", () => {
+Deno.test("decide() lengthens turns from the third round, and its record stops growing (T28)", () => {
   let record = FLAPPED;
-  const kinds = [..."abca"].map((participant) => {
-    const decision = decide(factsOf({ participant, command: CRASHES, record }));
-    if (decision.kind === "give-up") record = decision.record!;
-    return decision.kind;
+  const turns = [..."abababab"].map((participant) => {
+    const early = decide(factsOf({ ...EQUALS, participant, record }));
+    const late = decide(factsOf({ ...EQUALS, participant, record, sinceMoveMs: 20_000 }));
+    assert.ok(early.kind === "wait" && late.kind === "end-turn");
+    record = late.record;
+    return early.inMs! / 1000;
   });
-  assert.deepEqual(kinds, ["give-up", "give-up", "give-up", "wait"]);
+  assert.deepEqual(turns, [10, 10, 10, 10, 20, 20, 20, 20]);
+  assert.deepEqual([record.tried.join(""), record.moves], ["abab", FLAPPED.moves]);
 });

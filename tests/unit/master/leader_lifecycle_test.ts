@@ -41,7 +41,7 @@ function take(changes: Partial<Candidate> = {}) {
     address: ADDRESS,
     role,
     standing,
-    moves: { review: () => Promise.resolve() },
+    moves: { pause: () => Promise.resolve() },
     workers: {
       open: () => void events.push("workers accepted"),
       close: () => void events.push("workers refused"),

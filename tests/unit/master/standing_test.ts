@@ -31,14 +31,14 @@ function master({ coolDownMs = HOUR_MS, usesModule = false } = {}) {
   return { standing, defects, start, rank };
 }
 
-Deno.test("Standing doubles the cool-down until the master was stable (T28)", () => {
-  const { standing } = master();
-  assert.deepEqual([standing.onGaveUp(FAILURE), standing.onGaveUp(FAILURE)], [
-    HOUR_MS,
-    2 * HOUR_MS,
-  ]);
-  standing.onStable();
-  assert.equal(standing.onGaveUp(FAILURE), HOUR_MS);
+Deno.test("Standing extends a cool-down until the outage is over", async () => {
+  const { standing, rank } = master({ coolDownMs: 5 });
+  standing.onGaveUp(FAILURE);
+  standing.onTried(true);
+  await until(() => standing.outageMs, (ms) => ms > 5);
+  assert.equal(rank(), RANKS.suspect);
+  standing.onTried(false);
+  assert.equal(rank(), PRIORITY);
 });
 
 Deno.test("Standing has no cool-down for a defect that a standby can test, except with a module", () => {
@@ -49,22 +49,18 @@ Deno.test("Standing has no cool-down for a defect that a standby can test, excep
   }
 });
 
-Deno.test("Standing ends a cool-down with a defect of the same part, but not of another", () => {
+Deno.test("Standing ranks a known defect below a cool-down", () => {
   const { standing, defects, rank } = master();
   standing.onGaveUp(FAILURE);
-  for (const [cause, expected] of [["address", RANKS.down], ["command", PRIORITY]] as const) {
-    defects.push({ level: "down", cause, reason: "it is missing" });
-    assert.equal(rank(), RANKS.down);
-    defects.pop();
-    assert.equal(rank(), expected);
-  }
+  defects.push({ level: "down", cause: "address", reason: "it has no link" });
+  assert.equal(rank(), RANKS.down);
 });
 
 Deno.test("Standing ends a cool-down at `program start`, or after its time", async () => {
   const [long, short] = [master(), master({ coolDownMs: 5 })];
   for (const { standing } of [long, short]) standing.onGaveUp(FAILURE);
   await until(short.rank, (rank) => rank === PRIORITY);
-  assert.equal(long.rank(), RANKS.down);
+  assert.equal(long.rank(), RANKS.suspect);
   long.start.abort();
   assert.equal(long.rank(), PRIORITY);
 });

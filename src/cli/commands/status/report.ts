@@ -90,7 +90,7 @@ function masterPaint(masters: readonly MasterSnapshot[], style: Style): Paint {
   return (cell, { column, row }) => {
     if (row < 0) return style.heading(cell);
     if (column !== ROLE_COLUMN) return cell;
-    const role = roleOf(masters[row]!.answer);
+    const role = shownRole(masters[row]!.answer);
     if (role === "leader") return style.good(cell);
     if (role === "standby") return cell;
     return role === "unreachable" || role === "foreign" ? style.bad(cell) : style.doubtful(cell);
@@ -210,7 +210,7 @@ function masterRow(master: MasterSnapshot, snapshot: ClusterSnapshot): Cell[] {
   const bytes = command?.memoryBytes;
   const memory = bytes === undefined ? null : `${Math.round(bytes / 2 ** 20)} MiB`;
   return [
-    ...[name, roleOf(answer), epoch, lease, connection?.kind, command?.kind],
+    ...[name, shownRole(answer), epoch, lease, connection?.kind, command?.kind],
     ...[node?.pid, node?.version, memory, remark(master, snapshot)],
   ];
 }
@@ -238,6 +238,11 @@ function remark(
     remarks.push(`uses the host name ${answer.status.node.host}`);
   }
   return remarks.join("; ");
+}
+
+/** Scripts know only the roles of the API, in which an elected master is a standby. */
+function shownRole(answer: MasterAnswer): string {
+  return answer.kind === "master" && answer.status.isElected ? "elected" : roleOf(answer);
 }
 
 function roleOf(answer: MasterAnswer): string {
@@ -333,6 +338,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     priority: answer.status.priority,
     hostCheck: answer.status.hostCheck,
     fitness: answer.status.fitness,
+    isElected: answer.status.isElected,
     connection: connection.kind,
     command: command?.kind ?? null,
     commandPid: command?.pid,
