@@ -699,6 +699,12 @@ components:
             members: { type: array, items: { type: string } }
             problem: { type: string }
             code: { enum: [unsupported], description: A candidate gives no promises }
+        refusesTakeover:
+          const: true
+          description: This master has lost ZooKeeper, but would refuse `masterd takeover --force`
+        oldClockStepMs:
+          type: number
+          description: The part of `node.clockStepMs` that is older than an hour; absent if it is 0
         possibleLeader:
           type: string
           description: The master for which this one waits, because it may still lead in failsafe mode

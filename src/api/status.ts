@@ -75,6 +75,10 @@ export interface NodeStatus {
   droppedLogLines?: number;
   /** The master for which this one waits, because it may still lead in failsafe mode. */
   possibleLeader?: string;
+  /** Set if this master has lost ZooKeeper, but would refuse `masterd takeover --force`. */
+  refusesTakeover?: boolean;
+  /** The part of `node.clockStepMs` that is older than an hour; absent if it is 0. */
+  oldClockStepMs?: number;
   /** Present if this master does not lead until an operator confirms that the former leader is stopped. */
   unconfirmedLeader?: UnconfirmedLeader;
   /** Absent unless this node leads with masterd.failsafe. */

@@ -7,6 +7,7 @@ import { reportToServiceManager } from "../os/systemd/service_manager.ts";
 import { hidesProcesses } from "../os/processes.ts";
 import { ServiceWitness } from "./service_witness.ts";
 import { Standing } from "./standing.ts";
+import { takeoverRefusal } from "./takeover_refusal.ts";
 import { statusLine } from "./status_line.ts";
 import { programOf } from "../config/sections/leader_command.ts";
 import { nameOf } from "../net/virtual_ip.ts";
@@ -141,6 +142,11 @@ export class BoundMaster {
         ready: command?.settings.ready?.kind === "command",
         host: this.#checkSettings?.target.kind === "command",
       },
+      refusesTakeover: takeoverRefusal(configuration, {
+        host: this.address.host,
+        standing: this.standing,
+        isStopped: command?.switch.isStopped,
+      }) !== undefined,
       possibleLeader: this.#options.member?.possibleLeader,
       cannotLead: obstacle?.reason,
       cannotLeadAdvice: obstacle?.advice,

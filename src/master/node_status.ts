@@ -12,6 +12,7 @@ import type { LeaderStatus, NodeStatus, WorkerStatus } from "../api/status.ts";
 import type { StateAccess, StateStatus } from "../state/status.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
+import { CLOCK_WARNING_MS } from "../diagnosis/rules/clock_rules.ts";
 import { type Phase, roleName } from "./role.ts";
 
 /** The data for the status of a master. `rpcPort` is 0 while no port is bound. */
@@ -43,6 +44,7 @@ export interface NodeFacts extends LeaderAddress {
   hidesProcesses?: boolean;
   execChecks?: NodeStatus["execChecks"];
   possibleLeader?: string;
+  refusesTakeover?: boolean;
   cannotLead?: string;
   cannotLeadAdvice?: string;
   hostProblems?: NodeStatus["hostProblems"];
@@ -62,6 +64,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
   const { host, webuiPort, rpcPort, start, clusterId, connection, workers, command } = facts;
   const { commandMemory: memory, stateAccess, rejectedWorkers, virtualIpProblem } = facts;
   const failsafe = facts.role.kind === "leading" && facts.role.term.leadership.failsafe;
+  const oldClockStepMs = start.oldClockStepMs();
   const isStandbyStarting = facts.hasHotStandby && facts.role.kind === "standby" &&
     (command?.kind === "idle" || command?.kind === "waiting");
   return {
@@ -91,6 +94,9 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.virtualIpConflicts?.length ? { virtualIpConflicts: facts.virtualIpConflicts } : {}),
     ...(facts.lastService && { lastService: facts.lastService }),
     ...(facts.hidesProcesses && { hidesProcesses: true, execChecks: facts.execChecks }),
+    ...(facts.refusesTakeover && !["connected", "none"].includes(connection.kind) &&
+      { refusesTakeover: true }),
+    ...(oldClockStepMs !== 0 && { oldClockStepMs }),
     ...(facts.possibleLeader && { possibleLeader: facts.possibleLeader }),
     ...(facts.cannotLead ? { cannotLead: facts.cannotLead } : {}),
     ...(facts.cannotLeadAdvice && { cannotLeadAdvice: facts.cannotLeadAdvice }),
@@ -140,10 +146,21 @@ function describeLeader(facts: NodeFacts): LeaderStatus | null {
 export class StartTime {
   readonly at = new Date();
   readonly #ticks = monotonicNow();
+  #latest = { stepMs: 0, seenAt: this.#ticks };
+  #oldStepMs = 0;
 
   /** In milliseconds. A suspended machine looks like a clock that was set forward. */
   clockStepMs(): number {
     const byWallClock = Date.now() - this.at.getTime();
     return Math.round(byWallClock - (monotonicNow() - this.#ticks));
+  }
+
+  /** The part of `clockStepMs()` that has been known for too long to warn of it. */
+  oldClockStepMs(now = monotonicNow()): number {
+    if (now - this.#latest.seenAt >= CLOCK_WARNING_MS) this.#oldStepMs = this.#latest.stepMs;
+    const stepMs = this.clockStepMs();
+    // The two clocks are not read at the same moment.
+    if (Math.abs(stepMs - this.#latest.stepMs) >= 1000) this.#latest = { stepMs, seenAt: now };
+    return this.#oldStepMs;
   }
 }

@@ -10,14 +10,13 @@ import { abandonAfter } from "../base/async/abortable.ts";
 import { poll } from "../base/async/delay.ts";
 import { tryParse } from "../base/schema.ts";
 import type { Configuration } from "../config/configuration.ts";
-import { isRemoval } from "../election/maintenance.ts";
 import { readJson } from "../net/http/server/request_body.ts";
 import { jsonResponse, RequestError } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
-import { isLoopback } from "../net/locality.ts";
 import { identityDirectories } from "../config/sections/env.ts";
 import type { AuditLog } from "./access/audit_log.ts";
 import type { BoundMaster } from "./bound_master.ts";
+import { takeoverRefusal } from "./takeover_refusal.ts";
 
 export interface TakeoverCalls {
   configuration: Configuration;
@@ -31,7 +30,6 @@ export const TAKEOVER_PATH = "/api/v1/takeover";
 const LIMITS = { maxBytes: 4096, timeoutMs: 10_000 };
 /** After a crash, a master first tries to close the old session. */
 const START_WAIT = { timeoutMs: 15_000, intervalMs: 100 };
-const FORGET = "without ZooKeeper, only a restart of this master ends that";
 const Body = v.object({ secret: v.string(), by: v.string() });
 
 /** The file that authorizes one request. Its name does not reveal the secret. */
@@ -49,7 +47,7 @@ export function takeoverRoutes(calls?: TakeoverCalls): Route[] {
     const actor = { by: body.by, from: master.address.host };
     audit.record("takeover requested", actor);
     await poll(() => Promise.resolve(master.components), Boolean, { ...START_WAIT, signal });
-    const reason = refusalOfSettings(calls) ?? await takeOver(calls);
+    const reason = await takeOver(calls);
     audit.record(reason === undefined ? "takeover forced" : "takeover refused", {
       ...actor,
       reason,
@@ -76,30 +74,13 @@ async function useProof(
   return await abandonAfter(useAny, limit).then(() => true, () => false);
 }
 
-function refusalOfSettings({ configuration, master }: TakeoverCalls): string | undefined {
-  const { zookeeper, state, rest, http } = configuration;
-  if (!zookeeper.isFailsafe) {
-    return "without masterd.failsafe on all hosts, returning masters would not look for it";
-  }
-  if (state.files !== undefined || state.required.length > 0) {
-    const data = state.files ? "saved files" : "required entries";
-    return `${data} are configured, and this host cannot know that it has the latest`;
-  }
-  const isHidden = isLoopback(rest.bindAddress ?? "") && !isLoopback(master.address.host) &&
-    !http.publicUrl?.includes("{");
-  return isHidden ? `returning masters could not reach it at ${rest.bindAddress}` : undefined;
-}
-
-async function takeOver({ master, signal }: TakeoverCalls): Promise<string | undefined> {
-  const { standing } = master;
-  const { services, command } = master.components ?? {};
-  if (services?.takeover === undefined) return "it is still starting";
-  const { maintenance } = standing.status;
-  if (maintenance && isRemoval(maintenance)) {
-    return "its host was removed, so returning masters would not look for it";
-  }
-  if (maintenance) return `it is in maintenance; ${FORGET}`;
-  if (command?.switch.isStopped) return `an operator has stopped the program; ${FORGET}`;
-  if (standing.worst?.level === "barred") return standing.worst.reason;
-  return await services.takeover.request(signal);
+async function takeOver(
+  { configuration, master, signal }: TakeoverCalls,
+): Promise<string | undefined> {
+  const { address: { host }, standing, components } = master;
+  const isStopped = components?.command?.switch.isStopped;
+  const refusal = takeoverRefusal(configuration, { host, standing, isStopped });
+  if (refusal !== undefined) return refusal;
+  const takeover = components?.services.takeover;
+  return takeover === undefined ? "it is still starting" : await takeover.request(signal);
 }

@@ -13,6 +13,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import { clientOptions } from "../../coordination/zookeeper_access.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { Clock, Refusal, StorageCheck } from "../snapshot.ts";
+import { CLOCK_WARNING_MS } from "../rules/clock_rules.ts";
 import { checkStorage, type OpenStorage } from "./storage.ts";
 
 /** Results of the checks that `masterd doctor` makes with its own ZooKeeper session. */
@@ -147,8 +148,10 @@ export function clockOf(
   let latestMs = -Infinity;
   let stepMs = 0;
   for (const { atMs } of ordered) {
-    stepMs = Math.min(stepMs, atMs - latestMs);
-    latestMs = Math.max(latestMs, atMs);
+    // Nodes keep their timestamps for as long as their masters run.
+    const isRecent = newest.atMs - atMs < CLOCK_WARNING_MS;
+    if (isRecent) stepMs = Math.min(stepMs, atMs - latestMs);
+    latestMs = isRecent ? Math.max(latestMs, atMs) : atMs;
   }
   const ms = newest.atMs - now;
   // A past timestamp may be from an old transaction; a future one proves that the clock is ahead.

@@ -103,12 +103,12 @@ async function askAddress(
 
 /** Compares a master's clock with this host's; undefined if the master does not report its time. */
 export function clockOf(
-  { node: { now, clockStepMs } }: Pick<MasterStatus, "node">,
+  { node: { now, clockStepMs }, oldClockStepMs = 0 }: Pick<MasterStatus, "node" | "oldClockStepMs">,
   { of, askedAt, answeredAt }: { of: string; askedAt: number; answeredAt: number },
 ): Clock | undefined {
   const time = Date.parse(now ?? "");
   if (Number.isNaN(time)) return undefined;
   const ms = time - (askedAt + answeredAt) / 2;
   const offset = { ms, uncertaintyMs: (answeredAt - askedAt) / 2 };
-  return { of, offset, ...(clockStepMs === null ? {} : { stepMs: clockStepMs }) };
+  return { of, offset, ...(clockStepMs === null ? {} : { stepMs: clockStepMs - oldClockStepMs }) };
 }

@@ -194,6 +194,8 @@ const Status = v.object({
   hidesProcesses: orAbsent(v.boolean()),
   execChecks: orAbsent(v.object({ ready: Flag, host: Flag })),
   possibleLeader: orAbsent(Printable),
+  refusesTakeover: orAbsent(v.boolean()),
+  oldClockStepMs: orAbsent(Finite),
   state: orNull(State),
   stateAccess: orAbsent(StateAccess),
   virtualIpProblem: orAbsent(Problem),

@@ -5,6 +5,8 @@ import { duration, listed } from "../../base/text/phrases.ts";
 /** Tolerates late answers of busy hosts, and times in whole seconds. */
 const STEP_MS = 2000;
 const APART_MS = 5000;
+/** For how long a clock that was set is reported. */
+export const CLOCK_WARNING_MS = 3_600_000;
 
 /** Findings about the clocks of the hosts. */
 export const CLOCK_RULES: readonly Rule[] = [
@@ -16,7 +18,7 @@ export const CLOCK_RULES: readonly Rule[] = [
     sentence: (jumped) => `Clocks were set: ${listed(jumped.map(jumpOf))}`,
     advice: () =>
       "Leases do not depend on it, but times in logs do: check the time service of that host " +
-      "(chronyc tracking, timedatectl)",
+      "(chronyc tracking, timedatectl). This warning ends after an hour",
   }),
   rule({
     name: "clocks-apart",

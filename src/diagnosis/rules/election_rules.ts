@@ -15,6 +15,7 @@ import { describePause } from "../text.ts";
 import { reportedObstacle } from "./candidate.ts";
 import { commandOf, RAISE_READY_TIMEOUT } from "./command.ts";
 import { type Finding, type Rule, rule, some, WAIT } from "./finding.ts";
+import { REPLACE_DEAD_MASTER } from "./remedies.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
 
 const OWN_CLUSTER_ID = "If that program should run next to masterd, give one of them another " +
@@ -62,13 +63,14 @@ export const ELECTION_RULES: readonly Rule[] = [
         : why === "stranger"
         ? `belongs to session ${candidate.session}, which is not masterd and does not lead`
         : `belongs to session ${candidate.session} of a master that ${why}`),
-    advice: ({ candidate: { path }, why }) =>
+    advice: ({ candidate: { path }, why, isReplaced }) =>
       why === "persistent"
         ? `Delete the node: zkCli.sh delete ${path}`
         : why === "stranger"
         ? `${OWN_CLUSTER_ID}; otherwise, stop it`
-        : "If its process is dead, its session ends after the session timeout, or immediately " +
-          "if you run `masterd release` on that host; if its process is frozen, kill it",
+        : isReplaced
+        ? "Wait until that session ends after the session timeout"
+        : REPLACE_DEAD_MASTER,
     explains: ["no-leader", "foreign-candidates"],
   }),
   rule({
@@ -190,7 +192,9 @@ function unlisted(snapshot: ClusterSnapshot): MasterSnapshot[] {
 }
 
 /** The first in the queue, if it blocks the others; `why` is a kind, or describes its master. */
-function blocker(snapshot: ClusterSnapshot): { candidate: Candidate; why: string } | undefined {
+function blocker(
+  snapshot: ClusterSnapshot,
+): { candidate: Candidate; why: string; isReplaced?: true } | undefined {
   const candidate = seenElection(snapshot)?.queue?.[0];
   if (candidate === undefined) return undefined;
   const { session, isMaster, isPublished, participant } = candidate;
@@ -200,7 +204,7 @@ function blocker(snapshot: ClusterSnapshot): { candidate: Candidate; why: string
   const own = answer?.kind === "master" ? answer.status.connection.sessionId : undefined;
   if (own === session) return undefined;
   if (!isMaster) return { candidate, why: "stranger" };
-  if (own !== undefined) return { candidate, why: "died and was restarted" };
+  if (own !== undefined) return { candidate, why: "died and was restarted", isReplaced: true };
   if (answer?.kind !== "unreachable" || answering(snapshot).length === 0) return undefined;
   return { candidate, why: `does not answer: ${answer.cause}` };
 }

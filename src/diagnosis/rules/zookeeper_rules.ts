@@ -222,6 +222,7 @@ function unreachableAdvice(subject: string, snapshot: ClusterSnapshot): string {
 function lastResort(snapshot: ClusterSnapshot): string {
   const [survivor, ...others] = answering(snapshot);
   if (survivor === undefined || others.length > 0 || survivor.status.role === "leader") return "";
+  if (survivor.status.refusesTakeover || survivor.status.connection.kind === "connected") return "";
   return ". The last resort, if all other masters are stopped, is `masterd takeover --force` " +
     `on ${survivor.host}; read its --help`;
 }

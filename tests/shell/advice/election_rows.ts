@@ -8,7 +8,7 @@ import { main } from "../../support/daemons/program.ts";
 import { sourceScript } from "../../support/hosts/installation.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { type Row, untilFindings } from "./row.ts";
+import { commandsIn, type Row, untilFindings } from "./row.ts";
 import { LAYOUT, type Service } from "./service.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
@@ -170,6 +170,21 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
     finding: "no-quorum",
     cause: (service) => service.sh("masterd stop-zookeeper-quorum"),
     follow: ["masterd start-zookeeper-quorum"],
+  },
+  {
+    finding: "no-quorum",
+    when: "of a ZooKeeper that another installation runs",
+    cause: async (service) => {
+      await service.sh("masterd stop-zookeeper-quorum; sed -i /^server/d conf/zoo.cfg");
+      await untilFindings(
+        service,
+        (all) =>
+          all.some(({ name, advice }) => name === "no-quorum" && commandsIn(advice!).length === 0),
+      );
+    },
+    follow: [
+      (service) => service.sh("cp conf.original/zoo.cfg conf; masterd start-zookeeper-quorum"),
+    ],
   },
   {
     finding: "connection-limit",

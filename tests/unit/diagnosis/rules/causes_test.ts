@@ -115,6 +115,16 @@ Deno.test("Only a master without failsafe mode gets advice about versions", () =
   assert.match(advice("unsupported"), /version.*reset-failsafe/);
 });
 
+Deno.test("A forced takeover is advised only where it would be accepted", () => {
+  const cutOff = (refusesTakeover?: true) =>
+    leader({ role: "standby", connection: { kind: "lost" }, refusesTakeover });
+  const advice = (...masters: MasterSnapshot[]) =>
+    adviceOf("no-quorum", { election: UNREACHABLE, masters, servers: servers(REFUSED) });
+  assert.match(advice(cutOff()), /takeover --force/);
+  assert.doesNotMatch(advice(cutOff(true)), /takeover/);
+  assert.doesNotMatch(advice(cutOff(), cutOff()), /takeover/);
+});
+
 Deno.test("A firewall between running daemons gets no advice to start them", () => {
   const masters = [master("a:8081", reports({ connection: "suspended" }))];
   const election = UNREACHABLE;
