@@ -1,4 +1,4 @@
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { abandonAfter } from "../base/async/abortable.ts";
 
 /** What `df` reports about a mounted file system. */
@@ -33,9 +33,10 @@ export async function findDisks(
 }
 
 async function askDf(paths: readonly string[], signal: AbortSignal): Promise<readonly Disk[]> {
-  const directories = await Promise.all(paths.map((path) => nearestExisting(path)));
+  const directories = await Promise.all(paths.map((path) => nearestExisting(resolve(path))));
   const { stdout } = await new Deno.Command("df", {
     args: ["-PTk", "--", ...directories],
+    cwd: "/",
     env: { LC_ALL: "C" },
     stderr: "null",
     signal,

@@ -78,7 +78,8 @@ set_up() {
   masterd start-cluster
 }
 
-# FUSE drops the pages of a changed file when it is opened, also those that processes have mapped.
+# FUSE drops the pages of a changed file when it is opened, even locked ones. So the master freezes like one whose
+# limit of locked memory is too low. stalled_disk.sh tests the normal case.
 evict_binary() { # N
   local file files
   mapfile -t files < <(find "${hosts_dir}/$1/binary" -type f -executable -size +10M -exec touch {} \; -printf '%P\n')

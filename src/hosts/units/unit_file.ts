@@ -55,6 +55,9 @@ export interface UnitSetup extends Omit<DaemonSettings, "kind"> {
 
 export const HEADER = "# Written by masterd install-units";
 
+/** For os/locked_program.ts. Commands inherit it, so a fixed size could lower the limit that a host gives them. */
+const LOCKED_MEMORY = "LimitMEMLOCK=infinity";
+
 /** As in conf/systemd. */
 const SANDBOX = [
   ...[
@@ -141,6 +144,7 @@ export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: str
     [`SuccessExitStatus=${RELEASE_OUTCOMES.join(" ")}`, "Restart=on-abnormal", "RestartSec=1s"],
     // A restart of the master waits for this.
     "TimeoutStopSec=500ms",
+    LOCKED_MEMORY,
     "SyslogIdentifier=%N",
     scope === "system" && privilegeLines(needs, setup),
     scope === "system" && isSandboxed(setup) && `ReadWritePaths=-${runtimeDir}`,
@@ -210,6 +214,7 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
     ["Restart=always", `RestartSec=${kind === "standalonesession" ? "100ms" : "1s"}`],
     `RestartPreventExitStatus=${EXIT_USAGE} ${EXIT_CONFIGURATION}`,
     ["LimitNOFILE=65536", "TasksMax=infinity", "SyslogIdentifier=%N"],
+    kind !== "zookeeper" && LOCKED_MEMORY,
     ["RuntimeDirectory=%N", "RuntimeDirectoryPreserve=yes"],
     scope === "system" && volatileDir && `RuntimeDirectory=${volatileDir}`,
     // The packages link this directory to /var/log/masterd, which a reboot deletes on some hosts.

@@ -126,7 +126,7 @@ async function checkAccess(
     ...directory,
     ...foreign.map(({ path }) => path),
   ];
-  const { stdout } = await new Deno.Command("sh", { args, signal }).output();
+  const { stdout } = await new Deno.Command("sh", { args, cwd: "/", signal }).output();
   if (stdout.length === 0) return;
   throw new Error(
     `${new TextDecoder().decode(stdout)} is not writable for the user with the ID ${Deno.uid()}; ` +

@@ -84,10 +84,12 @@ async function run(
 ): Promise<string[]> {
   // A command of another user also starts in a directory that it could not enter.
   const text = `[ "$0" = . ] || cd -- "$0" >/dev/null || exit\n${withoutComments(script)}`;
-  const [first, ...rest] = confined(["/bin/sh", "-c", text, cwd, ...args], { user });
+  const check = confined(["/bin/sh", "-c", text, cwd, ...args], { user });
+  // Deno would enter the current directory again on this thread, and wait for its disk.
+  const entering = { args: ["-c", 'cd -- "$0" && exec "$@"', Deno.cwd(), ...check], cwd: "/" };
   const { stdout } = await abandonAfter(
     (signal) =>
-      new Deno.Command(first, { args: rest, stdin: "null", stderr: "null", signal }).output(),
+      new Deno.Command("/bin/sh", { ...entering, stdin: "null", stderr: "null", signal }).output(),
     { act: `Looking for ${args[1]}`, timeoutMs: LIMIT_MS, signal },
   );
   return new TextDecoder().decode(stdout).split("\n");

@@ -84,6 +84,7 @@ export async function runScript(
   // Users other than root often lack these directories in their PATH.
   const child = new Deno.Command("sh", {
     args: ["-c", `PATH=$PATH:/usr/sbin:/sbin\n${script}`, "sh", ...args],
+    cwd: "/",
     detached: true,
     stdin: "null",
     stdout: "piped",

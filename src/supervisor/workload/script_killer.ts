@@ -58,6 +58,7 @@ export class ScriptKiller implements AsyncDisposable {
       const child = new Deno.Command("sh", {
         args: ["-c", RUN_FROM_ENVIRONMENT, "masterd-script-killer"],
         env: scriptEnvironment(SHELL_SCRIPT, this.#program),
+        cwd: "/",
         detached: true,
         stdin: "piped",
         stdout: "null",

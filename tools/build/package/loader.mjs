@@ -84,8 +84,12 @@ function mapModules() {
   const address = libc.symbols.mmap(null, BigInt(size), PROT_READ, MAP_PRIVATE, fd, 0n);
   libc.symbols.close(fd);
   libc.close();
-  if (address === -1n) throw new Error(`Cannot read ${MODULES}: check its mode, or install masterd again`);
-  return new Uint8Array(Deno.UnsafePointerView.getArrayBuffer(Deno.UnsafePointer.create(address), size));
+  if (address === -1n) {
+    throw new Error(`Cannot read ${MODULES}: check its mode, or install masterd again`);
+  }
+  return new Uint8Array(
+    Deno.UnsafePointerView.getArrayBuffer(Deno.UnsafePointer.create(address), size),
+  );
 }
 
 function readText(file, { start, size }) {
