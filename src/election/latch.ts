@@ -98,6 +98,7 @@ export async function waitForTurn<T>(
     if (foreign.length > 0) options.onForeign(foreign);
     const position = candidates.indexOf(node.name);
     if (position < 0) throw new LatchNodeGoneError(`Latch node ${node.path} was deleted`);
+    requireUniquePlace(node, { candidates, latch });
     // A backup of ZooKeeper can bring back a node that this session has deleted. It would block all others.
     const restored = options.isOnlyCandidate &&
       candidates.slice(0, position).find((name) => name.includes(markOf(zk)));
@@ -111,6 +112,23 @@ export async function waitForTurn<T>(
     await watchData(zk, joinPath(latch, predecessor), round);
   }
   throw signal.reason;
+}
+
+/**
+ * At the end of its counter, a server repeats the last number, or continues with negative ones. Such a node could be
+ * sorted before that of a leader. Of two nodes with any equal number, the later one always sees the other.
+ */
+function requireUniquePlace(
+  { name }: LatchNode,
+  { candidates, latch }: { candidates: readonly string[]; latch: string },
+): void {
+  const ending = name.slice(name.lastIndexOf("latch-"));
+  const isShared = candidates.some((other) => other !== name && other.endsWith(ending));
+  if (!isShared && !/^latch-(?:-|2147483647)/.test(ending)) return;
+  throw new Error(
+    `ZooKeeper has run out of unique sequence numbers for ${latch}: stop all masters, ` +
+      "delete that node if it still exists, and start them again",
+  );
 }
 
 /**

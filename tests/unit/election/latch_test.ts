@@ -121,3 +121,23 @@ Deno.test("waitForTurn() throws if its own node or the whole latch is missing", 
   ensemble.remove(LATCH);
   await assert.rejects(waitForTurn(zk, node, turnOptions), LatchNodeGoneError);
 });
+
+for (
+  const [what, own, leader] of [
+    ["the number of another node", "0000000005", "0000000005"],
+    ["the last number", "2147483647", undefined],
+    ["a number after an overflow", "-2147483648", "2147483646"],
+  ]
+) {
+  Deno.test(`waitForTurn() refuses a node with ${what}, and gives advice`, async () => {
+    const { ensemble, zk, options } = setUp();
+    const name = `_c_a-latch-${own}`;
+    const node = { name, path: `${LATCH}/${name}`, czxid: 2n };
+    ensemble.put(node.path, { owner: OWN_ID });
+    if (leader) ensemble.put(`${LATCH}/_c_b-latch-${leader}`, { owner: OLD_ID });
+    await assert.rejects(
+      waitForTurn(zk, node, { ...options, readNext: () => Promise.resolve() }),
+      /sequence numbers for \/leader\/latch: stop all masters, delete that node/,
+    );
+  });
+}
