@@ -5,7 +5,7 @@ import { type SupervisorReport, unsharedStorage } from "./supervisor_report.ts";
 
 const FIX_CAUSE =
   "Fix the cause; `masterd logs` has the details. Each restart reads Flink's configuration again, " +
-  "but other directories and ports need `masterd stop-cluster` and `start-cluster`";
+  "but other directories and ports need `masterd stop-cluster` and `masterd start-cluster`";
 
 /** Findings from the reports of the supervisors. They name causes, so they come first. */
 export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
@@ -102,7 +102,7 @@ export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
       }`,
     advice: () =>
       "Fix the command, and try it on that host with `masterd notify --test`. " +
-      "This warning ends when that supervisor delivers an event or is restarted",
+      "This warning ends when that supervisor delivers an event or is restarted, or after a day",
   }),
 ];
 

@@ -15,7 +15,7 @@ type Daemon = { name: string; failure?: string; supervisor?: SupervisorReport };
 const START = "Run `masterd start-cluster`, or Flink's scripts if they started the cluster";
 const READ_LOGS = "If this lasts, read `masterd logs`";
 
-const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
+export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   ...ZOOKEEPER_RULES,
   ...DAEMON_RULES,
   rule({

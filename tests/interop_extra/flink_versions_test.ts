@@ -29,6 +29,7 @@ Deno.test("an application moves to the next major version of Flink only through 
       new RegExp(`${id}[^]*--savepointPath`),
     );
   }
+  // The advice of the finding jobs-of-other-version.
   await install("MASTERD_FLINK_HOME");
   await cluster.resumesAfter(async () => {
     const text = await cluster.run(

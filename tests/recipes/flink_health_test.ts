@@ -7,7 +7,7 @@ import { promtool } from "../support/promtool.ts";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { fakeFlink } from "./fake_flink.ts";
+import { fakeFlink } from "../support/flink/fake_flink.ts";
 
 const TOKEN = "0123456789abcdef";
 

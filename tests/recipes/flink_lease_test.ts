@@ -6,7 +6,7 @@ import { argumentsOf } from "../support/process_tree.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { fakeFlink } from "./fake_flink.ts";
+import { fakeFlink } from "../support/flink/fake_flink.ts";
 
 /** Longer than the default lease. */
 const FAULT_MS = 9000;

@@ -7,7 +7,7 @@ import { ownProgram } from "../../src/os/own_program.ts";
 import { freePorts } from "../support/ports.ts";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
-import { fakeFlink } from "./fake_flink.ts";
+import { fakeFlink } from "../support/flink/fake_flink.ts";
 
 /** A Flink with two JobManagers, whose ZooKeeper is in its own zoo.cfg and not yet started. */
 async function ownFlink() {

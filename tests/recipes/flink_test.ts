@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { fakeFlink } from "./fake_flink.ts";
+import { fakeFlink } from "../support/flink/fake_flink.ts";
 
 Deno.test("commands say why they cannot act on a Flink", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });

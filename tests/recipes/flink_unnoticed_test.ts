@@ -8,7 +8,7 @@ import { readReports } from "../../src/flink/supervisor_report.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
-import { fakeFlink } from "./fake_flink.ts";
+import { fakeFlink } from "../support/flink/fake_flink.ts";
 
 const NAMESPACE = "/flink/default";
 

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { RULES } from "../../../src/diagnosis/rules/diagnosis.ts";
 import type { Rule } from "../../../src/diagnosis/rules/finding.ts";
+import { APPLICATION_ENDED } from "../../../src/flink/application_rules.ts";
+import { FLINK_RULES } from "../../../src/flink/diagnosis.ts";
 import { commandsIn } from "./row.ts";
-import { TABLE, type Table } from "./table.ts";
+import { FLINK_TABLE, TABLE, type Table } from "./table.ts";
 
 function assertComplete(
   { rows, elsewhere, withoutCommand }: Table,
@@ -28,4 +30,6 @@ function adviceOf(rule: Rule<never>): string {
 
 Deno.test("each finding has a row, unless its advice names no command", () => {
   assertComplete(TABLE, RULES);
+  const ofFlink = FLINK_RULES.filter((rule) => !RULES.some((shared) => shared === rule));
+  assertComplete(FLINK_TABLE, [...ofFlink, APPLICATION_ENDED]);
 });

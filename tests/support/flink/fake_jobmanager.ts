@@ -5,9 +5,9 @@
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, parentPath, retryOnConnectionLoss } from "zookeeper";
-import { latchQueue } from "../../src/election/latch_order.ts";
-import { electionLayout } from "../../src/election/layout.ts";
-import { encodeLeaderInformation } from "../../src/election/leader_format.ts";
+import { latchQueue } from "../../../src/election/latch_order.ts";
+import { electionLayout } from "../../../src/election/layout.ts";
+import { encodeLeaderInformation } from "../../../src/election/leader_format.ts";
 
 const setting = (key: string) =>
   Deno.args.findLast((word) => word.startsWith(`${key}=`))!.slice(key.length + 1);
@@ -33,7 +33,11 @@ const ROUTES: Record<string, unknown> = {
 
 Deno.serve({ hostname: "127.0.0.1", port }, ({ url }) => {
   if (existsSync("deny")) return new Response("", { status: 401 });
-  return Response.json(ROUTES[new URL(url).pathname] ?? {});
+  const replies = existsSync("replies.json")
+    ? JSON.parse(readFileSync("replies.json", "utf8"))
+    : {};
+  const { pathname } = new URL(url);
+  return Response.json(replies[pathname] ?? ROUTES[pathname] ?? {});
 });
 
 const { latch, connectionInfo } = electionLayout("/flink/default");
@@ -42,6 +46,7 @@ const zk = await connect(setting("high-availability.zookeeper.quorum"), {
   sessionTimeoutMs: 600_000,
   signal: AbortSignal.timeout(60_000),
 });
+while (existsSync("outside")) await sleep(100);
 for (const path of [latch, parentPath(connectionInfo)]) await zk.createPath(path);
 await zk.create(`${latch}/${Deno.pid}-latch-`, new Uint8Array(), { mode: "ephemeralSequential" });
 // Shows who acts as the leader, and in which order.
@@ -53,6 +58,12 @@ while (
     .startsWith(`${Deno.pid}-`)
 ) await sleep(100);
 appendFileSync("roles", `${port} leads\n`);
+if (existsSync(`unrecoverable-${port}`)) {
+  console.log(
+    "Caused by: org.apache.flink.util.FlinkRuntimeException: Could not recover job with job id 1.",
+  );
+  Deno.exit(2);
+}
 if (existsSync(`unable-${port}`)) Deno.exit(2);
 const leader = { address: `http://127.0.0.1:${port}`, leaderSessionId: crypto.randomUUID() };
 await zk.create(connectionInfo, encodeLeaderInformation(leader), { mode: "ephemeral" });

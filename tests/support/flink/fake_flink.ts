@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { APPLICATION_DAEMON, FLINK_DAEMONS } from "../../src/flink/distribution.ts";
-import { ownProgram } from "../../src/os/own_program.ts";
-import { freePorts } from "../support/ports.ts";
-import { TestProcess } from "../support/process.ts";
+import { APPLICATION_DAEMON, FLINK_DAEMONS } from "../../../src/flink/distribution.ts";
+import { ownProgram } from "../../../src/os/own_program.ts";
+import { freePorts } from "../ports.ts";
+import { TestProcess } from "../process.ts";
 
 const FAKE = join(import.meta.dirname!, "fake_jobmanager.ts");
 

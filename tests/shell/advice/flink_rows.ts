@@ -1,0 +1,146 @@
+/**
+ * The rows about Flink. The supervisors are real, and run the stand-in for Flink of the recipe tests.
+ * @module
+ */
+import assert from "node:assert/strict";
+import type { FlinkSnapshot, JobManagerSnapshot } from "../../../src/flink/snapshot.ts";
+import { fakeFlink } from "../../support/flink/fake_flink.ts";
+import { sourceScript } from "../../support/hosts/installation.ts";
+import { run } from "../../support/login_shell.ts";
+import { freePort } from "../../support/ports.ts";
+import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import type { Row, Site } from "./row.ts";
+
+const START = "masterd start-cluster";
+
+export async function openFlink(): Promise<Site> {
+  await using stack = new AsyncDisposableStack();
+  const server = stack.use(await ZooKeeperServer.start({ kind: "embedded" }));
+  const { home, write } = stack.use(await fakeFlink(server.address, { jobManagers: 2 }));
+  const environment = { PATH: `${home}/bin:${Deno.env.get("PATH")}` };
+  const type: Site["type"] = async (line) => {
+    const { code, lines, errors } = await run("sh", ["-ec", line], {
+      environment,
+      directory: home,
+    });
+    return { code, text: [...lines, errors].join("\n") };
+  };
+  await write("bin/masterd", sourceScript());
+  stack.defer(async () => void await type("masterd stop-cluster"));
+  await sh(`touch checkpoint; cp -r bin bin.original; ${START}`)({ type });
+  return Object.assign(stack.move(), { home, type });
+}
+
+function sh(line: string): (site: Pick<Site, "type">) => Promise<void> {
+  return async (site) => {
+    const { code, text } = await site.type(line);
+    assert.equal(code, 0, text);
+  };
+}
+
+/** Replaces a reply of the REST API. */
+function replies(path: string, reply: object): (site: Site) => Promise<void> {
+  return sh(`echo '${JSON.stringify({ [path]: reply })}' >new; mv new replies.json`);
+}
+
+async function jobManager(site: Site, role: string): Promise<JobManagerSnapshot> {
+  const { jobManagers }: FlinkSnapshot = JSON.parse(
+    (await site.type("masterd status --json 2>/dev/null")).text,
+  );
+  return jobManagers.find((one) => one.role === role)!;
+}
+
+async function control(site: Site, verb: string, options = ""): Promise<void> {
+  const { port } = await jobManager(site, "standby");
+  await sh(
+    `masterd flink-daemon ${verb} jobmanager --host localhost --instance ${port} ${options}`,
+  )(site);
+}
+
+const repairReplies = sh("rm replies.json");
+
+export const FLINK_ROWS: readonly Row<Site>[] = [
+  { finding: "flink-stopped", cause: sh("masterd stop-cluster"), follow: [START] },
+  { finding: "jobmanagers-unreachable", cause: (site) => control(site, "stop"), follow: [START] },
+  {
+    finding: "jobmanagers-outside-election",
+    cause: async (site) => {
+      await sh("touch outside")(site);
+      await control(site, "restart");
+    },
+    follow: [sh("rm outside")],
+  },
+  {
+    finding: "rest-unreadable",
+    cause: replies("/jobs/overview", { jobs: 1 }),
+    follow: [repairReplies],
+  },
+  {
+    finding: "checkpoints-failing",
+    cause: replies("/jobs/1/checkpoints", { history: Array(5).fill({ status: "FAILED" }) }),
+    follow: [repairReplies],
+  },
+  {
+    finding: "jobs-failed",
+    cause: async (site) => sh(`touch failed-${(await jobManager(site, "leader")).port}`)(site),
+    follow: ["masterd job dismiss"],
+    afterwards: sh("rm failed-*"),
+  },
+  {
+    finding: "recovery-failed",
+    cause: async (site) => {
+      await site.type(
+        `touch unrecoverable-${(await jobManager(site, "standby")).port}; masterd switchover`,
+      );
+    },
+    follow: [sh("rm unrecoverable-*"), "masterd switchover"],
+  },
+  {
+    finding: "status-port-closed",
+    cause: (site) =>
+      control(
+        site,
+        "restart",
+        `-D masterd.flink.status-port=${freePort()} -D masterd.token-file=missing`,
+      ),
+    follow: ["masterd rolling-restart"],
+  },
+  { finding: "taskmanagers-missing", cause: sh("echo localhost >conf/workers"), follow: [START] },
+  {
+    finding: "taskmanagers-unregistered",
+    cause: replies("/taskmanagers", { taskmanagers: [] }),
+    follow: [repairReplies],
+  },
+  {
+    finding: ["jobmanagers-crashing", "taskmanagers-crashing", "no-leader"],
+    cause: (site) =>
+      site.type(`masterd stop-cluster; sed -i '1a exit 1' bin/*manager.sh; ${START}`),
+    follow: [sh("cp bin.original/*manager.sh bin"), "masterd stop-cluster", START],
+  },
+  {
+    finding: "notify-failing",
+    cause: sh(
+      `masterd stop-cluster; : >conf/workers; printf '#!/bin/sh\\nfalse' >bin/notify; chmod +x bin/notify
+      echo 'masterd.notify: notify' >>conf/config.yaml; ${START}; masterd switchover`,
+    ),
+    follow: [
+      sh("sed -i s/false/true/ bin/notify"),
+      "masterd notify",
+      sh("masterd rolling-restart"),
+    ],
+  },
+  {
+    finding: "application-without-job",
+    cause: async (site) => {
+      await sh(`masterd stop-cluster; ${START} --application`)(site);
+      await replies("/jobs/overview", { jobs: [] })(site);
+    },
+    follow: [repairReplies],
+  },
+  {
+    finding: "application-ended",
+    cause: sh(`masterd stop-cluster; ${START} --application; echo 163 >new; mv new exit`),
+    fill: () => ({ ARGUMENTS: "--job-classname Example" }),
+    follow: [START],
+  },
+];
