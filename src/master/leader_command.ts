@@ -5,7 +5,7 @@ import { backoff } from "../base/async/backoff.ts";
 import { delay, sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
-import { longestStopGrace } from "../diagnosis/preflight/lease_check.ts";
+import { longestStopGrace } from "../supervisor/lease_reserve.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
 import type { Hook, RunContext } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";

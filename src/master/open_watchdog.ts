@@ -1,5 +1,6 @@
 import type { HighAvailabilityServices } from "../coordination/services.ts";
-import { cleanupMsOf, longestStopGrace } from "../diagnosis/preflight/lease_check.ts";
+import { stopNeedsOf } from "../config/stop_needs.ts";
+import { longestStopGrace } from "../supervisor/lease_reserve.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import type { SessionRecorder } from "../supervisor/release/session_recorder.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
@@ -32,8 +33,7 @@ export async function openWatchdog(
   };
   return await Watchdog.open({
     ...watchdog,
-    afterStopMs: hook?.timeoutMs ?? 0,
-    cleanupMs: cleanupMsOf(configuration),
+    needs: stopNeedsOf(configuration),
     reservableMs: () => {
       const { sessionTimeoutMs } = connection.value.kind === "connected"
         ? connection.value

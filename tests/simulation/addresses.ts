@@ -1,7 +1,7 @@
 /** The real `VirtualIps` of a master, over models of the kernel and the address guard. */
 import { aborted } from "../../src/base/async/abortable.ts";
 import type { Logger } from "../../src/base/log/logger.ts";
-import { longestStopGrace } from "../../src/diagnosis/preflight/lease_check.ts";
+import { longestStopGrace } from "../../src/supervisor/lease_reserve.ts";
 import type { VirtualIp } from "../../src/net/virtual_ip.ts";
 import {
   type AddressOrder,

@@ -1,7 +1,7 @@
 import { Buffer } from "node:buffer";
 import { delay } from "../../src/base/async/delay.ts";
 import type { Configuration } from "../../src/config/configuration.ts";
-import { longestStopGrace } from "../../src/diagnosis/preflight/lease_check.ts";
+import { longestStopGrace } from "../../src/supervisor/lease_reserve.ts";
 import { FailsafeMember } from "../../src/election/failsafe/member.ts";
 import type { Leadership } from "../../src/election/leadership.ts";
 import type { HighAvailabilityServices } from "../../src/coordination/services.ts";

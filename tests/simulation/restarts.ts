@@ -1,6 +1,6 @@
 import { AnySignal } from "../../src/base/async/any_signal.ts";
 import { LatestValue } from "../../src/base/async/latest_value.ts";
-import { longestStopGrace } from "../../src/diagnosis/preflight/lease_check.ts";
+import { longestStopGrace } from "../../src/supervisor/lease_reserve.ts";
 import type { Leadership } from "../../src/election/leadership.ts";
 import type { RunContext } from "../../src/supervisor/command_options.ts";
 import type { HealthOptions } from "../../src/supervisor/health/health_checks.ts";

@@ -29,8 +29,7 @@ class Host implements Disposable {
     const watchdog = await Watchdog.open({
       path: "/dev/watchdog99",
       timeoutMs: TIMEOUT_MS,
-      afterStopMs: 2000,
-      cleanupMs: 2250,
+      needs: { stopGraceMs: 250, afterStopMs: 2000 },
       reservableMs: () => 15_000,
       testHook: () => (this.hookTests++, Promise.resolve(this.hookFailure)),
       cleanUp: () => Promise.resolve(this.hookFailure),

@@ -6,12 +6,11 @@
 import type { Problem } from "../../base/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
 import { hostKey } from "../../net/locality.ts";
-import type { AddressRemoval } from "../../net/virtual_ip.ts";
+import { stopNeedsOf } from "../../config/stop_needs.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
-import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
-import { resetWithinMs } from "../../supervisor/watchdog/timing.ts";
-import { addressRemovalOf, longestStopGrace, summarizeLease } from "./lease_check.ts";
+import { longestStopGrace, reserveMs, type StopNeeds } from "../../supervisor/lease_reserve.ts";
+import { summarizeLease } from "./lease_check.ts";
 import type { Installation } from "./installation.ts";
 
 /** The limits are numbers of ticks, as in zoo.cfg. */
@@ -21,16 +20,8 @@ export interface Timing extends LeaseTerms {
   readonly maxSessionTimeoutMs?: number;
 }
 
-/** What a leader needs the end of its lease for. */
-export interface StopNeeds {
-  /** A quarter of the session timeout by default. */
-  readonly stopGraceMs?: number;
-  readonly afterStopMs: number;
-  /** Undefined without a virtual IP address. */
-  readonly addressRemoval?: AddressRemoval;
-  /** Undefined without a watchdog. */
-  readonly watchdogTimeoutMs?: number;
-}
+/** While the session timeout is being chosen, the grace period can be left to its default, a quarter of it. */
+export type PlannedNeeds = Omit<StopNeeds, "stopGraceMs"> & { readonly stopGraceMs?: number };
 
 /** ZooKeeper's usual values: assumed for existing servers, and written by earlier versions of init. */
 export const USUAL_TIMING: Timing = {
@@ -53,7 +44,7 @@ const ELECTION_MS = 500;
 const RECONNECT_MS = 200;
 
 /** Whether stopping fits into the lease while ZooKeeper works. */
-export function leavesTimeToStop(terms: LeaseTerms, needs: StopNeeds): boolean {
+export function leavesTimeToStop(terms: LeaseTerms, needs: PlannedNeeds): boolean {
   return terms.sessionTimeoutMs >= 2 * terms.tickTimeMs &&
     reservedMs(terms, needs) <= longestStopGrace(terms);
 }
@@ -64,7 +55,7 @@ export function leavesTimeToStop(terms: LeaseTerms, needs: StopNeeds): boolean {
  */
 export function deriveTiming(
   minSessionMs: number,
-  needs: StopNeeds,
+  needs: PlannedNeeds,
   limits: { minTickMs?: number; maxTickMs?: number; minSyncMs?: number } = {},
 ): Timing {
   const { minTickMs = 0, maxTickMs = Infinity, minSyncMs = 0 } = limits;
@@ -109,12 +100,7 @@ export function checkFailoverTiming({ loaded, masters, zooCfg }: Installation): 
     return [];
   }
   const terms = { sessionTimeoutMs: lease.sessionTimeoutMs, tickTimeMs: zookeeper.tickTimeMs };
-  const needs: StopNeeds = {
-    stopGraceMs: command?.stopGraceMs ?? 0,
-    afterStopMs: command?.afterStop?.timeoutMs ?? 0,
-    addressRemoval: addressRemovalOf(loaded.configuration),
-    watchdogTimeoutMs: loaded.configuration.watchdog?.timeoutMs,
-  };
+  const needs = stopNeedsOf(loaded.configuration);
   const syncLimit = Number(zooCfg.settings.get("syncLimit") ?? USUAL_TIMING.syncLimit);
   const neededMs = Math.round(outageMs({ ...terms, tickTimeMs: zooCfg.tickTimeMs, syncLimit }));
   const leftMs = Math.round(Math.max(0, toleratedMs(terms, needs)));
@@ -128,7 +114,7 @@ export function checkFailoverTiming({ loaded, masters, zooCfg }: Installation): 
 }
 
 /** Ticks only get shorter, and first on the servers: masters must never count on shorter ones than the servers have. */
-function advice(terms: LeaseTerms, needs: StopNeeds, { tickTimeMs, settings }: ZooCfg): string {
+function advice(terms: LeaseTerms, needs: PlannedNeeds, { tickTimeMs, settings }: ZooCfg): string {
   const timing = deriveTiming(terms.sessionTimeoutMs, needs, {
     maxTickMs: Math.min(tickTimeMs, terms.tickTimeMs),
     // During the change, restarted servers follow a leader that still pings every half of an old tick.
@@ -158,12 +144,10 @@ export function outageMs(timing: Omit<Timing, "initLimit">): number {
 }
 
 /** How long a leader serves without ZooKeeper. */
-export function toleratedMs(terms: LeaseTerms, needs: StopNeeds): number {
+export function toleratedMs(terms: LeaseTerms, needs: PlannedNeeds): number {
   return leaseBudget(terms).heldMs - reservedMs(terms, needs);
 }
 
-function reservedMs({ sessionTimeoutMs }: LeaseTerms, needs: StopNeeds): number {
-  const { stopGraceMs = sessionTimeoutMs / 4, afterStopMs, addressRemoval } = needs;
-  return Math.max(stopGraceMs + afterStopMs, addressRemoval ? RESERVED_MS[addressRemoval] : 0) +
-    resetWithinMs(needs.watchdogTimeoutMs ?? 0);
+function reservedMs({ sessionTimeoutMs }: LeaseTerms, needs: PlannedNeeds): number {
+  return reserveMs({ ...needs, stopGraceMs: needs.stopGraceMs ?? sessionTimeoutMs / 4 });
 }

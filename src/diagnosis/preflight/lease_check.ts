@@ -1,43 +1,22 @@
 import { ConfigError, type Place, type Problem } from "../../base/config_error.ts";
-import type { Configuration } from "../../config/configuration.ts";
 import { KEYS } from "../../config/keys.ts";
-import type { AddressRemoval } from "../../net/virtual_ip.ts";
+import { addressRemovalOf, grantedTerms, stopNeedsOf } from "../../config/stop_needs.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
-import { resetWithinMs } from "../../supervisor/watchdog/timing.ts";
+import {
+  cleanupMs,
+  latestUnitWatchdogMs,
+  longestStopGrace,
+  reserveMs,
+  TOLERATED_STALL_MS,
+  unitWatchdogMs,
+} from "../../supervisor/lease_reserve.ts";
 import { type Findings, joinFindings, type Loaded, problemAt } from "./installation.ts";
 
 const SESSION_TIMEOUT = KEYS.sessionTimeout.name;
 const TICK_TIME = KEYS.tickTime.name;
 const STOP_GRACE = KEYS.jobmanagerStopGrace.name;
-
-/**
- * The longest stop grace period that fits into a lease. The command gets SIGTERM this long before the lease ends,
- * and in normal operation the lease falls to `heldMs` before each renewal: a longer grace period would stop a
- * healthy command. A sixth is reserved for the response time of ZooKeeper. With that, the default, a quarter of
- * the session timeout, fits for every tick time.
- */
-export function longestStopGrace(terms: LeaseTerms): number {
-  return Math.max(0, leaseBudget(terms).heldMs * 5 / 6);
-}
-
-/** What removes the virtual IP addresses at the end of a lease; undefined if there are none. */
-export function addressRemovalOf(
-  { zookeeper, service, highAvailability, watchdog }: Configuration,
-): AddressRemoval | undefined {
-  if (service.virtualIps === undefined) return undefined;
-  const fits = highAvailability.mode.kind !== "zookeeper" ||
-    longestStopGrace(zookeeper) >= RESERVED_MS.kernel + resetWithinMs(watchdog?.timeoutMs ?? 0);
-  return service.virtualIpRemoval ?? (fits ? "kernel" : "guard");
-}
-
-/** The time in which a leader stops its command, runs the hook, and removes the addresses. */
-export function cleanupMsOf(configuration: Configuration): number {
-  const { stopGraceMs = 0, afterStop } = configuration.jobmanager.command ?? {};
-  const removal = addressRemovalOf(configuration);
-  return Math.max(stopGraceMs + (afterStop?.timeoutMs ?? 0), removal ? RESERVED_MS[removal] : 0);
-}
 
 /** Checks the durations that determine the lease; without ZooKeeper there is no lease. */
 export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
@@ -46,7 +25,7 @@ export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
   return joinFindings([
     checkTicks(loaded, granted),
     checkStopGrace(loaded, granted),
-    checkAfterStop(loaded),
+    checkAfterStop(loaded, zooCfg ? granted : loaded.configuration.zookeeper),
     checkVirtualIp(loaded),
     checkWatchdog(loaded, zooCfg ? granted : loaded.configuration.zookeeper),
   ]);
@@ -68,18 +47,6 @@ export function summarizeLease(loaded: Loaded, zooCfg?: ZooCfg) {
     longestStopGraceMs: Math.floor(longestStopGrace(terms)),
     ...(virtualIpRemoval && { virtualIpRemoval }),
   };
-}
-
-/** Servers grant sessions of 2 to 20 of their ticks, unless their zoo.cfg sets other limits. */
-function grantedTerms({ sessionTimeoutMs, tickTimeMs }: LeaseTerms, zooCfg?: ZooCfg): LeaseTerms {
-  const limit = (key: string) => {
-    const value = Number(zooCfg?.settings.get(key));
-    return value > 0 ? value : undefined;
-  };
-  const shortestMs = limit("minSessionTimeout") ?? 2 * tickTimeMs;
-  const longestMs = limit("maxSessionTimeout") ?? 20 * tickTimeMs;
-  const grantedMs = Math.max(shortestMs, Math.min(sessionTimeoutMs, longestMs));
-  return { sessionTimeoutMs: grantedMs, tickTimeMs };
 }
 
 /** Throws the problems of the lease durations. */
@@ -139,13 +106,15 @@ function checkStopGrace(loaded: Loaded, granted: LeaseTerms): Partial<Findings> 
 }
 
 /** The hook runs after the grace period, and must end before the lease. */
-function checkAfterStop({ configuration, places }: Loaded): Partial<Findings> {
+function checkAfterStop(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
+  const { configuration, places } = loaded;
   const { zookeeper, jobmanager: { command } } = configuration;
   if (command?.afterStop === undefined) return {};
   const { stopGraceMs, afterStop: { timeoutMs } } = command;
   const leftMs = Math.floor(longestStopGrace(zookeeper) - stopGraceMs);
   // A grace period that is too long by itself has its own message.
-  if (leftMs < 0 || timeoutMs <= leftMs) return {};
+  if (leftMs < 0) return {};
+  if (timeoutMs <= leftMs) return checkRepeatedHook(loaded, terms);
   const { name: key } = KEYS.jobmanagerAfterStopTimeout;
   const message =
     `${timeoutMs} ms do not fit into a lease after a stop grace period of ${stopGraceMs} ms; ` +
@@ -154,16 +123,37 @@ function checkAfterStop({ configuration, places }: Loaded): Partial<Findings> {
   return { problems: [{ ...place, key, message }] };
 }
 
+/** When systemd has killed a hung master, the hook starts again. A watchdog device resets the host if it is late. */
+function checkRepeatedHook(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
+  const needs = stopNeedsOf(loaded.configuration);
+  const lateMs = Math.ceil(unitWatchdogMs(terms, needs) - latestUnitWatchdogMs(terms, needs));
+  if (lateMs <= 0 || needs.watchdogTimeoutMs !== undefined) return {};
+  const seconds = shortestSession(
+    terms,
+    (longer) => latestUnitWatchdogMs(longer, needs) >= TOLERATED_STALL_MS,
+  );
+  const message =
+    `if systemd kills a hung master, this hook can end ${lateMs} ms after the lease, ` +
+    `while another master leads; set ${SESSION_TIMEOUT} to at least ${seconds} s, or shorten ` +
+    KEYS.jobmanagerAfterStopTimeout.name;
+  return { warnings: [problemAt(loaded, KEYS.jobmanagerAfterStop, { message })] };
+}
+
+/** The shortest session timeout that fits, in whole seconds. */
+function shortestSession(terms: LeaseTerms, fits: (terms: LeaseTerms) => boolean): number {
+  let seconds = Math.ceil(terms.sessionTimeoutMs / 1000);
+  while (!fits({ ...terms, sessionTimeoutMs: seconds * 1000 })) seconds++;
+  return seconds;
+}
+
 /** Like the grace period, the time in which the address is removed must fit into the lease. */
 function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
   const { zookeeper } = configuration;
   const removal = addressRemovalOf(configuration);
   if (removal === undefined) return {};
-  const fits = (sessionTimeoutMs: number) =>
-    longestStopGrace({ ...zookeeper, sessionTimeoutMs }) >= RESERVED_MS[removal];
-  if (fits(zookeeper.sessionTimeoutMs)) return {};
-  let seconds = Math.ceil(zookeeper.sessionTimeoutMs / 1000);
-  while (!fits(seconds * 1000)) seconds++;
+  const fits = (terms: LeaseTerms) => longestStopGrace(terms) >= RESERVED_MS[removal];
+  if (fits(zookeeper)) return {};
+  const seconds = shortestSession(zookeeper, fits);
   const message =
     `the lease is too short: the ${removal} needs its last ${
       RESERVED_MS[removal]
@@ -176,18 +166,18 @@ function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
 function checkWatchdog({ configuration, places }: Loaded, terms: LeaseTerms): Partial<Findings> {
   const { watchdog, jobmanager: { command } } = configuration;
   if (watchdog === undefined) return {};
-  const [cleanupMs, resetMs] = [cleanupMsOf(configuration), resetWithinMs(watchdog.timeoutMs)];
-  const fits = (sessionTimeoutMs: number) =>
-    longestStopGrace({ ...terms, sessionTimeoutMs }) >= cleanupMs + resetMs;
-  if (fits(terms.sessionTimeoutMs)) return {};
-  let seconds = Math.ceil(terms.sessionTimeoutMs / 1000);
-  while (!fits(seconds * 1000)) seconds++;
+  const needs = stopNeedsOf(configuration);
+  const fits = (terms: LeaseTerms) => longestStopGrace(terms) >= reserveMs(needs);
+  if (fits(terms)) return {};
+  const seconds = shortestSession(terms, fits);
+  const stopMs = cleanupMs(needs);
+  const resetMs = reserveMs(needs) - stopMs;
   // Its default would grow with the session.
   const grace = command && !places.has(STOP_GRACE)
     ? `${STOP_GRACE} to ${command.stopGraceMs} ms, and `
     : "";
   const message = `the lease is too short: it must reserve ${resetMs} ms, twice the timeout of ` +
-    `the watchdog, after ${cleanupMs} ms for the stop; set ${grace}${SESSION_TIMEOUT} to at ` +
+    `the watchdog, after ${stopMs} ms for the stop; set ${grace}${SESSION_TIMEOUT} to at ` +
     `least ${seconds} s, which the servers' maxSessionTimeout must allow`;
   return { problems: [problemAt({ places }, KEYS.watchdog, { message })] };
 }

@@ -7,17 +7,16 @@ import {
   leavesTimeToStop,
   nextSecond,
   outageMs,
-  type StopNeeds,
+  type PlannedNeeds,
   type Timing,
   toleratedMs,
   USUAL_TIMING,
 } from "../../diagnosis/preflight/failover_timing.ts";
+import { latestUnitWatchdogMs, TOLERATED_STALL_MS } from "../../supervisor/lease_reserve.ts";
 import { defaultTimeoutMs } from "../../supervisor/watchdog/timing.ts";
 
 export const MIN_FAILOVER_MS = 1500;
-/** Busy servers can need this long to replace their leader. */
-const WANTED_TOLERANCE_MS = 2500;
-/** The shortest time that tolerates this. */
+/** The shortest time that tolerates TOLERATED_STALL_MS. */
 const DEFAULT_FAILOVER_MS = 3300;
 /** A shorter time cannot outlast an election among the servers, and is accepted with a warning. */
 const ELECTION_PROOF_MS = 2000;
@@ -55,17 +54,25 @@ export function planTiming(
   const stopGraceMs = keepsDefaults || own.stopGraceMs !== undefined
     ? undefined
     : Math.min(STOP_GRACE_MS, Math.floor(wantedMs / 10));
-  const needs: StopNeeds = {
+  const needs: PlannedNeeds = {
     ...own,
     stopGraceMs: own.stopGraceMs ?? stopGraceMs,
     addressRemoval: hasVirtualIp ? removal ?? (keepsDefaults ? "kernel" : "guard") : undefined,
   };
-  let timing = hasOwnServers
-    ? deriveTiming(Math.max(wantedMs, ELECTION_PROOF_MS), needs, {
-      minTickMs: tickMs,
-      maxTickMs: tickMs,
-    })
-    : forExistingServers(wantedMs, needs, tickMs);
+  const timingFrom = (minMs: number): Timing =>
+    hasOwnServers
+      ? deriveTiming(Math.max(minMs, ELECTION_PROOF_MS), needs, {
+        minTickMs: tickMs,
+        maxTickMs: tickMs,
+      })
+      : forExistingServers(minMs, needs, tickMs);
+  let timing = timingFrom(wantedMs);
+  // A time that the user has chosen gets a warning from the checks instead.
+  if (own.afterStopMs > 0 && (failoverMs ?? sessionMs) === undefined) {
+    while (latestUnitWatchdogMs(timing, needs) < TOLERATED_STALL_MS) {
+      timing = timingFrom(nextSecond(timing.sessionTimeoutMs));
+    }
+  }
   if (wantedMs < ELECTION_PROOF_MS && timing.sessionTimeoutMs === ELECTION_PROOF_MS) {
     const shorter = { ...timing, sessionTimeoutMs: wantedMs };
     if (leavesTimeToStop(shorter, needs)) timing = shorter;
@@ -97,7 +104,7 @@ export function planTiming(
 /** What the timing gives and costs, for the user of init. */
 export function describeTiming(sessionTimeoutMs: number, toleratedMs: number): string {
   const seconds = (ms: number) => `${Math.floor(ms / 100) / 10} s`;
-  const cost = toleratedMs < WANTED_TOLERANCE_MS
+  const cost = toleratedMs < TOLERATED_STALL_MS
     ? " A busy host, a slow disk or an election among the ZooKeeper servers can take longer than that."
     : "";
   return `A lost host is replaced after about ${
@@ -108,7 +115,7 @@ export function describeTiming(sessionTimeoutMs: number, toleratedMs: number): s
 
 function forExistingServers(
   sessionTimeoutMs: number,
-  needs: StopNeeds,
+  needs: PlannedNeeds,
   tickTimeMs = USUAL_TIMING.tickTimeMs,
 ): Timing {
   const timing = { ...USUAL_TIMING, sessionTimeoutMs, tickTimeMs };
@@ -120,7 +127,7 @@ function forExistingServers(
 
 function readSettings(
   given: ReadonlyMap<string, string>,
-): Omit<StopNeeds, "addressRemoval"> & {
+): Omit<PlannedNeeds, "addressRemoval"> & {
   hasVirtualIp: boolean;
   removal?: AddressRemoval;
   sessionMs?: number;

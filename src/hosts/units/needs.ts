@@ -4,9 +4,10 @@ import { localHostTest } from "../../config/local_host.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { hasConfFile, loadZooCfg } from "../../config/syntax/conf_file.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
-import { summarizeLease } from "../../diagnosis/preflight/lease_check.ts";
+import { grantedTerms, stopNeedsOf } from "../../config/stop_needs.ts";
 import { programDirOf } from "../../os/own_program.ts";
 import { USER_CAPABILITIES } from "../../supervisor/launch/command_user.ts";
+import { KILL_DELAY_MS, unitWatchdogMs } from "../../supervisor/lease_reserve.ts";
 import { FEED_INTERVAL_MS } from "../../supervisor/watchdog/timing.ts";
 import { type DaemonSettings, instanceName } from "../daemons/settings.ts";
 import { configuredMasters, configuredServers, configuredWorkers, type Host } from "../host.ts";
@@ -15,12 +16,8 @@ import type { UnitNeeds } from "./unit_file.ts";
 export const LOW_PORT_CAPABILITY = "CAP_NET_BIND_SERVICE";
 /** For daemons without a lease. */
 const SLOW_WATCHDOG_MS = 30_000;
-/** The kill follows two timers of systemd, each of which can be 250 ms late. */
-const KILL_DELAY_MS = 500;
 /** From the kill until the files of a process are closed. */
 const EXIT_MS = 250;
-/** From the kill until `masterd release` has removed an address. */
-const RELEASE_MS = 300;
 
 type Settings = Pick<
   DaemonSettings,
@@ -64,7 +61,7 @@ export async function unitNeeds(
         ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
       ],
       watchdogMs: Math.min(
-        masterWatchdogMs(loaded, servers.length > 0 ? zooCfg : undefined),
+        masterWatchdogMs(configuration, servers.length > 0 ? zooCfg : undefined),
         // Killing a frozen master saves its host from the reset.
         (watchdog?.timeoutMs ?? Infinity) - FEED_INTERVAL_MS - KILL_DELAY_MS - EXIT_MS,
       ),
@@ -84,15 +81,9 @@ export async function unitNeeds(
   ];
 }
 
-/** As late as possible, but a frozen master must be dead, and its after-stop hook done and its address gone, when its lease ends. */
-function masterWatchdogMs(loaded: LoadedConfiguration, zooCfg: ZooCfg | undefined): number {
-  const lease = summarizeLease(loaded, zooCfg);
-  if (lease === undefined) return SLOW_WATCHDOG_MS;
-  const hookMs = loaded.configuration.jobmanager.command?.afterStop?.timeoutMs ?? 0;
-  const releaseMs = lease.virtualIpRemoval === "guard" ? RELEASE_MS : 0;
-  return Math.floor(
-    Math.max(lease.heldMs - hookMs - releaseMs - KILL_DELAY_MS, lease.heldMs / 2),
-  );
+function masterWatchdogMs(configuration: Configuration, zooCfg: ZooCfg | undefined): number {
+  if (configuration.highAvailability.mode.kind !== "zookeeper") return SLOW_WATCHDOG_MS;
+  return unitWatchdogMs(grantedTerms(configuration.zookeeper, zooCfg), stopNeedsOf(configuration));
 }
 
 function masterCapabilities(

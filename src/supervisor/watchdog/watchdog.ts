@@ -14,6 +14,7 @@ import { delay, sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { reserveMs, type StopNeeds } from "../lease_reserve.ts";
 import type { Lease } from "../virtual_ip/guarded_addresses.ts";
 import { DEVICE_FAULTS, WatchdogDevice, WatchdogError, type WatchdogSystem } from "./device.ts";
 import { ShortenedLease } from "./shortened_lease.ts";
@@ -25,9 +26,8 @@ import {
 } from "./timing.ts";
 
 export interface WatchdogOptions extends WatchdogSettings {
-  afterStopMs: number;
-  /** The time that the service needs at the end of its lease, including `afterStopMs`. */
-  cleanupMs: number;
+  /** The timeout that the device accepts replaces the configured one. */
+  needs: StopNeeds;
   /** How much of a lease can be reserved, with the session that the servers have granted. */
   reservableMs: () => number;
   /** Runs the after-stop hook while there is nothing to stop; returns why it has failed. */
@@ -90,7 +90,7 @@ export class Watchdog implements Disposable {
 
   /** Arms and feeds the device. The signal only interrupts the start: a planned stop can take long. */
   async arm(whole: Lease, signal: AbortSignal): Promise<ArmedWatchdog> {
-    const { path, cleanupMs, onArmed, logger } = this.#options;
+    const { path, needs, onArmed, logger } = this.#options;
     if (this.problem) throw new Error(this.problem.reason);
     const device = this.#device!;
     const resetMs = resetWithinMs(this.#timeoutMs);
@@ -98,7 +98,7 @@ export class Watchdog implements Disposable {
     // The next leader need not wait for this disk.
     stack.defer(() => void onArmed(undefined));
     await abortable(onArmed(path), signal);
-    await untilLeft(whole, resetMs + cleanupMs, signal);
+    await untilLeft(whole, reserveMs({ ...needs, watchdogTimeoutMs: this.#timeoutMs }), signal);
     const lease = stack.use(new ShortenedLease(whole, resetMs));
     if (!this.#attempt(() => device.arm())) throw new Error(this.#fault.value!.reason);
     logger.info("watchdog armed", { path, timeoutMs: this.#timeoutMs });
@@ -176,16 +176,16 @@ function feed(device: WatchdogDevice, lease: ShortenedLease): void {
 
 function timeoutProblem(
   timeoutMs: number,
-  { path, afterStopMs, cleanupMs, reservableMs }: WatchdogOptions,
+  { path, needs, reservableMs }: WatchdogOptions,
 ): Problem | undefined {
   const fact = `the watchdog ${path} has a timeout of ${timeoutMs / 1000} s`;
-  if (timeoutMs < shortestTimeoutMs(afterStopMs)) {
+  if (timeoutMs < shortestTimeoutMs(needs.afterStopMs)) {
     return {
       reason: `${fact}, too short for the cleanup after a crash`,
       advice: "Use another device, or a shorter masterd.jobmanager.after-stop-timeout",
     };
   }
-  if (resetWithinMs(timeoutMs) + cleanupMs <= reservableMs()) return undefined;
+  if (reserveMs({ ...needs, watchdogTimeoutMs: timeoutMs }) <= reservableMs()) return undefined;
   return {
     reason: `${fact}, too long for the lease`,
     advice: `Set masterd.jobmanager.watchdog-timeout to ${timeoutMs / 1000} s, and use the ` +

@@ -5,10 +5,10 @@ import { parseZooCfg } from "../../../../src/config/zoo_cfg/zoo_cfg.ts";
 import {
   checkLease,
   checkServerTicks,
-  longestStopGrace,
   requireLease,
   summarizeLease,
 } from "../../../../src/diagnosis/preflight/lease_check.ts";
+import { longestStopGrace } from "../../../../src/supervisor/lease_reserve.ts";
 import { leaseBudget } from "../../../../src/election/lease.ts";
 import { load as loadText } from "../../../support/conf_dir.ts";
 

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { KEYS } from "../../../../src/config/keys.ts";
 import { loadConfiguration } from "../../../../src/config/read_configuration.ts";
-import { addressRemovalOf } from "../../../../src/diagnosis/preflight/lease_check.ts";
+import { addressRemovalOf } from "../../../../src/config/stop_needs.ts";
+import { leaseBudget } from "../../../../src/election/lease.ts";
+import { unitWatchdogMs } from "../../../../src/supervisor/lease_reserve.ts";
 import { runPreflight } from "../../../../src/diagnosis/preflight/preflight.ts";
 import {
   type ClusterRequest,
@@ -133,4 +135,34 @@ Deno.test("an existing cluster keeps its timing, and gets a warning with lines t
       [],
     );
   }
+});
+
+Deno.test("by default, a hook that systemd's watchdog interrupts is repeated within the lease", async () => {
+  for (const servers of [[], [[KEYS.quorum.name, "z.invalid:2181"] as const]]) {
+    for (const afterStopMs of [300, 1000, 2000, 5000, 14_000]) {
+      const timeout = [KEYS.jobmanagerAfterStopTimeout.name, `${afterStopMs} ms`] as const;
+      const { messages, ...terms } = await check(
+        plan({ settings: [AFTER_STOP, timeout, ...servers] }),
+      );
+      const watchdogMs = unitWatchdogMs(terms, { afterStopMs });
+      assert.deepEqual(messages, []);
+      assert.ok(watchdogMs >= 2500);
+      assert.ok(watchdogMs + 800 + afterStopMs <= leaseBudget(terms).heldMs);
+    }
+  }
+});
+
+Deno.test("a chosen session that is too short for a repeated hook gets a warning with one that fits", async () => {
+  const files = plan({
+    failoverMs: 10_000,
+    settings: [AFTER_STOP, [KEYS.jobmanagerAfterStopTimeout.name, "5 s"], [
+      KEYS.quorum.name,
+      "z.invalid:2181",
+    ]],
+  });
+  assert.match(
+    (await check(files)).messages.join(),
+    /can end 1200 ms after the lease.*at least 12 s/,
+  );
+  assert.deepEqual((await check(files, [`${KEYS.sessionTimeout.name}=12 s`])).messages, []);
 });

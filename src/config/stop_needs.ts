@@ -1,0 +1,50 @@
+/**
+ * Collects the settings that determine the lease and its reserve, which belong to several sections and to zoo.cfg.
+ * @module
+ */
+import type { LeaseTerms } from "../election/lease.ts";
+import type { AddressRemoval } from "../net/virtual_ip.ts";
+import { longestStopGrace, reserveMs, type StopNeeds } from "../supervisor/lease_reserve.ts";
+import type { Configuration } from "./configuration.ts";
+import type { ZooCfg } from "./zoo_cfg/zoo_cfg.ts";
+
+export function stopNeedsOf(configuration: Configuration): StopNeeds {
+  const { jobmanager: { command }, watchdog } = configuration;
+  return {
+    stopGraceMs: command?.stopGraceMs ?? 0,
+    afterStopMs: command?.afterStop?.timeoutMs ?? 0,
+    addressRemoval: addressRemovalOf(configuration),
+    watchdogTimeoutMs: watchdog?.timeoutMs,
+  };
+}
+
+/** What removes the virtual IP addresses at the end of a lease; undefined if there are none. */
+export function addressRemovalOf(
+  { zookeeper, service, highAvailability, watchdog }: Configuration,
+): AddressRemoval | undefined {
+  if (service.virtualIps === undefined) return undefined;
+  const kernelMs = reserveMs({
+    stopGraceMs: 0,
+    afterStopMs: 0,
+    addressRemoval: "kernel",
+    watchdogTimeoutMs: watchdog?.timeoutMs,
+  });
+  const fits = highAvailability.mode.kind !== "zookeeper" ||
+    kernelMs <= longestStopGrace(zookeeper);
+  return service.virtualIpRemoval ?? (fits ? "kernel" : "guard");
+}
+
+/** Servers grant sessions of 2 to 20 of their ticks, unless their zoo.cfg sets other limits. */
+export function grantedTerms(
+  { sessionTimeoutMs, tickTimeMs }: LeaseTerms,
+  zooCfg?: ZooCfg,
+): LeaseTerms {
+  const limit = (key: string) => {
+    const value = Number(zooCfg?.settings.get(key));
+    return value > 0 ? value : undefined;
+  };
+  const shortestMs = limit("minSessionTimeout") ?? 2 * tickTimeMs;
+  const longestMs = limit("maxSessionTimeout") ?? 20 * tickTimeMs;
+  const grantedMs = Math.max(shortestMs, Math.min(sessionTimeoutMs, longestMs));
+  return { sessionTimeoutMs: grantedMs, tickTimeMs };
+}
