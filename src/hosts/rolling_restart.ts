@@ -1,3 +1,4 @@
+import { EXIT_PROCESSES_LEFT } from "../base/exit_codes.ts";
 import { poll } from "../base/async/delay.ts";
 import { type MasterRole, nameOf } from "../diagnosis/snapshot.ts";
 import type { Maintenance } from "../election/maintenance.ts";
@@ -44,7 +45,12 @@ export function scriptRestarter(operation: Operation): Restarter {
     callHost(daemonCommand(verb, daemon, operation.installation), operation);
   return {
     check: (host) => checkInstallation(host, operation),
-    restart: async (daemon) => await call("stop", daemon) ?? await call("start", daemon),
+    async restart(daemon) {
+      const failure = await call("stop", daemon);
+      // With this code the daemon has stopped, and only its start repeats the failed hook.
+      if (failure && failure.exitCode !== EXIT_PROCESSES_LEFT) return failure;
+      return await call("start", daemon);
+    },
   };
 }
 

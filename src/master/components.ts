@@ -15,12 +15,14 @@ import type { ProgramService } from "./program/service.ts";
 import { openSessionRecorder } from "../supervisor/release/session_recorder.ts";
 import { openStateService } from "./state/open_state.ts";
 import type { StateService } from "./state/state_service.ts";
-import { addressRemovalOf, cleanupMsOf } from "../diagnosis/preflight/lease_check.ts";
+import { addressRemovalOf, stopNeedsOf } from "../config/stop_needs.ts";
 import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
-import { resetWithinMs } from "../supervisor/watchdog/timing.ts";
+import { reserveMs } from "../supervisor/lease_reserve.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import { openWatchdog } from "./open_watchdog.ts";
+import { electionLayout } from "../election/layout.ts";
+import { hasSuccessor } from "./unreachable_stop.ts";
 import type { MasterOptions } from "./options.ts";
 import { masterEnvironment } from "./command_environment.ts";
 import { Validation } from "./program/validation.ts";
@@ -86,7 +88,7 @@ export async function openComponents(
       eligibility: master.standing,
       controlsProgram: true,
       bootId: bootId(),
-      stopMs: cleanupMsOf(configuration) + resetWithinMs(configuration.watchdog?.timeoutMs ?? 0),
+      stopMs: reserveMs(stopNeedsOf(configuration)),
       startedAt,
     }),
   );
@@ -98,7 +100,19 @@ export async function openComponents(
     onWorkload: recorder?.workloadChanged,
     onSessions: recorder?.commandSessionsChanged,
     onRestart: () => metrics.commandRestarts(),
+    reachability: configuration.service.virtualIps && {
+      isUnreachable: (): boolean => virtualIps!.missing.length === ips!.length,
+      // A module shows no standbys, and a leader without an address always gives up there.
+      hasSuccessor: async (leadership, signal) =>
+        configuration.highAvailability.mode.kind === "module" ||
+        await hasSuccessor(leadership, {
+          layout: electionLayout(configuration.zookeeper.namespace),
+          signal,
+        }),
+    },
   });
+  // The operator has removed the hook together with the command.
+  if (command === undefined && recorder?.unfinished) await recorder.workloadChanged(undefined);
   stack.use(command);
   const validation = command && new Validation({
     script: () => command.settings.validate,

@@ -1,9 +1,11 @@
 import { isDeepStrictEqual } from "node:util";
-import { abortable } from "../base/async/abortable.ts";
+import { abortable, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { delay, sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import { ElectedError } from "../election/failsafe/forced_leadership.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import { longestStopGrace } from "../supervisor/lease_reserve.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
@@ -24,6 +26,7 @@ import { CommandSessions, type CommandSessionsOptions } from "./command_sessions
 import type { CommandReport } from "./defects.ts";
 import type { PlannedMove } from "../election/switchover/planned_move.ts";
 import { PlannedStop } from "./planned_stop.ts";
+import { untilStopIsOverdue } from "./unreachable_stop.ts";
 
 export interface LeaderCommandOptions extends CommandSessionsOptions {
   command: JobmanagerCommand;
@@ -39,6 +42,11 @@ export interface LeaderCommandOptions extends CommandSessionsOptions {
   onRestart?: () => void;
   /** What the previous daemon has left. */
   unfinished?: Unfinished;
+  /** See unreachable_stop.ts. Absent without virtual IP addresses. */
+  reachability?: {
+    isUnreachable: () => boolean;
+    hasSuccessor: (leadership: Leadership, signal: AbortSignal) => Promise<boolean>;
+  };
   /** One that lets the command run by default. */
   switch?: ProgramSwitch;
   /** The processes of this host by default. */
@@ -85,6 +93,8 @@ export class LeaderCommand implements AsyncDisposable {
   #plannedStop: PlannedStop | undefined;
   #foreignListeners: readonly Listener[] = [];
   #isLeading = false;
+  /** A forced leadership has ended, and the ordinary one that follows it gets its resources. */
+  #isBetweenTerms = false;
   #wasKilled = false;
   /** The number of reloads in progress. */
   #excuses = 0;
@@ -126,6 +136,7 @@ export class LeaderCommand implements AsyncDisposable {
       },
       onSessions: (sessions) => this.#sessions.set(sessions),
       beforeStart: (signal) => this.#beforeStart(signal),
+      mayKeep: (signal) => this.#mayKeep(signal),
     });
     this.reconfigure(options.command);
   }
@@ -197,7 +208,13 @@ export class LeaderCommand implements AsyncDisposable {
 
   get report(): CommandReport {
     const { unfinished } = this.#supervisor.protection ?? {};
-    return { state: this.state.value, isReloading: this.#excuses > 0, unfinished };
+    // Only the next start shows whether a leader can continue with what its last command has left.
+    const isKept = this.#isBetweenTerms || this.#isLeading && !this.#supervisor.isRefusing;
+    return {
+      state: this.state.value,
+      isReloading: this.#excuses > 0,
+      ...isKept ? { kept: unfinished } : { unfinished },
+    };
   }
 
   /** Repeats the cleanup of the last command until it succeeds. Until then, this master could not start another. */
@@ -205,6 +222,8 @@ export class LeaderCommand implements AsyncDisposable {
     const pauses = backoff(CLEANUP_PAUSES);
     while (await this.#supervisor.cleanUp() !== undefined) {
       await delay(pauses.next().value, { signal });
+      // The term that was to get the resources has not started a command.
+      this.#isBetweenTerms = false;
     }
   }
 
@@ -252,6 +271,7 @@ export class LeaderCommand implements AsyncDisposable {
     const ready = Promise.withResolvers<boolean>();
     const onReady = () => ready.resolve(true);
     this.#isLeading = true;
+    this.#isBetweenTerms = false;
     this.#plannedStop = new PlannedStop(this.#supervisor, this.#options.logger);
     const run = (signal: AbortSignal) =>
       this.switch.follow({
@@ -265,6 +285,7 @@ export class LeaderCommand implements AsyncDisposable {
       }, signal);
     const end = this.#plannedStop.follow(run, ended.signal).then((end) => end ?? {})
       .finally(() => this.#isLeading = false);
+    const limiting = this.#limitStops(leadership, end);
     end.then(() => ready.resolve(false), ready.reject);
     // A caller that fails before it waits for `ready` reports its own error.
     ready.promise.catch(() => {});
@@ -280,7 +301,10 @@ export class LeaderCommand implements AsyncDisposable {
           this.#options.logger.error("cannot stop the command", { error });
         });
         ended[Symbol.dispose]();
-        if (options.lease === undefined) await this.#untilDead(leadership);
+        await limiting;
+        if (options.lease === undefined && !await this.#keepForElection(leadership)) {
+          await this.#untilDead(leadership);
+        }
         this.state.set({ kind: "idle" });
       },
     };
@@ -323,6 +347,50 @@ export class LeaderCommand implements AsyncDisposable {
     });
     this.#wasKilled = end !== undefined && "wasKilled" in end;
     return this.#wasKilled ? { wasKilled: true } : {};
+  }
+
+  /** If the health check still passes, the service runs outside the command, for example in a container. */
+  async #mayKeep(signal: AbortSignal): Promise<boolean> {
+    if (!this.#isLeading && !this.#isBetweenTerms) return false;
+    const passes = this.settings.ready !== undefined &&
+      await this.checkHealth(signal).then(() => true, () => false);
+    if (passes) {
+      this.#options.logger.error("the health check passes although the command has ended");
+    }
+    return !passes;
+  }
+
+  /** Returns true if ZooKeeper has elected this forced leader, and its command can start again. */
+  async #keepForElection({ handover, lost: signal }: Leadership): Promise<boolean> {
+    if (!(handover.reason instanceof ElectedError)) return false;
+    if (await this.cleanUp() === undefined) return true;
+    this.#isBetweenTerms = true;
+    return this.#isBetweenTerms = await this.#supervisor.keepResources({ signal });
+  }
+
+  /** Limits each stop during this leadership, also the one for a shutdown of the daemon. */
+  async #limitStops(leadership: Leadership, end: Promise<unknown>): Promise<void> {
+    const { reachability, logger } = this.#options;
+    if (reachability === undefined) return;
+    const limitMs = () => this.settings.unreachableStopTimeoutMs ?? Infinity;
+    const hasSuccessor = (signal: AbortSignal) => reachability.hasSuccessor(leadership, signal);
+    const killIfOverdue = async (signal: AbortSignal): Promise<void> => {
+      await untilStopIsOverdue({ ...reachability, hasSuccessor, limitMs }, signal);
+      signal.throwIfAborted();
+      logger.warn("shortening the stop: no address is reachable, and another master can serve");
+      await this.#supervisor.kill();
+      await aborted(signal);
+    };
+    const limitEach = async (signal: AbortSignal): Promise<void> => {
+      while (!signal.aborted) {
+        const stop = await this.state.until(({ kind }) => kind === "stopping", { signal });
+        await runTogether([
+          killIfOverdue,
+          (signal) => this.state.until((state) => state !== stop, { signal }),
+        ], signal);
+      }
+    };
+    await runTogether([limitEach, () => Promise.allSettled([end])], new AbortController().signal);
   }
 
   async #beforeStart(signal: AbortSignal): Promise<void> {

@@ -13,7 +13,10 @@ export async function openLeaderCommand(
   { configuration, logger }: { configuration: Configuration; logger: Logger },
   { webuiPort, sessionFile, confinement, ...callbacks }:
     & { webuiPort: number; sessionFile: string | undefined; confinement: Confinement }
-    & Pick<LeaderCommandOptions, "onWorkload" | "onSessions" | "onRestart" | "unfinished">,
+    & Pick<
+      LeaderCommandOptions,
+      "onWorkload" | "onSessions" | "onRestart" | "unfinished" | "reachability"
+    >,
 ): Promise<LeaderCommand | undefined> {
   const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;
   const { quorum, tickTimeMs } = configuration.zookeeper;

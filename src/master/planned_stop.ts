@@ -1,5 +1,6 @@
 import { AnySignal } from "../base/async/any_signal.ts";
 import { sleep } from "../base/async/delay.ts";
+import { TimeLimit } from "../base/async/time_limit.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { PlannedMove } from "../election/switchover/planned_move.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
@@ -35,7 +36,8 @@ export class PlannedStop {
       if (problem === undefined) move.proceed();
       if (problem === undefined || signal.aborted) return end;
       this.#logger.error("cancelling the switchover and restarting the command", { problem });
-      this.#supervisor.keepResources();
+      // Otherwise a hook that is merely slow would turn the cancelled move into a failover.
+      await this.#supervisor.keepResources({ acceptsTimeout: true, signal });
       // A leadership with a new latch node can have got another request meanwhile.
       if (this.#move === move) [this.#move, this.#requested] = [undefined, new AbortController()];
       move.hold({ problem, isCancelled: true });
@@ -44,8 +46,10 @@ export class PlannedStop {
 
   /** Returns the last problem, unless the move may proceed. A stop that is merely slow does not cancel it. */
   async #cleanUp(move: PlannedMove, signal: AbortSignal): Promise<string | undefined> {
-    using ended = new AnySignal([signal, move.expired]);
     await this.#supervisor.untilSettled();
+    // The guard has just run the hook for the first time. The limit never interrupts a run.
+    using limit = new TimeLimit({ ms: move.retryMs, signal });
+    using ended = new AnySignal([limit.signal, move.expired]);
     let problem = this.#supervisor.protection?.unfinished;
     if (problem !== undefined) move.hold({ problem, isCancelled: false });
     do {

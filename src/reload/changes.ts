@@ -25,6 +25,7 @@ const RELOADABLE = new Set([
   KEYS.hostCheckFailures,
   KEYS.hostCheckSuccesses,
   KEYS.jobmanagerStopTimeout,
+  KEYS.jobmanagerUnreachableStopTimeout,
   KEYS.jobmanagerReloadSignal,
   KEYS.jobmanagerValidate,
   KEYS.jobmanagerValidateTimeout,

@@ -2,6 +2,7 @@ import type { SessionCredentials } from "zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { sleep } from "../base/async/delay.ts";
+import { KeyedQueue } from "../base/async/keyed_queue.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { CommandOptions, Hook, RunContext } from "./command_options.ts";
@@ -32,6 +33,8 @@ export interface SupervisorOptions {
   onSessions?: (sessions: readonly SessionCredentials[], hasLease?: boolean) => void;
   /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
   unfinished?: Unfinished;
+  /** Whether the next command may start with the resources of the last one; see `keepResources()`. */
+  mayKeep?: (signal: AbortSignal) => Promise<boolean>;
   /** The processes of this host by default. */
   system?: GuardSystem;
 }
@@ -49,6 +52,8 @@ export interface Protection {
   untracked?: string;
   /** Why the last command may still be active. */
   unfinished?: string;
+  /** Why the running command was started with the resources of the previous one. */
+  kept?: string;
 }
 
 /** Runs one command at a time. Each runs under a guard process, which kills it at its deadline. */
@@ -56,10 +61,14 @@ export class Supervisor implements AsyncDisposable {
   #options: SupervisorOptions;
   readonly #system: GuardSystem;
   readonly #guards: GuardPool;
+  /** A hot standby starts in the background, and one run of a hook would kill the other. */
+  readonly #cleanups = new KeyedQueue();
   readonly #cwd = Deno.cwd();
   #running: { command: SupervisedCommand; finished: Promise<void> } | undefined;
-  #unfinished: Unfinished & { isDead?: boolean } | undefined;
+  #unfinished: Unfinished & Partial<Remains> | undefined;
   #kept: Unfinished | undefined;
+  #keptReason: string | undefined;
+  #isRefusing = false;
   #recorded: Workload | undefined;
 
   constructor(options: SupervisorOptions) {
@@ -73,11 +82,18 @@ export class Supervisor implements AsyncDisposable {
   /** Undefined until a guard is ready. */
   get protection(): Protection | undefined {
     const { hasCgroup } = this.#guards;
+    const isActive = this.#running?.command.isActive;
     return hasCgroup === undefined ? undefined : {
       protection: hasCgroup ? "cgroup" : "subreaper",
       untracked: this.#running?.command.workload.untracked,
-      unfinished: (this.#unfinished ?? this.#kept)?.reason,
+      unfinished: isActive ? undefined : (this.#unfinished ?? this.#kept)?.reason,
+      ...isActive && this.#keptReason !== undefined && { kept: this.#keptReason },
     };
+  }
+
+  /** Whether the last start was refused, because the previous command may be alive. */
+  get isRefusing(): boolean {
+    return this.#isRefusing;
   }
 
   /**
@@ -90,22 +106,38 @@ export class Supervisor implements AsyncDisposable {
       !needsProof || !this.#running?.command.isActive,
       "leadership is released only after its command was stopped",
     );
-    return await this.#cleanUpLast({ needsProof }) ?? await this.#cleanUpKept();
+    return await this.#cleanups.run(
+      "",
+      async () => await this.#cleanUpLast({ needsProof }) ?? await this.#cleanUpKept(),
+    );
   }
 
   /**
-   * Lets the next command start with what the after-stop hook could not release, if `cleanUp()` has found no other
-   * problem. That hook stays due until a command is active, whose own hook replaces it.
+   * Lets the next command start with what the after-stop hook could not release, if the last cleanup has found no
+   * other problem. That hook stays due until a command is active, whose own hook replaces it. Returns whether a
+   * command can start now.
    */
-  keepResources(): void {
-    if (!this.#unfinished?.isDead) return;
-    this.#kept = this.#unfinished;
+  async keepResources(
+    { acceptsTimeout = false, signal }: { acceptsTimeout?: boolean; signal: AbortSignal },
+  ): Promise<boolean> {
+    const last = this.#unfinished;
+    if (last === undefined) return true;
+    if (last.kind !== "hook-failed" || !(last.hasHookExited || acceptsTimeout)) return false;
+    if (!await this.#options.mayKeep?.(signal) || signal.aborted) return false;
+    await this.#cleanups.run("", () => Promise.resolve(this.#keep(last)));
+    return this.#unfinished === undefined;
+  }
+
+  #keep(last: Unfinished): void {
+    if (this.#unfinished?.workload !== last.workload) return;
+    const { reason } = this.#kept = last;
+    this.#options.logger.warn("keeping the resources of the last command", { reason });
     this.#unfinished = undefined;
     void this.#onWorkload(undefined);
   }
 
   async #cleanUpKept(): Promise<string | undefined> {
-    if (this.#kept === undefined) return undefined;
+    if (this.#kept === undefined || this.#running?.command.isActive) return undefined;
     const { workload } = this.#kept;
     const remains = await this.#remainsOf(workload);
     if (remains === undefined) this.#forgetKept();
@@ -135,9 +167,7 @@ export class Supervisor implements AsyncDisposable {
     const { workload } = this.#unfinished;
     const remains = await this.#remainsOf(workload);
     const isDone = remains === undefined || remains.kind === "untracked" && !needsProof;
-    this.#unfinished = isDone
-      ? undefined
-      : { workload, reason: remains.reason, isDead: remains.kind === "hook-failed" };
+    this.#unfinished = isDone ? undefined : { workload, ...remains };
     if (isDone) void this.#onWorkload(undefined);
     return this.#unfinished?.reason;
   }
@@ -169,8 +199,14 @@ export class Supervisor implements AsyncDisposable {
     const guard = await this.#guards.acquire(signal);
     const command = await this.#prepare(guard, context, signal);
     invariant(this.#running === undefined, "a daemon runs one command at a time");
+    this.#keptReason = this.#kept?.reason;
     this.#running = { command, finished: this.#oversee(command, guard.link) };
-    await command.started(signal);
+    await command.started(signal).catch((error) => {
+      // The guard has run after-stop for this attempt, too.
+      const hasRunHooks = error instanceof CommandStartError && error.problem === "command";
+      if (hasRunHooks && !context.isStandby) this.#forgetKept();
+      throw error;
+    });
     if (!context.isStandby) this.#forgetKept();
     return command;
   }
@@ -194,13 +230,20 @@ export class Supervisor implements AsyncDisposable {
       if (terms.afterStop) void command.recordHook(undefined);
       throw error;
     }
+    this.#keptReason = this.#kept?.reason;
     await abortable(command.activate(context, terms), signal);
-    this.#forgetKept();
+    // A standby that has exited may never have got its hooks.
+    if (!command.hasEnded) this.#forgetKept();
   }
 
   /** Sends a signal, such as "SIGHUP", to the command's own process, if one runs. */
   signal(name: string): void {
     this.#running?.command.signal(name);
+  }
+
+  /** Kills the command, also during its stop, and returns when it has ended. */
+  async kill(): Promise<void> {
+    await this.#running?.command.stop(0);
   }
 
   /** Stops the command gracefully and within its stop timeout, and then the guard. */
@@ -220,7 +263,7 @@ export class Supervisor implements AsyncDisposable {
     const order = { command: argv, ...settings, logFile, logKept, ...this.#terms(context) };
     const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
     try {
-      await this.#requireNothingLeft();
+      await this.#requireNothingLeft(signal);
       await this.#options.beforeStart?.(signal);
       const now = () => this.#system.now();
       await untilLongEnough(context, { graceMs: order.stopGraceMs, now, signal });
@@ -267,9 +310,11 @@ export class Supervisor implements AsyncDisposable {
   }
 
   /** Two commands must never run at the same time, even if the first one survives SIGKILL. */
-  async #requireNothingLeft(): Promise<void> {
-    const reason = await this.#cleanUpLast();
-    if (reason === undefined) return;
+  async #requireNothingLeft(signal: AbortSignal): Promise<void> {
+    const reason = await this.#cleanups.run("", () => this.#cleanUpLast());
+    this.#isRefusing = reason !== undefined && !await this.keepResources({ signal });
+    if (!this.#isRefusing) return;
+    signal.throwIfAborted();
     throw new CommandStartError(
       `Cannot start the command: the previous one may be alive: ${reason}`,
       { problem: "guard", isGone: false },

@@ -19,12 +19,14 @@ import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { StartError } from "../base/start_error.ts";
 import { checkSwitchover, findFilesProblem } from "./target_check.ts";
 import { MOVE_CAUSES } from "../election/fitness.ts";
-import type { SwitchoverCause } from "../election/switchover/documents.ts";
+import { hookRetryMs, type SwitchoverCause } from "../election/switchover/documents.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
   to: string | undefined;
   timeoutMs: number;
+  /** Whether the operator has given `--timeout`. */
+  isTimeoutExplicit?: boolean;
   /** Accepts the loss of files that are not saved, a failed after-stop hook, and a target that seems unable to lead. */
   isForced?: boolean;
   /** Absent if an operator asks only for the switchover. */
@@ -53,7 +55,8 @@ export async function planAndSwitchOver(
   configuration: Configuration,
   options: PlannedSwitchoverOptions,
 ): Promise<PlannedSwitchover> {
-  const { to, timeoutMs, isForced, cause, onPlan, actor, logger, signal } = options;
+  const { to, timeoutMs, isTimeoutExplicit, isForced, cause, onPlan, actor, logger, signal } =
+    options;
   const isAutomatic = MOVE_CAUSES.some((one) => one === cause);
   const { highAvailability: { mode }, zookeeper } = configuration;
   if (mode.kind !== "zookeeper") {
@@ -79,10 +82,20 @@ export async function planAndSwitchOver(
     const onHold = (problem: string) =>
       options.onWait?.(
         `the command is stopped, but ${plan.from.participant} keeps leadership and repeats its cleanup ` +
-          `until the timeout of ${timeoutMs / 1000} s ` +
+          `for up to ${hookRetryMs(options) / 1000} s ` +
           `(Ctrl-C restarts the command there): ${problem}`,
       );
-    const request = { layout, acl, timeoutMs, isForced, cause, failureTimeouts, onHold, signal };
+    const request = {
+      layout,
+      acl,
+      timeoutMs,
+      isTimeoutExplicit,
+      isForced,
+      cause,
+      failureTimeouts,
+      onHold,
+      signal,
+    };
     let outcome = await switchOver(zk, plan, request);
     // Standbys change their places soon after their start. A leader repeats its own requests.
     if (outcome.kind === "refused" && outcome.refusal.kind === "changing" && !isAutomatic) {

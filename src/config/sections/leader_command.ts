@@ -19,6 +19,10 @@ import {
   STOP_TIMEOUT_MS,
   warnOfArguments,
 } from "./command_configuration.ts";
+import { KEYS as SERVICE_KEYS } from "./service.ts";
+import { KEYS as STATE_KEYS } from "./state.ts";
+
+const UNREACHABLE_STOP_MS = 10_000;
 
 /** The leader's command, its health check and its hooks. */
 export const KEYS = {
@@ -68,6 +72,14 @@ export const KEYS = {
     description:
       "Time between the stop signal and SIGKILL in a planned stop of the leader's command. Default: stop-grace if that is set, otherwise 90 s.",
   }),
+  jobmanagerUnreachableStopTimeout: defineKey(
+    "masterd.jobmanager.unreachable-stop-timeout",
+    parseDelay,
+    {
+      description:
+        "Replaces a longer stop-timeout while no virtual IP address of the leader is reachable and another master could serve. It is at least stop-grace. Default: 10 s, or stop-timeout with saved files.",
+    },
+  ),
   jobmanagerStopSignal: defineKey("masterd.jobmanager.stop-signal", parseStopSignal, {
     default: "SIGTERM",
     description: "Signal that asks the leader's command to stop.",
@@ -161,6 +173,8 @@ export interface JobmanagerCommand extends CommandConfiguration {
   /** The health check. Without it the command is ready as soon as it is started. */
   readonly ready?: ProbeTarget;
   readonly readyTimeoutMs: number;
+  /** Limits a stop while clients cannot reach the leader, and another master could serve. */
+  readonly unreachableStopTimeoutMs?: number;
   readonly reloadSignal: Deno.Signal;
   readonly validate?: Hook;
   readonly health: Readonly<Pick<HealthOptions, "intervalMs" | "timeoutMs" | "failures">>;
@@ -228,13 +242,28 @@ export function resolveJobmanager(
     coolDownMs: resolver.get(KEYS.jobmanagerCoolDown),
     zookeeperPort: resolver.get(KEYS.jobmanagerZookeeperPort),
   };
-  if (argv !== undefined) return { argv, ...command };
+  const unreachable = resolveUnreachableStop(resolver, command);
+  if (argv !== undefined) return { argv, ...command, ...unreachable };
   if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
   resolver.warnOfUnused(
     [KEYS.jobmanagerStandby, KEYS.jobmanagerStopSignal, KEYS.jobmanagerReloadSignal],
     KEYS.jobmanagerCommand.name,
   );
   return { ...command, ...PLACEHOLDER };
+}
+
+function resolveUnreachableStop(
+  resolver: SettingResolver,
+  { stopGraceMs, stopTimeoutMs }: { stopGraceMs: number; stopTimeoutMs: number },
+): Pick<JobmanagerCommand, "unreachableStopTimeoutMs"> {
+  const key = KEYS.jobmanagerUnreachableStopTimeout;
+  // A command with saved files may write its last dump when it stops.
+  const defaultMs = resolver.isSet(STATE_KEYS.files) ? stopTimeoutMs : UNREACHABLE_STOP_MS;
+  const bounded = (ms: number) => Math.min(Math.max(ms, stopGraceMs), stopTimeoutMs);
+  const unreachableStopTimeoutMs = bounded(resolver.getOr(key, bounded(defaultMs)));
+  if (resolver.isSet(SERVICE_KEYS.virtualIp)) return { unreachableStopTimeoutMs };
+  if (runsOnLeader(resolver)) resolver.warnOfUnused([key], SERVICE_KEYS.virtualIp.name);
+  return {};
 }
 
 function resolveHealthCheck(resolver: SettingResolver): ProbeTarget | undefined {

@@ -12,6 +12,9 @@ export interface ForcedOptions {
   isConnected: () => boolean;
 }
 
+/** Ends a forced leadership when an ordinary one of the same master follows immediately. */
+export class ElectedError extends Error {}
+
 const CHECK_INTERVAL_MS = 1000;
 
 /**
@@ -65,7 +68,7 @@ export class ForcedLeadership implements Leadership {
 
   /** Asks for the release, and waits for it. */
   async handOver(): Promise<void> {
-    this.#handover.abort(new Error("ZooKeeper is back, and has elected this master"));
+    this.#handover.abort(new ElectedError("ZooKeeper is back, and has elected this master"));
     await aborted(this.#released.signal);
   }
 

@@ -15,7 +15,12 @@ import {
   mustStepAside,
   type SwitchoverState,
 } from "./protocol.ts";
-import { encodeReady, type SwitchoverRequest, SwitchoverRequestedError } from "./documents.ts";
+import {
+  encodeReady,
+  hookRetryMs,
+  type SwitchoverRequest,
+  SwitchoverRequestedError,
+} from "./documents.ts";
 import type { SwitchoverReader } from "./state_reader.ts";
 import { keepWatching, type Round, warnOnce, watchUntil } from "../watch_loop.ts";
 
@@ -140,7 +145,13 @@ export class SwitchoverCandidate implements AsyncDisposable {
     if (this.#move !== undefined && (this.#move.id === id || !this.#move.isCancelled)) return;
     this.#stop.signal.throwIfAborted();
     const deadline = reader.deadlineOf(request);
-    this.#move = new PlannedMove({ id, deadline, onRelease, onChange: () => this.#wake() });
+    this.#move = new PlannedMove({
+      id,
+      deadline,
+      retryMs: hookRetryMs(request),
+      onRelease,
+      onChange: () => this.#wake(),
+    });
     if (!onPlannedMove(this.#move)) onRelease();
   }
 

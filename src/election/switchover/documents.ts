@@ -24,6 +24,8 @@ const SwitchoverRequest = v.object({
   timeoutMs: v.pipe(v.number(), v.gtValue(0), v.transform((ms) => Math.min(ms, MAX_SWITCHOVER_MS))),
   /** The operator accepts the loss of files that are not saved, and a failed after-stop hook. */
   isForced: orAbsent<boolean>(v.literal(true)),
+  /** The operator has chosen the timeout, so it also applies to a failing after-stop hook. */
+  isTimeoutExplicit: orAbsent<boolean>(v.literal(true)),
   /** Absent if an operator asks only for the switchover. */
   cause: orAbsent(v.picklist(CAUSES)),
 });
@@ -52,6 +54,16 @@ export const MAX_SWITCHOVER_MS = 600_000;
 
 /** A target that has not confirmed the request by then is given up, however long the timeout is. */
 export const CONFIRMATION_LIMIT_MS = 30_000;
+
+/** The service is down while a leader repeats its after-stop hook. */
+const HOOK_RETRY_MS = 10_000;
+
+/** The time from the first failure of the after-stop hook until the leader cancels a planned move. */
+export function hookRetryMs(
+  { timeoutMs, isTimeoutExplicit }: Pick<SwitchoverRequest, "timeoutMs" | "isTimeoutExplicit">,
+): number {
+  return isTimeoutExplicit ? timeoutMs : Math.min(timeoutMs, HOOK_RETRY_MS);
+}
 
 /** Encodes a request as JSON. */
 export function encodeRequest(request: SwitchoverRequest): Uint8Array {

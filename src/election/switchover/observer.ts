@@ -20,16 +20,18 @@ import { watchUntil } from "../watch_loop.ts";
 export interface Progress {
   leader: LeaderInformation | undefined;
   isTargetPresent: boolean;
+  /** The leader has run out of time for its cleanup, and restarts its command. */
+  isCancelled?: boolean;
 }
 
 /** The result of a switchover. */
 export type SwitchoverEnd =
   | { kind: "switched"; leader: LeaderInformation }
-  | { kind: "failed"; why: "another-leads" | "target-gone" };
+  | { kind: "failed"; why: "another-leads" | "target-gone" | "timeout" };
 
 /** Decides whether a switchover has ended, and how; undefined while it is in progress. */
 export function switchoverEnd(
-  { leader, isTargetPresent }: Progress,
+  { leader, isTargetPresent, isCancelled }: Progress,
   plan: SwitchoverPlan,
 ): SwitchoverEnd | undefined {
   if (leader !== undefined && !isOldLeader(leader, plan)) {
@@ -37,7 +39,8 @@ export function switchoverEnd(
       ? { kind: "switched", leader }
       : { kind: "failed", why: "another-leads" };
   }
-  return isTargetPresent ? undefined : { kind: "failed", why: "target-gone" };
+  if (!isTargetPresent) return { kind: "failed", why: "target-gone" };
+  return isCancelled ? { kind: "failed", why: "timeout" } : undefined;
 }
 
 /** The name of the leader as a candidate, if it is a master. */
@@ -134,7 +137,7 @@ export class SwitchoverObserver implements Disposable {
       }
       this.#hold = hold;
     }
-    return { leader, isTargetPresent: target !== undefined };
+    return { leader, isTargetPresent: target !== undefined, isCancelled: this.#hold?.isCancelled };
   }
 
   readonly #watch: Watcher = (event) => {

@@ -8,6 +8,8 @@ export interface PlannedMoveOptions {
   id: string;
   /** On the clock of monotonicNow(). */
   deadline: number;
+  /** For how long a failed cleanup is repeated, unless the deadline comes first. */
+  retryMs: number;
   onRelease: () => void;
   /** There is something to report. */
   onChange: () => void;
@@ -19,6 +21,7 @@ export interface PlannedMoveOptions {
  */
 export class PlannedMove {
   readonly id: string;
+  readonly retryMs: number;
   readonly #options: PlannedMoveOptions;
   readonly #expired = new AbortController();
   readonly #timer: ReturnType<typeof setTimeout>;
@@ -27,6 +30,7 @@ export class PlannedMove {
 
   constructor(options: PlannedMoveOptions) {
     this.id = options.id;
+    this.retryMs = options.retryMs;
     this.#options = options;
     // The service is down meanwhile, so this must not depend on ZooKeeper.
     this.#timer = setTimeout(() => this.expire(), Math.max(0, options.deadline - monotonicNow()));

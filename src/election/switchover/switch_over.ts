@@ -32,7 +32,8 @@ import {
 } from "./plan.ts";
 import { abortAfter } from "../../base/async/time_limit.ts";
 
-export interface SwitchoverOptions extends Pick<SwitchoverRequest, "isForced" | "cause"> {
+export interface SwitchoverOptions
+  extends Pick<SwitchoverRequest, "isForced" | "isTimeoutExplicit" | "cause"> {
   layout: ElectionLayout;
   acl: readonly Acl[];
   /** How long the target may take to become the leader. */
@@ -112,6 +113,7 @@ export async function switchOver(
     from: plan.from.participant,
     timeoutMs: options.timeoutMs,
     isForced: options.isForced,
+    isTimeoutExplicit: options.isTimeoutExplicit || undefined,
     cause: options.cause,
   };
   using observer = new SwitchoverObserver(zk, { ...options, plan, requestId: request.id });

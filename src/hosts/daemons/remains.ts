@@ -1,5 +1,7 @@
 import { rm } from "node:fs/promises";
 import { abandonAfter } from "../../base/async/abortable.ts";
+import { EXIT_OK, EXIT_PROCESSES_LEFT } from "../../base/exit_codes.ts";
+import { OperationError } from "../errors.ts";
 import { filesIn, type Instance } from "./pid_file.ts";
 import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
@@ -8,19 +10,32 @@ import { readReloadFile, reloadFile } from "../../reload/reload_file.ts";
 
 export const KILL_TIMEOUT_MS = 5000;
 
-/** Removes what remains of a daemon that is not running: its watch, its session and its files. */
+/** The failure of a stop after which `masterd release` could not clean up either. */
+export function cleanupError(log: string, { kind, host }: DaemonSettings): OperationError {
+  return new OperationError(
+    `The ${kind} daemon on ${host} has stopped, but its after-stop hook or another cleanup has failed, ` +
+      `so that host may still hold resources such as a mount. See ${log}. The next start repeats the cleanup.`,
+    { exitCode: EXIT_PROCESSES_LEFT },
+  );
+}
+
+/**
+ * Removes what remains of a daemon that is not running: its watch, its session and its files. Returns false if the
+ * cleanup of its command has failed.
+ */
 export async function cleanUpAfter(
   instance: Instance,
   settings: DaemonSettings,
-): Promise<void> {
+): Promise<boolean> {
   const { watch } = instance;
   if (watch && !await awaitExit(watch, settings.timeouts.releaseMs)) {
     await sendSignal(watch, "SIGKILL");
     await awaitExit(watch, KILL_TIMEOUT_MS);
   }
   // The watch may have been killed together with its daemon.
-  await releaseSession(instance, settings);
+  const code = await releaseSession(instance, settings);
   await removeFilesOf(instance, settings);
+  return code !== EXIT_PROCESSES_LEFT;
 }
 
 /** Removes the files of a daemon that is not running, except for its session file. */
@@ -45,10 +60,10 @@ export async function removeFilesOf(
 async function releaseSession(
   instance: Pick<Instance, "name" | "pidFile">,
   settings: DaemonSettings,
-): Promise<void> {
+): Promise<number | undefined> {
   const { kind, program, timeouts, output } = settings;
   const file = instanceFile(instance, "session");
-  if (!await Deno.lstat(file).catch(ignoreMissing)) return;
+  if (!await Deno.lstat(file).catch(ignoreMissing)) return EXIT_OK;
   const logFile = logFileOf(instance.name, settings);
   const release = (signal: AbortSignal) =>
     new Deno.Command("sh", {
@@ -58,8 +73,11 @@ async function releaseSession(
       signal,
     }).spawn().status;
   const limit = { act: "Releasing", timeoutMs: timeouts.releaseMs };
-  if (await abandonAfter(release, limit).then(({ success }) => success, () => false)) return;
-  output.printError(
-    `[WARN] The session of ${kind} daemon ${instance.name} is not released: see ${logFile}`,
-  );
+  const code = await abandonAfter(release, limit).then(({ code }) => code, () => undefined);
+  if (code !== EXIT_OK) {
+    output.printError(
+      `[WARN] The session of ${kind} daemon ${instance.name} is not released: see ${logFile}`,
+    );
+  }
+  return code;
 }

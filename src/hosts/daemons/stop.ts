@@ -2,7 +2,7 @@ import { OperationError } from "../errors.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";
 import { type Instance, lockPidDirectory, updatePidFile } from "./pid_file.ts";
 import { awaitExit, isSameProcess, sendSignal } from "./process_table.ts";
-import { cleanUpAfter, KILL_TIMEOUT_MS } from "./remains.ts";
+import { cleanUpAfter, cleanupError, KILL_TIMEOUT_MS } from "./remains.ts";
 import { type DaemonSettings, logFileOf } from "./settings.ts";
 import { logDuring, printStopWarnings } from "./stop_warnings.ts";
 
@@ -26,7 +26,12 @@ export async function stopInstances(
   const failures: unknown[] = [];
   for (const instance of selected) {
     output.print(`Stopping ${kind} daemon (pid: ${instance.pid}) on host ${instance.host}.`);
-    await stopInstance(instance, settings).catch((error) => failures.push(error));
+    try {
+      const isClean = await stopInstance(instance, settings);
+      if (!isClean) failures.push(cleanupError(logFileOf(instance.name, settings), settings));
+    } catch (error) {
+      failures.push(error);
+    }
   }
   if (failures.length > 0) throw failures[0];
   if (isAll || selected.length === 0) requireVerified(found, settings);
@@ -39,18 +44,19 @@ export async function stopInstances(
   }
 }
 
-/** Stops a daemon if it is running, and removes it from its PID file. Needs the lock. */
-export async function stopInstance(instance: Instance, settings: DaemonSettings): Promise<void> {
+/** Stops a daemon if it is running, and removes it from its PID file. Needs the lock. Returns like `cleanUpAfter()`. */
+export async function stopInstance(instance: Instance, settings: DaemonSettings): Promise<boolean> {
   const log = await logDuring(
     () => terminate(instance, settings),
     logFileOf(instance.name, settings),
   );
   printStopWarnings(log, settings);
-  await cleanUpAfter(instance, settings);
+  const isClean = await cleanUpAfter(instance, settings);
   await updatePidFile(
     instance.pidFile,
     (all) => all.filter((other) => !isSameProcess(other, instance)),
   );
+  return isClean;
 }
 
 async function terminate(instance: Instance, settings: DaemonSettings): Promise<void> {

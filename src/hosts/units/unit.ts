@@ -2,6 +2,7 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNow } from "../../base/clock.ts";
+import { EXIT_PROCESSES_LEFT } from "../../base/exit_codes.ts";
 import { machineId } from "../../os/host_identity.ts";
 import { readKernelFile } from "../../os/libc.ts";
 import { enabledDirectory, type Scope } from "../../os/systemd/boot.ts";
@@ -16,6 +17,7 @@ import {
   realPath,
 } from "../daemons/settings.ts";
 import { lastLines } from "../daemons/start.ts";
+import { cleanupError } from "../daemons/remains.ts";
 import { stopInstances } from "../daemons/stop.ts";
 import { logDuring, printStopWarnings } from "../daemons/stop_warnings.ts";
 import { OperationError } from "../errors.ts";
@@ -206,6 +208,7 @@ export async function stopUnitsAndInstances(
 ): Promise<void> {
   const { kind, host, timeouts: { stopMs, releaseMs }, output } = settings;
   const { running } = await selectUnits(isAll ? undefined : name, settings);
+  let unclean: Unit | undefined;
   for (const unit of running.toReversed().slice(0, isAll ? undefined : 1)) {
     output.print(`Stopping ${kind} daemon on host ${host} (${unit.name}).`);
     const stop = () =>
@@ -214,10 +217,19 @@ export async function stopUnitsAndInstances(
           throw new OperationError(`Cannot stop ${unit.name}: ${cause.message}`, { cause });
         });
     printStopWarnings(await logOfStop(unit, stop), settings);
+    if (await hasReleaseFailed(unit)) unclean ??= unit;
   }
   if (running.length === 0 || (isAll || name) && (await findUnmanaged(settings, name)).length > 0) {
     await stopInstances({ isAll, name }, settings);
   }
+  if (unclean) throw cleanupError(`journalctl -u ${unclean.name}`, settings);
+}
+
+/** Asks systemd for the exit code of `masterd release`, because this user may be unable to read the session file. */
+async function hasReleaseFailed({ name, kind, systemd }: Unit): Promise<boolean> {
+  if (kind !== "standalonesession") return false;
+  const commands = await systemd.property(name, "ExecStopPost");
+  return new RegExp(`code=exited ; status=${EXIT_PROCESSES_LEFT}\\b`).test(commands);
 }
 
 async function logOfStop(unit: Unit, stop: () => Promise<void>): Promise<string> {

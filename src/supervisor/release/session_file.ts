@@ -59,6 +59,13 @@ export class SessionFile implements AsyncDisposable {
     await this.#updates.run(() => this.#overwrite(bytes), limitMs);
   }
 
+  /** Releases the lock, but leaves the record for a release or the next daemon. */
+  async leave(): Promise<void> {
+    this.#isClosed = true;
+    // If the disk hangs, the exit of this process releases the lock.
+    await this.#updates.run(() => Promise.resolve(this.#file.close())).catch(() => {});
+  }
+
   /** Deletes the file, because after a graceful shutdown there is no session to release. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;

@@ -31,7 +31,7 @@ export async function openSessionRecorder(
   const onHookFailed = (found: Unfinished) => unfinished = found;
   const file = await takeOverSessionFile(path, { logger, signal, onHookFailed });
   const cgroup = delegatedCgroup();
-  return new SessionRecorder(file, {
+  const recorder = new SessionRecorder(file, {
     path,
     unfinished,
     quorum,
@@ -39,6 +39,9 @@ export async function openSessionRecorder(
     place: cgroup === undefined ? undefined : { namespaces: ownNamespaces(), cgroup },
     logger,
   });
+  // The file is empty now, and this daemon may die before it gets a session.
+  if (recorder.unfinished) await recorder.workloadChanged(recorder.unfinished.workload);
+  return recorder;
 }
 
 /** Updates the session file, with which other processes release the session if this daemon dies. */
@@ -134,8 +137,13 @@ export class SessionRecorder implements AsyncDisposable {
     });
   };
 
+  /** Deletes the file, unless an after-stop hook is still due. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#file[Symbol.asyncDispose]();
+    if (!this.#workload?.afterStop && !this.#kept) return await this.#file[Symbol.asyncDispose]();
+    this.#logger.error("the after-stop hook has not succeeded; the next start repeats it");
+    this.#credentials = undefined;
+    await this.#write().catch((error) => this.#report("it still names the closed session", error));
+    await this.#file.leave();
   }
 
   #report(consequence: string, error: unknown): void {

@@ -11,7 +11,7 @@ import {
   type Workload,
 } from "./workload.ts";
 
-interface HookOptions extends Pick<ScriptOptions, "onSpawn" | "signal"> {
+interface HookOptions extends Pick<ScriptOptions, "onSpawn" | "onExit" | "signal"> {
   /** The MASTERD_WORKLOAD_ID of its processes. */
   id: string;
   logger: Logger;
@@ -51,10 +51,12 @@ export async function runAfterStop(
       logger.warn("cannot kill a hook", { error })
     );
   await killAttempts(isGuard ? () => false : suspicionOf({ id, cgroup }));
-  const reason = await runHook("after-stop", afterStop, { ...attempts, logger, onSpawn });
+  let hasHookExited = false;
+  const onExit = () => hasHookExited = true;
+  const reason = await runHook("after-stop", afterStop, { ...attempts, logger, onSpawn, onExit });
   if (reason === undefined) return undefined;
   await killAttempts();
-  return { kind: "hook-failed", reason };
+  return { kind: "hook-failed", reason, hasHookExited };
 }
 
 /** Kills the processes of a workload and runs its hook; never rejects. `left` is undefined if the search failed. */

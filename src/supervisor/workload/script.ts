@@ -26,6 +26,8 @@ export interface ScriptOptions {
   /** Its ID is that of a command. After a timeout, the caller kills their processes together. */
   isPartOfCommand?: boolean;
   onSpawn?: (pid: number) => void;
+  /** Called if it exits by itself, without a timeout or a signal. */
+  onExit?: () => void;
   /** Gets the first lines of its output, also from processes that it leaves behind. Must not block. */
   onLine?: (line: string) => void;
   /** Gets the end of its output, which is then left out of the result. */
@@ -102,6 +104,7 @@ async function finish(
       { act: "it", timeoutMs, signal: options.signal },
     );
     if (signal !== null) return `it was killed by ${signal}`;
+    options.onExit?.();
     return code === 0 ? undefined : `its exit code is ${code}`;
   } catch (error) {
     await kill(child, options);

@@ -43,6 +43,8 @@ export interface KillResult {
 export interface Remains {
   kind: "processes-left" | "hook-failed" | "untracked";
   reason: string;
+  /** The hook has failed with an exit code. After a timeout, the work that it has requested may continue. */
+  hasHookExited?: boolean;
 }
 
 /** `left` is undefined if the search failed. */

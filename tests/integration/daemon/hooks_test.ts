@@ -182,3 +182,80 @@ Deno.test("a hot standby gets its hooks with its activation", async () => {
   for (const name of ["SIGSTOP", "SIGKILL"] as const) for (const pid of pids) Deno.kill(pid, name);
   await expect("after0 before1 run1");
 });
+
+for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
+  Deno.test(`each restart of a ${kind} command keeps what after-stop could not release`, async () => {
+    await using cluster = await clusterWithHooks({ ...options, sessionTimeout: "60 s" });
+    const { masters: [a], expect } = cluster;
+    a.start();
+    await expect("before0 run0");
+    const { leader, command } = await a.becomes("leader");
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    assert.ok(command?.kind === "running");
+    Deno.kill(Number(command.pid), "SIGKILL");
+    await expect("before0 run0");
+    assert.equal((await a.home.run("program", "restart")).code, 0);
+    await expect("before0 run0");
+    assert.match((await a.home.run("program", "stop")).text, /after-stop hook failed/);
+    assert.equal((await a.home.run("program", "start")).code, 0);
+    await expect("before0 run0");
+    const status = await a.status();
+    assert.equal(status.leader!.epoch, leader!.epoch);
+    assert.match(String(status.command!.kept), /after-stop hook failed/);
+    assert.equal(status.command!.unfinished, undefined);
+
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+    await a.home.run("program", "restart");
+    await expect("after0 before0 run0");
+    assert.equal((await a.status()).command!.kept, undefined);
+  });
+}
+
+for (
+  const [why, settings] of Object.entries({
+    "its health check still passes": ["after-stop=false", "ready=exec: true"],
+    "the hook times out": ["after-stop=sleep 1000", "after-stop-timeout=100 ms"],
+  })
+) {
+  Deno.test(`a command is not restarted after a failed after-stop hook if ${why}`, async () => {
+    await using cluster = await clusterWithHooks({
+      settings: "masterd.jobmanager.restart-attempts: 2",
+    });
+    const [a] = cluster.masters;
+    a.start([], ...settings.flatMap((line) => ["-D", `masterd.jobmanager.${line}`]));
+    await a.becomes("leader");
+    assert.match((await a.home.run("program", "restart")).text, /previous one may be alive/);
+    await a.says("keeping leadership because the command may be alive");
+    await cluster.expect("before0 run0");
+  });
+}
+
+Deno.test("a forced leader keeps what after-stop could not release when it is elected", async () => {
+  await using cluster = await clusterWithHooks();
+  const { masters: [a], expect } = cluster;
+  await a.link.setMode("refuse");
+  a.start([], "-D", "masterd.failsafe=true");
+  await until(() => a.status(), ({ role }) => role === "standby");
+  await until(() => a.home.run("takeover", "--force"), ({ code }) => code === 0);
+  await expect("before0 run0");
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  await a.link.setMode("pass");
+  await expect("before0 run0");
+  assert.ok((await a.becomes("leader")).command!.kept);
+  assert.doesNotMatch(a.process.text, /may be alive|gave up/);
+});
+
+Deno.test("a hook that is due survives each stop of the daemon, until it succeeds", async () => {
+  await using cluster = await clusterWithHooks();
+  const { masters: [a], expect } = cluster;
+  a.start();
+  await expect("before0 run0");
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  for (let round = 0; round < 2; round++) {
+    await a.process.stop();
+    a.start();
+    await until(() => a.status(), ({ command }) => command?.unfinished !== undefined);
+  }
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+  await expect("after0 before0 run0");
+});

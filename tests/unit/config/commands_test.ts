@@ -261,3 +261,31 @@ masterd.jobmanager.ready: exec: ask --secret=hunter2
   ]);
   assert.doesNotMatch(warnings.join(), /hunter2/);
 });
+
+Deno.test("the stop of an unreachable leader takes between stop-grace and stop-timeout", async () => {
+  const text = `high-availability: zookeeper
+high-availability.zookeeper.quorum: localhost:2181
+high-availability.storageDir: /srv/ha
+masterd.jobmanager.command: a
+masterd.jobmanager.virtual-ip: 192.0.2.9/24
+masterd.jobmanager.stop-grace: 2 s
+masterd.jobmanager.stop-timeout: 90 s
+`;
+  for (
+    const [seconds, ...settings] of [
+      [10],
+      [12, "stop-grace=12 s"],
+      [5, "stop-timeout=5 s"],
+      [2, "unreachable-stop-timeout=1 s"],
+      [90, "unreachable-stop-timeout=1 h"],
+      [90, "files=/srv/data"],
+      [20, "files=/srv/data", "unreachable-stop-timeout=20 s"],
+    ] as const
+  ) {
+    const { jobmanager } = await commandsOf(
+      text,
+      settings.map((line) => `masterd.jobmanager.${line}`),
+    );
+    assert.equal(jobmanager!.unreachableStopTimeoutMs, seconds * 1000, settings.join());
+  }
+});

@@ -84,7 +84,11 @@ async function run(
   const switchOver = async (leader: DrilledLeader): Promise<RoundResult> => {
     // If the target already leads, the first standby takes over.
     const asked = { to: to === leader.name ? undefined : to, timeoutMs, onPlan: () => {}, signal };
-    const result = await planAndSwitchOver(configuration, { ...asked, cause: "drill" });
+    const result = await planAndSwitchOver(configuration, {
+      ...asked,
+      isTimeoutExplicit: request.timeoutMs !== undefined,
+      cause: "drill",
+    });
     if (result.kind === "switched") return doneRound("switchover", leader, result);
     return { kind: "bad", reason: switchoverText(result, timeoutMs) };
   };

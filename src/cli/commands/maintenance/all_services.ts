@@ -182,6 +182,7 @@ async function undoOne(zk: ZooKeeper, service: Service): Promise<string | undefi
     to,
     cause: "maintenance",
     timeoutMs,
+    isTimeoutExplicit: context.options.text("timeout") !== undefined,
     onPlan,
     signal,
   });

@@ -98,7 +98,16 @@ export async function enter(
     isForced,
     async switchOver(to) {
       const onPlan = () => printError(printable(`switching over to ${to}`));
-      const asked = { to, timeoutMs, isForced, onPlan, onWait: printError, signal };
+      const isTimeoutExplicit = options.text("timeout") !== undefined;
+      const asked = {
+        to,
+        timeoutMs,
+        isTimeoutExplicit,
+        isForced,
+        onPlan,
+        onWait: printError,
+        signal,
+      };
       const result = await planAndSwitchOver(configuration, { ...asked, cause: "maintenance" });
       if (result.kind === "refused" && result.refusal.kind === "files") {
         return result.refusal.problem;

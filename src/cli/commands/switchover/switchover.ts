@@ -27,6 +27,7 @@ export async function switchover(context: CommandContext): Promise<number> {
     const result = await planAndSwitchOver(configuration, {
       to,
       timeoutMs,
+      isTimeoutExplicit: givenMs !== undefined,
       isForced: options.flag("force"),
       onPlan: ({ from, target }) =>
         context.printError(`switching over from ${from.participant} to ${target.participant}`),

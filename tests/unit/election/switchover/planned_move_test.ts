@@ -19,7 +19,7 @@ Deno.test("PlannedMove reports a cancellation again if it vanishes with the targ
     watch: () => events++,
     signal: new AbortController().signal,
   };
-  const move = new PlannedMove({ id, deadline: 0, onRelease() {}, onChange() {} });
+  const move = new PlannedMove({ id, deadline: 0, retryMs: 0, onRelease() {}, onChange() {} });
   const hold = { problem: "the mount is busy", isCancelled: true };
   move.expire();
   move.hold(hold);

@@ -1,0 +1,60 @@
+/**
+ * Shortens the stop of a command that no client can reach. Such a command may wait for connections that can no longer
+ * end, and the service is down until it has exited.
+ * @module
+ */
+import { abandonAfter } from "../base/async/abortable.ts";
+import { delay } from "../base/async/delay.ts";
+import { monotonicNow } from "../base/clock.ts";
+import { readCandidates } from "../election/candidates.ts";
+import { RANKS } from "../election/fitness.ts";
+import { rankOf } from "../election/latch_order.ts";
+import type { ElectionLayout } from "../election/layout.ts";
+import type { Leadership } from "../election/leadership.ts";
+
+export interface UnreachableStopOptions {
+  /** Whether clients reach this leader at none of its virtual IP addresses. */
+  isUnreachable: () => boolean;
+  hasSuccessor: (signal: AbortSignal) => Promise<boolean>;
+  /** As last loaded. */
+  limitMs: () => number;
+}
+
+const INTERVAL_MS = 250;
+const REQUEST_LIMIT_MS = 5000;
+
+/**
+ * Call this when a stop begins. It returns when the command must be killed, or rejects with the signal's reason. The
+ * time counts from the loss of the addresses, so that a short loss does not end a long planned stop.
+ */
+export async function untilStopIsOverdue(
+  { isUnreachable, hasSuccessor, limitMs }: UnreachableStopOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const limit = { act: "Reading the queue", timeoutMs: REQUEST_LIMIT_MS, signal };
+  let lostAt: number | undefined;
+  while (true) {
+    lostAt = isUnreachable() ? lostAt ?? monotonicNow() : undefined;
+    const isLate = lostAt !== undefined && monotonicNow() - lostAt >= limitMs();
+    // Without ZooKeeper, no other master can be elected.
+    if (isLate && await abandonAfter(hasSuccessor, limit).catch(() => false)) return;
+    await delay(INTERVAL_MS, { signal });
+  }
+}
+
+/** Whether ZooKeeper shows another master that could serve after this leadership. */
+export async function hasSuccessor(
+  { fence }: Leadership,
+  { layout, signal }: { layout: ElectionLayout; signal: AbortSignal },
+): Promise<boolean> {
+  if (fence === undefined) return false;
+  const { zk } = fence;
+  const [queue, pause] = await Promise.all([
+    readCandidates(zk, layout, { signal }),
+    zk.exists(layout.pause, { signal }),
+  ]);
+  return !pause &&
+    queue.some(({ owner, name, isMaster }) =>
+      isMaster && owner !== zk.credentials.id && rankOf(name) > RANKS.down
+    );
+}
