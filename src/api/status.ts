@@ -1,3 +1,4 @@
+import type { UnitMismatch } from "../os/systemd/service_manager.ts";
 import type { UnconfirmedLeader } from "../election/failsafe/member.ts";
 import type { FailsafeStatus } from "../election/leadership.ts";
 import type { Maintenance } from "../election/maintenance.ts";
@@ -55,6 +56,7 @@ export interface NodeStatus {
   startsAtBoot?: boolean;
   /** Set if the watchdog of its systemd unit would leave the command running. */
   hasOutdatedUnit?: boolean;
+  unitMismatch?: UnitMismatch;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;
   /** Why this master cannot add or announce the virtual IP address; absent if it can. */

@@ -158,6 +158,7 @@ export class BoundMaster {
       standing: { ...this.standing.status, ...this.#moves.status, ...(hostCheck && { hostCheck }) },
       hasHotStandby: configuration.jobmanager.command?.standby === "hot",
       startsAtBoot: this.#options.serviceManager?.startsAtBoot,
+      unitMismatch: this.#options.serviceManager?.unitMismatch,
       hasOutdatedUnit: this.#options.serviceManager?.hasOutdatedUnit,
       rejectedWorkers: workers.rejectedCount,
     });

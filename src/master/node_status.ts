@@ -34,6 +34,7 @@ export interface NodeFacts extends LeaderAddress {
   state: StateStatus | null;
   /** Whether this standby can read the state. */
   stateAccess?: StateAccess;
+  unitMismatch?: NodeStatus["unitMismatch"];
   hasOutdatedUnit?: boolean;
   startsAtBoot?: boolean;
   rejectedWorkers?: number;
@@ -105,6 +106,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.validationProblem && { validationProblem: facts.validationProblem }),
     ...(facts.notifyProblem && { notifyProblem: facts.notifyProblem }),
     ...(facts.unconfirmedLeader && { unconfirmedLeader: facts.unconfirmedLeader }),
+    ...(facts.unitMismatch && { unitMismatch: facts.unitMismatch }),
     ...(facts.hasOutdatedUnit && { hasOutdatedUnit: true }),
     ...(facts.startsAtBoot !== undefined && { startsAtBoot: facts.startsAtBoot }),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),

@@ -212,6 +212,9 @@ const Status = v.object({
     v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),
   ),
   hasOutdatedUnit: orAbsent(v.boolean()),
+  unitMismatch: orAbsent(
+    v.object({ problems: validItems(Problem, MAX_DETAILS), isUserUnit: Flag }),
+  ),
   startsAtBoot: orAbsent(v.boolean()),
   rejectedWorkers: orAbsent(Finite),
   priority: orAbsent(Amount),

@@ -15,3 +15,27 @@ export const UNIT_OUTDATED: Rule = rule({
     "Run `masterd install-units`. In a copied unit or a drop-in file, set " +
     `${listed(["KillMode=mixed", ...WATCHDOG_SETTINGS])}, and restart the master`,
 });
+
+export const UNIT_MISMATCH: Rule = rule({
+  name: "unit-mismatch",
+  severity: "warning",
+  isTolerated: true,
+  when: (snapshot) =>
+    some(
+      answering(snapshot).flatMap(({ name, host, status: { unitMismatch } }) =>
+        unitMismatch ? [{ name, host, ...unitMismatch }] : []
+      ).sort((one, other) => one.name < other.name ? -1 : 1),
+    ),
+  sentence: (units) => {
+    const facts = [...Map.groupBy(units, ({ problems }) => problems.join(", and "))]
+      .map(([problems, same]) => `the unit of ${listed(same.map(({ name }) => name))} ${problems}`);
+    return `A systemd unit does not fit the configuration: ${facts.join("; ")}`;
+  },
+  advice: (units) =>
+    `Run \`masterd install-units --local --restart\` on ${
+      listed([...new Set(units.map(({ host }) => host))])
+    }, one host at a time` +
+    (units.some(({ isUserUnit }) => isUserUnit)
+      ? ". User units cannot have capabilities: for those, stop the cluster, remove its units, and install them as root"
+      : ""),
+});

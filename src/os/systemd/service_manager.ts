@@ -24,7 +24,7 @@ const MAX_STATUS_LENGTH = 500;
 /** How the unit of a master differs from what its configuration on disk needs. */
 export interface UnitMismatch {
   /** Phrases that follow "The unit". */
-  readonly problems: readonly string[];
+  readonly problems: string[];
   readonly isUserUnit: boolean;
 }
 

@@ -35,6 +35,7 @@ export interface Reported {
   virtualIpConflicts?: MasterStatus["virtualIpConflicts"];
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
+  unitMismatch?: { problems: string[]; isUserUnit: boolean };
   hasOutdatedUnit?: boolean;
   notifyProblem?: string;
   validationProblem?: string;
@@ -97,6 +98,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.moves && { moves: more.moves }),
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
+    ...(more.unitMismatch && { unitMismatch: more.unitMismatch }),
     ...(more.hasOutdatedUnit && { hasOutdatedUnit: true }),
     ...(more.validationProblem && { validationProblem: more.validationProblem }),
     ...(more.notifyProblem && { notifyProblem: more.notifyProblem }),

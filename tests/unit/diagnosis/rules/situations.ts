@@ -706,6 +706,11 @@ export const SITUATIONS: readonly [
     /^The configuration on disk differs from the one in use: masterd\.notify on b:8081$/,
   ],
   [
+    "unit-mismatch",
+    withStandby({ unitMismatch: { problems: ["lacks CAP_NET_ADMIN"], isUserUnit: false } }),
+    /the unit of b:8081 lacks CAP_NET_ADMIN$/,
+  ],
+  [
     "unit-outdated",
     withStandby({ hasOutdatedUnit: true }),
     /^The systemd unit of b:8081 has outdated/,
