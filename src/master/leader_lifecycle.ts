@@ -39,7 +39,7 @@ export interface Candidate {
   virtualIps?: Pick<VirtualIps, "hold">;
   /** Absent where none is configured. */
   watchdog?: Pick<Watchdog, "arm">;
-  observer?: Pick<MasterObserver, "elected" | "published" | "leadershipEnded">;
+  observer?: Pick<MasterObserver, "elected" | "published" | "stopsForMove" | "leadershipEnded">;
   logger: Logger;
   /** How long publishing the address, and releasing leadership, may take. */
   stepTimeoutMs?: number;
@@ -171,7 +171,7 @@ async function standBy(
 }
 
 async function campaign(
-  { services, address, state, command, standing, role }: Candidate,
+  { services, address, state, command, standing, role, observer }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
@@ -191,7 +191,11 @@ async function campaign(
     participant,
     onQueued,
     onTurn,
-    onPlannedMove: (move) => command?.stopForMove?.(move) ?? false,
+    onPlannedMove: (move) => {
+      const isStopping = command?.stopForMove?.(move) ?? false;
+      if (isStopping) observer?.stopsForMove?.();
+      return isStopping;
+    },
     signal,
   });
 }

@@ -46,7 +46,7 @@ const UNCHECKED: HostCheckStatus = { kind: "failing", error: "Its first run has 
 export class HostCheck {
   /** Set after each check; undefined while none is configured. */
   readonly status: LatestValue<HostCheckStatus | undefined>;
-  readonly evidence = new ServiceEvidence();
+  readonly evidence = new ServiceEvidence("host check failed");
   readonly #options: HostCheckOptions;
   #failures = 0;
   #successes = 0;

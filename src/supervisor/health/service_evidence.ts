@@ -7,7 +7,7 @@ export class ServiceEvidence {
   readonly missingSince = new LatestValue<number | undefined>(undefined);
   #passedAt = -Infinity;
 
-  constructor(readonly cause: OutageCause = "host check failed") {}
+  constructor(readonly cause: OutageCause) {}
 
   record({ hasPassed, at }: { hasPassed: boolean; at: number }): void {
     if (hasPassed) this.#passedAt = at;
