@@ -4,9 +4,8 @@
  * @module
  */
 import { listed } from "../../base/text/phrases.ts";
-import { LOW_PORT_CAPABILITY } from "./needs.ts";
+import { type ComparedNeeds, LOW_PORT_CAPABILITY } from "./needs.ts";
 import type { Unit } from "./unit.ts";
-import type { UnitNeeds } from "./unit_file.ts";
 
 /** The settings with which systemd would start a unit. */
 export interface UnitSettings {
@@ -16,8 +15,6 @@ export interface UnitSettings {
   /** The output of `systemctl cat`. The property of the watchdog has the time of the last start, not of the next. */
   readonly files: string;
 }
-
-type Needs = Pick<UnitNeeds, "kind" | "capabilities" | "watchdogMs" | "device">;
 
 /** A watchdog may have this part of the ideal time, so that a template with a round number fits. */
 const SHORTEST_WATCHDOG = 0.8;
@@ -47,7 +44,7 @@ export function propertyOf({ properties }: UnitSettings, name: string): string {
 
 /** What would be wrong after the next start, as phrases that follow "The unit". */
 export function findMismatches(
-  needs: Needs,
+  needs: ComparedNeeds,
   unit: UnitSettings,
   { mayWriteDevice = false }: { mayWriteDevice?: boolean } = {},
 ): string[] {
@@ -61,7 +58,7 @@ export function findMismatches(
 
 /** Only the watchdog of a master depends on the configuration. A time of 0 means that there is none. */
 export function watchdogMismatch(
-  { kind, watchdogMs }: Needs,
+  { kind, watchdogMs }: ComparedNeeds,
   actualMs: number,
 ): string | undefined {
   if (kind !== "standalonesession" || watchdogMs === undefined) return undefined;
@@ -73,7 +70,10 @@ export function watchdogMismatch(
   return `${fact}, so it kills a leader after a stall that the lease tolerates`;
 }
 
-function capabilityMismatch({ capabilities = [] }: Needs, unit: UnitSettings): string | undefined {
+function capabilityMismatch(
+  { capabilities = [] }: ComparedNeeds,
+  unit: UnitSettings,
+): string | undefined {
   const sets = ["CapabilityBoundingSet", ...runsAsRoot(unit) ? [] : ["AmbientCapabilities"]]
     .map((name) => propertyOf(unit, name).toUpperCase().split(" "));
   const missing = capabilities.filter((name) => !sets.every((set) => set.includes(name)))
@@ -87,7 +87,7 @@ function capabilityMismatch({ capabilities = [] }: Needs, unit: UnitSettings): s
 }
 
 function deviceMismatch(
-  { device }: Needs,
+  { device }: ComparedNeeds,
   unit: UnitSettings,
   { mayWriteDevice }: { mayWriteDevice: boolean },
 ): string | undefined {

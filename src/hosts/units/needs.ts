@@ -19,6 +19,9 @@ const SLOW_WATCHDOG_MS = 30_000;
 /** From the kill until the files of a process are closed. */
 const EXIT_MS = 250;
 
+/** The needs that a change of the configuration can leave unmet. */
+export type ComparedNeeds = Pick<UnitNeeds, "kind" | "capabilities" | "watchdogMs" | "device">;
+
 type Settings = Pick<
   DaemonSettings,
   "homeDir" | "confDir" | "package" | "program" | "host" | "environment"
@@ -38,9 +41,8 @@ export async function unitNeeds(
   const { isManaged, highAvailability: { mode }, jobmanager, service, watchdog } = configuration;
   const { homeDir, confDir, program } = settings;
   const isHere = ({ host }: { host: Host }) => isOwnHost(host, settings);
-  const hasServers = mode.kind === "zookeeper" && await hasConfFile(confDir, "zoo.cfg");
-  const zooCfg = hasServers ? await loadZooCfg(confDir, settings) : undefined;
-  const servers = hasServers ? await configuredServers(settings) : [];
+  const zooCfg = await ownZooCfg(configuration, settings);
+  const servers = zooCfg ? await configuredServers(settings) : [];
   // Without high availability, the only master runs on the host of the operator.
   const isWorkerHost = mode.kind === "none" && (
     Boolean(settings.environment.MASTERD_DAEMON_HOST) || !localHostTest()(jobmanager.rpcAddress)
@@ -54,20 +56,14 @@ export async function unitNeeds(
       isOptional: !isManaged,
     })),
     ...(await configuredMasters(configuration)).filter(isHere).map(({ host, port }): UnitNeeds => ({
-      kind: "standalonesession",
       name: port === undefined ? "0" : instanceName(`${host.name}-${port}`),
       command: [
         ...[program, "jobmanager", "--configDir", confDir],
         ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
       ],
-      watchdogMs: Math.min(
-        masterWatchdogMs(configuration, servers.length > 0 ? zooCfg : undefined),
-        // Killing a frozen master saves its host from the reset.
-        (watchdog?.timeoutMs ?? Infinity) - FEED_INTERVAL_MS - KILL_DELAY_MS - EXIT_MS,
-      ),
-      ...watchdog && { device: watchdog.path },
+      ...configuredNeeds(configuration, { zooCfg, webPort: port }),
       hasReleaseUnit: mode.kind === "zookeeper" && !jobmanager.command?.afterStop && !watchdog,
-      capabilities: masterCapabilities(configuration, port),
+      commandUser: jobmanager.command?.user,
       ...masterPaths(configuration),
       isOptional: isWorkerHost,
     })),
@@ -79,6 +75,44 @@ export async function unitNeeds(
       capabilities: portCapabilities([service.forward?.port]),
     })),
   ];
+}
+
+/** What a running master compares with its unit. Unlike `unitNeeds()`, it looks up no names. */
+export async function masterNeeds(
+  { configuration }: LoadedConfiguration,
+  { homeDir, webPort }: { homeDir: string; webPort: number | undefined },
+): Promise<ComparedNeeds> {
+  return configuredNeeds(configuration, {
+    zooCfg: await ownZooCfg(configuration, { homeDir }),
+    webPort,
+  });
+}
+
+/** Undefined if the cluster has no servers of its own. */
+async function ownZooCfg(
+  { confDir, highAvailability: { mode } }: Configuration,
+  place: { homeDir: string },
+): Promise<ZooCfg | undefined> {
+  if (mode.kind !== "zookeeper" || !await hasConfFile(confDir, "zoo.cfg")) return undefined;
+  const zooCfg = await loadZooCfg(confDir, place);
+  return zooCfg.servers.length > 0 ? zooCfg : undefined;
+}
+
+function configuredNeeds(
+  configuration: Configuration,
+  { zooCfg, webPort }: { zooCfg?: ZooCfg; webPort?: number },
+): ComparedNeeds {
+  const { watchdog } = configuration;
+  return {
+    kind: "standalonesession",
+    watchdogMs: Math.min(
+      masterWatchdogMs(configuration, zooCfg),
+      // Killing a frozen master saves its host from the reset.
+      (watchdog?.timeoutMs ?? Infinity) - FEED_INTERVAL_MS - KILL_DELAY_MS - EXIT_MS,
+    ),
+    ...watchdog && { device: watchdog.path },
+    capabilities: masterCapabilities(configuration, webPort),
+  };
 }
 
 function masterWatchdogMs(configuration: Configuration, zooCfg: ZooCfg | undefined): number {

@@ -30,7 +30,7 @@ export interface Unit {
   /** The port of a master, the number of a worker, or the ID of a server. */
   readonly instance: string;
   readonly systemd: Systemd;
-  /** The file that install-units wrote. Absent for a unit of conf/systemd, which masterd never changes. */
+  /** The file that install-units wrote. Absent for a unit of conf/systemd, which only gets a drop-in file. */
   readonly text?: string;
 }
 
@@ -67,6 +67,14 @@ export async function findUnits(place: Place): Promise<Unit[]> {
       }));
   });
   return [...generated, ...await findShippedUnits(place)];
+}
+
+/** Whether install-units has given the masters of this host system units, which get the capabilities that they need. */
+export function hasSystemUnits(place: Place): boolean {
+  const systemd = new Systemd("system", place.environment);
+  return unitsIn(systemd.directory, systemd).some(({ name }) =>
+    name.startsWith(`${unitPrefix("system", place)}-`)
+  );
 }
 
 /** Those that an administrator has enabled. They use the default configuration of their working directory. */

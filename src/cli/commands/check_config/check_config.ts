@@ -7,6 +7,7 @@ import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { checkProtection } from "../../../diagnosis/preflight/security_warnings.ts";
 import { checkServerSecrets } from "../../../diagnosis/preflight/zookeeper_secrets.ts";
 import { describeError } from "../../../base/log/logger.ts";
+import { hasSystemUnits } from "../../../hosts/units/unit.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { printWarnings } from "../../errors.ts";
@@ -32,6 +33,7 @@ export async function checkConfig(context: CommandContext): Promise<number> {
   const preflight = await runPreflight(loaded, {
     ...source,
     zookeeperHome: context.environment.ZOOKEEPER_HOME,
+    skipsCapabilities: hasSystemUnits(source),
     isIncomplete: ownProblems.length > 0,
     signal,
   });

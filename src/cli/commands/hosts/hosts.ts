@@ -11,6 +11,7 @@ import {
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { printWarnings } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
+import { hasSystemUnits } from "../../../hosts/units/unit.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Prints each master: host, web UI port, `local` or `remote`, ssh user and ssh port. */
@@ -47,6 +48,7 @@ export async function reportConfiguration(context: CommandContext): Promise<void
   const { problems, warnings } = await runPreflight(loaded, {
     ...findDirectories(context),
     zookeeperHome,
+    skipsCapabilities: hasSystemUnits({ ...context, ...findDirectories(context) }),
   });
   const findings = [
     ...problems,

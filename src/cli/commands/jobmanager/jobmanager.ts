@@ -1,4 +1,5 @@
 import { displayName, loadMasters } from "../../../config/syntax/conf_file.ts";
+import { runTogether, type Service } from "../../../base/async/run_together.ts";
 import { StartError } from "../../../base/start_error.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import type { MastersEntry } from "../../../config/syntax/masters.ts";
@@ -10,8 +11,8 @@ import {
   possibleAddresses,
 } from "../../../master/possible_addresses.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { findDirectories } from "../../configuration_files.ts";
-import { runDaemon } from "../../daemon.ts";
+import { findDirectories, sourceFor } from "../../configuration_files.ts";
+import { type DaemonContext, runDaemon } from "../../daemon.ts";
 
 /** Runs a master until it stops. */
 export function jobmanager(context: CommandContext): Promise<number> {
@@ -23,8 +24,31 @@ export function jobmanager(context: CommandContext): Promise<number> {
     const addresses = await findAddresses(request, daemon.configuration);
     const sessionFile = context.environment.MASTERD_SESSION_FILE || undefined;
     const { homeDir } = findDirectories(context);
-    return (signal) => runMaster({ ...daemon, addresses, sessionFile, homeDir }, signal);
+    const master: Service = (signal) =>
+      runMaster({ ...daemon, addresses, sessionFile, homeDir }, signal);
+    const watch = await openUnitWatch(context, { ...daemon, webPort: request.webuiPort });
+    return watch ? (signal) => runTogether([master, watch], signal) : master;
   });
+}
+
+/** Undefined for a master without a unit. */
+async function openUnitWatch(
+  context: CommandContext,
+  { serviceManager, logger, webPort }: DaemonContext & { webPort: number | undefined },
+): Promise<Service | undefined> {
+  const { environment, environment: { MASTERD_UNIT: name, MASTERD_READY_FILE: isFromScript } } =
+    context;
+  if (!name || isFromScript) return undefined;
+  const { watchUnit } = await import("../../../hosts/units/unit_watch.ts");
+  return (signal) =>
+    watchUnit({
+      name,
+      webPort,
+      source: sourceFor(context),
+      environment,
+      logger,
+      onResult: (mismatch) => serviceManager.unitMismatch = mismatch,
+    }, signal);
 }
 
 /**
