@@ -37,6 +37,13 @@ export const ConfigurationReport = v.object({
   expiring: orAbsent(validItems(Printable, MAX_NAMES)),
 });
 
+/** Whether a restart changes the command or its hooks, so that their present faults may end with it. */
+export function awaitsNewCommand(report: ConfigurationReport | undefined): boolean {
+  return report?.unapplied.some(({ name, needs }) =>
+    needs === "restart" && name.startsWith("masterd.jobmanager.")
+  ) ?? false;
+}
+
 /** Whether a list names this key or file, or a directory that contains it. */
 export function covers(list: readonly string[], name: string): boolean {
   return list.some((item) => name === item || name.startsWith(`${item}/`));

@@ -796,6 +796,14 @@ components:
                   items:
                     type: object
                     properties: { name: { type: string }, digest: { type: string } }
+            unusable:
+              type: array
+              description: For each file, why the next start or connection of this master would fail
+              items: { type: string }
+            expiring:
+              type: array
+              description: A sentence for each certificate that expires soon
+              items: { type: string }
             ignored: { type: array, items: { type: string } }
             unapplied: { $ref: "#/components/schemas/Unapplied" }
         validationProblem:

@@ -18,6 +18,7 @@ import {
   leaderAddress,
   type LeaderInformation,
 } from "../election/leadership.ts";
+import { awaitsNewCommand, type ConfigurationReport } from "../api/configuration_report.ts";
 import type { NodeStatus } from "../api/status.ts";
 import { watchDeadline } from "../os/alarm.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
@@ -71,6 +72,8 @@ export class BoundMaster {
   #components: Components | undefined;
   #reporters: Reporters | undefined;
   #programProblem: Obstacle | undefined;
+  /** A command may create its own files, so a check from before its start says nothing about a leader. */
+  #wasCheckedAsLeader = false;
 
   constructor(options: MasterParts) {
     this.#options = options;
@@ -164,6 +167,13 @@ export class BoundMaster {
     });
   }
 
+  /** Adds a file that this leader needs to start its command again. A standby reports that as `cannotLead`. */
+  withMissingFile(report: ConfigurationReport | undefined): ConfigurationReport | undefined {
+    const isLeader = this.#wasCheckedAsLeader && this.role.name === "leader";
+    if (!report || !isLeader || !this.#programProblem || awaitsNewCommand(report)) return report;
+    return { ...report, unusable: [...report.unusable ?? [], this.#programProblem.reason] };
+  }
+
   /** The status, and the number of all workers. */
   measure(options: { maxWorkers: number }): { status: NodeStatus; workersCount: number } {
     return { status: this.status(options), workersCount: this.#options.workers.size };
@@ -240,7 +250,10 @@ export class BoundMaster {
 
   #watchProgram(signal: AbortSignal): Promise<void> {
     const { settings, confinement: { user } } = this.#options;
-    const onResult = (problem: Obstacle | undefined) => this.#programProblem = problem;
+    const onResult = (problem: Obstacle | undefined) => {
+      this.#programProblem = problem;
+      this.#wasCheckedAsLeader = this.role.name === "leader";
+    };
     return watchProgram(() => settings().configuration, { user, onResult }, signal);
   }
 

@@ -129,7 +129,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
       link: (master) => webClient.link(master),
       status: (options) => master.status(options),
       role: () => master.role.name,
-      configuration: drift && (() => drift.report()),
+      configuration: drift && (async () => master.withMissingFile(await drift.report())),
       cluster: watch.calls,
       metrics: async () => metrics.read(await watch.findings()),
       switchovers,

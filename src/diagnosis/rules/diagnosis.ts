@@ -20,6 +20,7 @@ import { LEADER_RULES } from "./leader_rules.ts";
 import { NOTIFY_FAILING } from "./notify_rules.ts";
 import { PROGRAM_RULES } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
+import { CERTIFICATE_EXPIRING, RESTART_WOULD_FAIL } from "./restart_rules.ts";
 import { HOST_DOWN } from "./silent_hosts.ts";
 import { UNIT_OUTDATED } from "./unit_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
@@ -47,11 +48,13 @@ export const RULES: readonly Rule[] = [
   ...HOST_RULES,
   ...FILES_RULES,
   ...MASTER_RULES,
+  RESTART_WOULD_FAIL,
   ...MAINTENANCE_RULES,
   FAILSAFE_OFF,
   DUPLICATE_IDENTITY,
   ...WORKER_RULES,
   ...CLOCK_RULES,
+  CERTIFICATE_EXPIRING,
   NOTIFY_FAILING,
   ...DRIFT_RULES,
   UNIT_OUTDATED,

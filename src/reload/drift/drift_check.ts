@@ -16,6 +16,8 @@ import { type CheckedConfiguration, readConfiguration } from "../../config/read_
 import type { GivenSettings } from "../../config/setting_resolver.ts";
 import type { ConfigurationSource } from "../../config/sources.ts";
 import type { SessionSource } from "../../coordination/services.ts";
+import { checkLease } from "../../diagnosis/preflight/lease_check.ts";
+import { type Need, optionalNeed, startNeeds } from "../../diagnosis/preflight/start_needs.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import { type DaemonRole, planChanges } from "../changes.ts";
 import { type FileState, MAIN_FILES, NamedFiles, pathsInConf, stampOf } from "./named_files.ts";
@@ -26,6 +28,7 @@ import {
   sharedSettings,
   wordsOf,
 } from "./service_settings.ts";
+import { StartCheck } from "./start_check.ts";
 
 export interface DriftOptions {
   role: DaemonRole;
@@ -39,6 +42,7 @@ export interface DriftOptions {
 /** The configuration on the disk at one moment. */
 interface DiskConfiguration extends CheckedConfiguration {
   shared: ServiceSettings;
+  start: StartCheck;
 }
 
 /** A slow disk must not make a daemon look unreachable. */
@@ -114,15 +118,17 @@ export class DriftCheck {
   }
 
   async #read(): Promise<ConfigurationReport> {
-    const { given, shared, configuration, problems: [problem] } = await this.#readDisk();
+    const { given, shared, start, configuration, problems: [problem] } = await this.#readDisk();
+    const needs = await start.run();
     if (problem !== undefined) {
       const name = problem.key ?? problem.file ?? "conf";
-      return { digests: null, ignored: [], unapplied: [{ name, needs: "correction" }] };
+      return { ...needs, digests: null, ignored: [], unapplied: [{ name, needs: "correction" }] };
     }
     const ignored = configuration.driftIgnored ?? [];
     const isCompared = ({ name }: { name: string }) => !covers(ignored, name);
     const files = await this.#changedFiles();
     return {
+      ...needs,
       digests: null,
       keyedDigests: this.#key && await this.#digests(shared, { key: this.#key, ignored }),
       ignored,
@@ -142,9 +148,26 @@ export class DriftCheck {
     // The cause of a problem may be in another file.
     if (this.#disk?.stamp !== stamp || this.#disk.loaded.problems.length > 0) {
       const loaded = await readConfiguration(this.#options.source);
-      this.#disk = { stamp, loaded: { ...loaded, shared: sharedSettings(loaded.given, homeDir) } };
+      const shared = sharedSettings(loaded.given, homeDir);
+      const problems = loaded.problems.length > 0 ? loaded.problems : checkLease(loaded).problems;
+      const start = new StartCheck(this.#needs(loaded));
+      this.#disk = { stamp, loaded: { ...loaded, problems, shared, start } };
     }
     return this.#disk.loaded;
+  }
+
+  /**
+   * Only the configuration on the disk counts, because a restart cures a file that only the running one names. If it is
+   * invalid, the reason may be a file that `check-config` can read as root.
+   */
+  #needs({ configuration, problems }: CheckedConfiguration): Need[] {
+    if (this.#options.role !== "master") return [];
+    if (problems.length === 0) return startNeeds(configuration);
+    const { confDir } = this.#directories;
+    return [
+      ...MAIN_FILES.map((name) => join(confDir, name)),
+      ...problems.flatMap(({ file }) => file?.startsWith("/") ? file : []),
+    ].flatMap(optionalNeed);
   }
 
   /** Masters of different releases compare these, so a change of the calculation looks like drift. */

@@ -159,6 +159,9 @@ test("a client rejects lookalikes, expired certificates, other fingerprints and 
   }
   await using expired = startEcho(await issue("expired", { days: -1 }));
   await assert.rejects(expired.visit({ caFile }), { kind: "expired" });
+  // The runtime has another error for a certificate that was valid once.
+  await using aged = startEcho(await issue("aged", { ageDays: 365, days: -1 }));
+  await assert.rejects(aged.visit({ caFile }), { kind: "expired" });
   await using plain = startEcho();
   await assert.rejects(plain.visit({ caFile }), { kind: "not-tls" });
   const good = await issue("good");

@@ -137,10 +137,11 @@ export function formatJson(status: ClusterStatus): string {
   });
 }
 
-/** A pause, a maintenance and drift are shown as warnings, but occur during planned work, whose scripts rely on exit code 0. */
+/** A pause, a maintenance and drift are shown as warnings, but occur during planned work, whose scripts rely on exit code 0. So do those that run weeks before a certificate expires. */
 export function isWell({ problems }: ClusterStatus): boolean {
   return problems.every(({ name }) =>
-    name === "paused" || name === "maintenance-without-reserve" || isDrift({ name })
+    name === "paused" || name === "maintenance-without-reserve" || isDrift({ name }) ||
+    name === "certificate-expiring"
   );
 }
 

@@ -1,0 +1,46 @@
+/**
+ * Findings about what works now, but would fail at the next start or the next connection of a master.
+ * @module
+ */
+import { listed } from "../../base/text/phrases.ts";
+import type { ClusterSnapshot } from "../snapshot.ts";
+import { type Rule, rule, some } from "./finding.ts";
+
+/** Not tolerated: a rolling restart would stop a master that cannot start again. */
+export const RESTART_WOULD_FAIL: Rule = rule({
+  name: "restart-would-fail",
+  severity: "warning",
+  // A certificate and its key are replaced one after the other.
+  isTransient: true,
+  when: (snapshot) => some(reported(snapshot, "unusable")),
+  sentence: (facts) => `The next start or connection would fail: ${facts.join("; ")}`,
+  advice: () =>
+    "Correct or renew that file, and let the user of the master read it; the master notices that " +
+    "by itself. Do not restart it before, unless the file needs a group or a setting of its unit " +
+    "that was added after its start",
+});
+
+export const CERTIFICATE_EXPIRING: Rule = rule({
+  name: "certificate-expiring",
+  severity: "warning",
+  isTolerated: true,
+  when: (snapshot) =>
+    some([
+      ...reported(snapshot, "expiring"),
+      ...(snapshot.servers ?? []).flatMap(({ state }) =>
+        state.kind === "serving" && state.expiring || []
+      ),
+    ]),
+  sentence: (facts) => `New connections will soon fail: ${facts.join("; ")}`,
+  advice: () =>
+    "Renew the certificate and replace its file. Masters use the new file without a restart",
+});
+
+/** Each fact once, with the masters that report it. They are sorted, so that all views have the same sentence. */
+function reported({ masters }: ClusterSnapshot, field: "unusable" | "expiring"): string[] {
+  const all = masters.flatMap(({ name, configuration }) =>
+    (configuration?.[field] ?? []).map((fact) => ({ name, fact }))
+  );
+  return [...Map.groupBy(all, ({ fact }) => fact)]
+    .map(([fact, group]) => `${fact} (on ${listed(group.map(({ name }) => name).sort())})`).sort();
+}
