@@ -4,11 +4,15 @@
 set -eu
 PATH=$PATH:/usr/sbin
 
+# Masters of release 0.2.0 have no summary.
+: "${MASTERD_SUMMARY:=$MASTERD_EVENT}"
+# A header has only ASCII, and mail programs would decode what follows =?.
+subject=$(printf '%s' "$MASTERD_SUMMARY" | LC_ALL=C tr -c ' -~' . | sed 's/=?/= ?/g')
 {
   printf '%s\n' \
     "To: $1" \
-    "Subject: [$MASTERD_SEVERITY] masterd $MASTERD_CLUSTER_ID: ${MASTERD_SERVICE:+service $MASTERD_SERVICE, }$MASTERD_EVENT${MASTERD_FINDING:+ $MASTERD_FINDING}" \
+    "Subject: [$MASTERD_SEVERITY] $MASTERD_CLUSTER_ID: $subject" \
     "Message-ID: <$MASTERD_EVENT_ID@masterd>" \
     'MIME-Version: 1.0' 'Content-Type: text/plain; charset=utf-8' 'Content-Transfer-Encoding: base64' ''
-  printf '%s\n\n' "$MASTERD_MESSAGE" "$MASTERD_ADVICE" "$MASTERD_EVENT_AT, reported by $MASTERD_REPORTED_BY" | base64
+  printf '%s\n\n' "$MASTERD_SUMMARY" "$MASTERD_MESSAGE" "$MASTERD_ADVICE" "$MASTERD_EVENT_AT, reported by $MASTERD_REPORTED_BY" | base64
 } | sendmail -i -- "$1"

@@ -4,7 +4,7 @@
 set -eu
 
 # jq quotes the text. Slack would take <…> for a link or a mention.
-body=$(jq --compact-output '{text: ("[\(.severity)] \(.clusterId): \(.message)" |
+body=$(jq --compact-output '{text: ("[\(.severity)] \(.clusterId): \(.summary // .message)\n\(.advice // "")" | rtrimstr("\n") |
   gsub("&"; "&amp;") | gsub("<"; "&lt;") | gsub(">"; "&gt;")), mrkdwn: false}')
 printf '%s' "$body" | curl --fail --silent --show-error --config "$1" \
   --header 'Content-Type: application/json' --data-binary @-

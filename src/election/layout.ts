@@ -49,6 +49,11 @@ export function electionLayout(namespace: string) {
   };
 }
 
+/** The record of notifications for a real Flink, which deletes all nodes below the namespace when an application ends. */
+export function flinkNotifyPath(namespace: string): string {
+  return `${namespace}.masterd-notify`;
+}
+
 /** The end of the name of the node that describes the application of a real Flink. */
 export const APPLICATION_SUFFIX = ".masterd-application";
 

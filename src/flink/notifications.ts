@@ -7,6 +7,7 @@ import type { Logger } from "../base/log/logger.ts";
 import { shortText } from "../base/text/printable.ts";
 import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { isSameName } from "../diagnosis/text.ts";
+import { flinkNotifyPath } from "../election/layout.ts";
 import { type ClusterView, Notifier } from "../master/notify/notifier.ts";
 import { APPLICATION_ENDED } from "./application_rules.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
@@ -40,8 +41,7 @@ export async function notifyDuring(
   const notifier: Notifier = new Notifier({ configuration: () => configuration, logger }, {
     source: { clusterId: configuration.highAvailability.clusterId, reportedBy: name },
     sessions: services.zookeeper,
-    // Flink deletes all nodes below the namespace when an application ends.
-    recordPath: (namespace) => `${namespace}.masterd-notify`,
+    recordPath: flinkNotifyPath,
     leader: () => seen!.leadership.kind === "none" ? null : seen!.leadership.leader,
     observe: () => seen!,
     async follow(onChange, signal) {

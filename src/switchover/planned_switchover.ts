@@ -7,6 +7,7 @@ import { readNewestHistory } from "../election/history_node.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation } from "../election/leadership.ts";
 import { openZooKeeper } from "../coordination/command_session.ts";
+import { markOperation } from "../coordination/planned_operation.ts";
 import { forgetMoves } from "../election/move_record.ts";
 import {
   type FailureTimeouts,
@@ -74,6 +75,7 @@ export async function planAndSwitchOver(
   if (planning.kind !== "plan") return planning;
   let { plan } = planning;
   await onPlan(plan);
+  if (!isAutomatic || cause === "failback") await markOperation(zk, { zookeeper, logger, signal });
   if (isAutomatic) await record();
   const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
   const failureTimeouts = failureTimeoutsOf(configuration);

@@ -1,4 +1,6 @@
 import { ConfigError, formatProblem, type Problem } from "../../base/config_error.ts";
+import { openOperation } from "../../coordination/planned_operation.ts";
+import { flinkNotifyPath } from "../../election/layout.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { type Application, givenJobId } from "../../flink/application.ts";
 import { chooseMode } from "../../flink/application_start.ts";
@@ -218,7 +220,7 @@ export function rollingRestart(context: CommandContext): Promise<number> {
 }
 
 function restartAll(context: CommandContext): Promise<number> {
-  return operate(context, (operations) => operations.rollingRestart().then(() => EXIT_OK));
+  return operatePlanned(context, (operations) => operations.rollingRestart().then(() => EXIT_OK));
 }
 
 /** Lets another JobManager lead. */
@@ -229,7 +231,7 @@ export function switchover(context: CommandContext): Promise<number> {
     context.print(isJson ? JSON.stringify({ outcome, message, ...facts }) : message);
     return EXIT_OK;
   };
-  return operate(context, async (operations, { cluster }) => {
+  return operatePlanned(context, async (operations, { cluster }) => {
     if (to && await leads(to, cluster)) return report("leads-already", `${to} already leads`);
     try {
       const { from, to: leader, gapMs } = await operations.failOver("terminate", { to });
@@ -244,6 +246,16 @@ export function switchover(context: CommandContext): Promise<number> {
       return error.exitCode;
     }
   });
+}
+
+/** Like `operate()`, for restarts about which notifications must not warn. */
+function operatePlanned(...[context, act, options]: Parameters<typeof operate>): Promise<number> {
+  const { configuration } = context.flink!;
+  const path = flinkNotifyPath(configuration.zookeeper.namespace);
+  return operate(context, async (operations, access) => {
+    await using _ = await openOperation(configuration, { path, signal: access.signal });
+    return await act(operations, access);
+  }, options);
 }
 
 /** Causes failovers, and measures the time until the jobs run again. */

@@ -1,10 +1,13 @@
 import * as v from "valibot";
-import { Flag, orNull, Printable, validItems } from "../../base/schema.ts";
+import { Flag, orAbsent, orNull, Printable, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
 import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis.ts";
 import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
 import { type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
+import { isOut, LongOutage, Outage } from "./long_outage.ts";
+import { PlannedWork } from "./planned_work.ts";
+import { CERTIFICATE_EXPIRING } from "../../diagnosis/rules/restart_rules.ts";
 import type { ServiceStatus } from "../../api/cluster_document.ts";
 import { withConsequences } from "../../diagnosis/rules/finding.ts";
 import { isDrift } from "../../diagnosis/rules/drift_rules.ts";
@@ -25,7 +28,10 @@ export const Announced = v.object({
     name: Printable,
     severity: v.picklist(SEVERITIES),
     problems: validItems(Printable, MAX_PROBLEMS),
+    /** Its event had the severity `info`. If the problems outlast the planned work, they are announced again. */
+    isPlanned: orAbsent(v.boolean()),
   }),
+  outage: orAbsent(Outage),
 });
 
 export const NOTHING_ANNOUNCED: Announced = {
@@ -47,6 +53,8 @@ export interface Observation {
   problems: readonly string[];
   /** Whether this master reports changes of the verdict. Masters can disagree, so normally only one does. */
   reportsVerdict: boolean;
+  /** Whether an operation such as a rolling restart or a switchover is running. */
+  isOperating?: boolean;
 }
 
 /** The failure of a notification must not cause another. */
@@ -70,7 +78,8 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
     .filter((one, index) =>
       index === 0
         ? one.severity !== "ok"
-        : isDrift(one) || obstacles.includes(one) && one.name !== "remarks"
+        : isDrift(one) || one.name === CERTIFICATE_EXPIRING.name ||
+          obstacles.includes(one) && one.name !== "remarks"
     )
     .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])
     .flatMap(({ name, sentence }) => {
@@ -94,6 +103,31 @@ function withService(problems: readonly string[], { state }: ServiceStatus): str
   return (state === "up" ? others : [`service ${state}`, ...others]).slice(0, MAX_PROBLEMS);
 }
 
+/** The rules may find nothing although the service is not known to work, for example before a leader has answered. */
+function findingsOf({ findings, service }: Observation): readonly Finding[] | undefined {
+  if (findings?.[0]?.severity !== "ok" || !isOut(service)) return findings;
+  return [{
+    name: `service-${service.state}`,
+    severity: service.state === "down" ? "critical" : "warning",
+    sentence: "The cause is not known",
+    advice: "Run `masterd doctor`",
+  }];
+}
+
+/** The critical finding that an event would be about. */
+function criticalCause(kind: ChangeKind, observation: Observation): string | undefined {
+  const verdict = kind === "leader" ? undefined : findingsOf(observation)?.[0];
+  return verdict?.severity === "critical" ? verdict.name : undefined;
+}
+
+function isAnnouncedState(
+  { verdict: { problems } }: Announced,
+  state: ServiceStatus["state"],
+): boolean {
+  return (problems.find((one) => one.startsWith("service ")) ?? "service up") ===
+    `service ${state}`;
+}
+
 export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
 
 /** How long a condition must last. Failovers and restarts of a master pass through shorter ones. */
@@ -110,6 +144,11 @@ const RATE = { burst: 20, intervalMs: 30_000 };
 
 /** Decides when an event is due. A change that has to wait is not lost: the next event describes the state by then. */
 export class ChangeDetector {
+  readonly #work = new PlannedWork();
+  readonly #outage = new LongOutage();
+  /** Whether planned work explains the last observation. */
+  #isPlanned = false;
+  #serviceState: ServiceStatus["state"] | undefined;
   #observedAt: number | undefined;
   #leaderChange: { key: string; since: number } | undefined;
   /** For how long the verdict has been another one that is not better. */
@@ -128,10 +167,34 @@ export class ChangeDetector {
   observe(observation: Observation, announced: Announced, now: number): ChangeKind | undefined {
     const stepMs = Math.min(now - (this.#observedAt ?? now), MAX_STEP_MS);
     this.#observedAt = now;
+    const { service, leadership: { leader } } = observation;
+    const { outage } = announced;
+    const isAnnouncedUp = isAnnouncedState(announced, "up");
+    this.#outage.observe({ service, leader: leader?.sessionId, outage, isAnnouncedUp }, now);
+    this.#isPlanned = this.#observeWork(observation, announced, now);
     const ofLeader = this.#observeLeader(observation, announced, now);
     const isVerdictDue = this.#observeVerdict(observation, announced, { now, stepMs });
     if (this.#restedAt - now > (RATE.burst - 1) * RATE.intervalMs) return undefined;
-    return ofLeader ?? (isVerdictDue ? "verdict" : undefined);
+    return [ofLeader, isVerdictDue ? "verdict" as const : undefined]
+      .find((kind) => kind && !this.#outage.delays(criticalCause(kind, observation)));
+  }
+
+  /** Like `describeChange()`, for the change that `observe()` has just returned. */
+  describe(kind: ChangeKind, observation: Observation, before: Announced): Change {
+    const { subject, facts, announced } = describeChange(kind, observation, before);
+    if (this.#isPlanned && (facts.severity === "warning" || facts.severity === "critical")) {
+      return {
+        subject: kind === "verdict" ? `info-${facts.finding}` : subject,
+        facts: { ...facts, severity: "info" },
+        announced: {
+          ...announced,
+          verdict: { ...announced.verdict, isPlanned: true },
+          outage: undefined,
+        },
+      };
+    }
+    const outage = this.#outage.afterEvent(criticalCause(kind, observation));
+    return { subject, facts, announced: { ...announced, outage } };
   }
 
   /** Records that this master has created an event. */
@@ -143,13 +206,28 @@ export class ChangeDetector {
     this.#recentVerdicts = [...recent, { name, at: now }];
   }
 
+  #observeWork(
+    { findings, service, leadership, isOperating = false }: Observation,
+    { verdict }: Announced,
+    now: number,
+  ): boolean {
+    // An attempt to repair an outage does not make it a planned one.
+    const isRepair = verdict.severity === "critical" && !verdict.isPlanned && isOut(service);
+    const isMoving = isOperating && !isRepair;
+    if (!this.#work.explains(findings, { isOperating: isMoving, now })) return false;
+    const isStopped = findings?.some(({ name }) => name === "program-stopped") ?? false;
+    return isMoving || leadership.kind !== "none" && (isStopped || !isOut(service));
+  }
+
   #observeLeader(
     { leadership: { kind, leader } }: Observation,
     announced: Announced,
     now: number,
   ): ChangeKind | undefined {
     const key = leader?.sessionId ?? "";
-    if (kind === "unknown" || key === (announced.isLeaderless ? "" : announced.leader?.sessionId)) {
+    const isAnnounced = key === (announced.isLeaderless ? "" : announced.leader?.sessionId);
+    const hasMoveFailed = kind === "none" && announced.verdict.isPlanned && !this.#isPlanned;
+    if (kind === "unknown" || isAnnounced && !hasMoveFailed) {
       return this.#leaderChange = undefined;
     }
     if (this.#leaderChange?.key !== key) this.#leaderChange = { key, since: now };
@@ -159,17 +237,25 @@ export class ChangeDetector {
   }
 
   #observeVerdict(
-    { findings, problems: found, service, reportsVerdict }: Observation,
-    { verdict: before, isLeaderless }: Announced,
+    observation: Observation,
+    announced: Announced,
     { now, stepMs }: { now: number; stepMs: number },
   ): boolean {
-    if (!reportsVerdict) this.#worseMs = this.#betterMs = 0;
-    const verdict = findings?.[0];
-    if (!reportsVerdict || verdict === undefined) return false;
+    const { problems: found, service, reportsVerdict, isOperating } = observation;
+    const { verdict: before, isLeaderless } = announced;
+    // The steps of an operation are no events, unless they change what clients get.
+    const isSilent = !reportsVerdict ||
+      isOperating && this.#isPlanned && isAnnouncedState(announced, service.state);
+    if (isSilent) this.#worseMs = this.#betterMs = 0;
+    const verdict = findingsOf(observation)?.[0];
+    if (isSilent || verdict === undefined) return false;
+    if (service.state !== this.#serviceState) this.#betterMs = 0;
+    this.#serviceState = service.state;
     const problems = withService(found, service);
     const rise = SEVERITIES.indexOf(verdict.severity) - SEVERITIES.indexOf(before.severity);
     const added = problems.filter((problem) => !before.problems.includes(problem));
-    const isWorse = rise > 0 || rise === 0 && added.length > 0;
+    const outlastsWork = before.isPlanned && !this.#isPlanned && verdict.severity !== "ok";
+    const isWorse = outlastsWork || rise > 0 || rise === 0 && added.length > 0;
     const isBetter = !isWorse &&
       (rise < 0 || before.problems.some((one) => !problems.includes(one)));
     this.#worseMs = isWorse
@@ -177,7 +263,9 @@ export class ChangeDetector {
       : Math.max(0, this.#worseMs - stepMs * RECOVERY_WEIGHT);
     this.#betterMs = isBetter ? this.#betterMs + stepMs : 0;
     // The event no-leader says this.
-    if ((verdict.kind ?? verdict.name) === "no-leader" && !isLeaderless) return false;
+    if ((verdict.kind ?? verdict.name) === "no-leader" && (!isLeaderless || outlastsWork)) {
+      return false;
+    }
     // A crash of the command is certain, and its restart would hide it.
     const hasCrashed = added.some((problem) => problem.startsWith("command-failing"));
     if (isWorse) return this.#worseMs >= SETTLE_MS || hasCrashed;
@@ -187,12 +275,27 @@ export class ChangeDetector {
   }
 }
 
-/** The content of an event, and what is announced after it. `subject` is the same on all masters that notice it. */
+/** The content of an event, and what is announced after it. */
+export interface Change {
+  /** The same on all masters that notice it. */
+  subject: string;
+  facts: Pick<NotifyEvent, "event" | "severity" | "summary" | "message"> & Partial<NotifyEvent>;
+  announced: Announced;
+}
+
+/** Leaves out the details of the service, so that the cause is not cut off. */
+function summarize({ state, master }: ServiceStatus, cause: string): string {
+  const subject = state === "unknown" ? "The state of the service" : "The service";
+  return `${subject} is ${state}${master ? ` on ${master}` : ""}. ${cause}`;
+}
+
 export function describeChange(
   kind: ChangeKind,
-  { leadership: { leader }, findings = [], problems, service }: Observation,
+  observation: Observation,
   before: Announced,
-) {
+): Change {
+  const { leadership: { leader }, problems, service } = observation;
+  const findings = (kind === "verdict" ? findingsOf(observation) : observation.findings) ?? [];
   const previousLeader = kind === "verdict" ? undefined : before.leader?.name;
   const common = {
     event: kind,
@@ -206,11 +309,13 @@ export function describeChange(
     const history = previousLeader === name
       ? " again"
       : previousLeader && `, after ${previousLeader}`;
-    const message = `${service.sentence}. ${name} is the leader${history ?? ""}`;
+    const fact = `${name} is the leader${history ?? ""}`;
+    const message = `${service.sentence}. ${fact}`;
+    const summary = service.state === "up" ? summarize(service, fact) : message;
     const verdict = { ...before.verdict, problems: withService(before.verdict.problems, service) };
     return {
       subject: `leader-${epoch ?? 0}`,
-      facts: { ...common, severity: "info" as const, message },
+      facts: { ...common, severity: "info", summary, message },
       announced: { ...before, leader: leader!, isLeaderless: false, verdict },
     };
   }
@@ -224,6 +329,9 @@ export function describeChange(
     facts: {
       ...common,
       severity: kind === "verdict" ? severity : "critical",
+      summary: shown[0] && observation.findings?.includes(shown[0])
+        ? summarize(service, shown[0].sentence)
+        : service.sentence,
       message: [service.sentence, ...sentences].join(". "),
       finding: name,
       advice,

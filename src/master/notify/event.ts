@@ -4,6 +4,7 @@ import { shortText } from "../../base/text/printable.ts";
 import { SERVICE_STATES } from "../../api/cluster_document.ts";
 
 const MAX_MESSAGE = 2000;
+const MAX_SUMMARY = 200;
 const Sentences = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_MESSAGE)));
 
 const Service = v.object({
@@ -14,9 +15,7 @@ const Service = v.object({
   sentence: Sentences,
 });
 
-/** What the notify command is told. Events pass through ZooKeeper, so parsing makes each text one printable line. */
-export type NotifyEvent = v.InferOutput<typeof NotifyEvent>;
-export const NotifyEvent = v.object({
+const Fields = v.object({
   /** The same in all runs for one event. */
   id: v.pipe(v.string(), v.regex(/^[\w.-]{1,200}$/)),
   event: v.picklist(["leader", "no-leader", "verdict", "test"]),
@@ -24,6 +23,8 @@ export const NotifyEvent = v.object({
   at: Printable,
   clusterId: Printable,
   severity: v.picklist(["info", "ok", "warning", "critical"]),
+  /** Absent in an event that release 0.2.0 has created or rewritten. */
+  summary: orAbsent(Sentences),
   message: Sentences,
   /** Null in a test; absent in an event of an earlier release. */
   service: orAbsent(v.nullable(Service)),
@@ -39,6 +40,19 @@ export const NotifyEvent = v.object({
   /** Whether another run may have delivered this event, too. */
   mayBeDuplicate: Flag,
 });
+
+/** What the notify command is told. Events pass through ZooKeeper, so parsing makes each text one printable line. */
+export type NotifyEvent = v.InferOutput<typeof NotifyEvent>;
+export const NotifyEvent = v.pipe(
+  Fields,
+  v.transform((event) => ({ ...event, summary: shorten(event.summary ?? event.message) })),
+);
+
+/** Cuts between words if it can, and never within a character. */
+function shorten(text: string): string {
+  if (text.length <= MAX_SUMMARY) return text;
+  return `${text.slice(0, MAX_SUMMARY - 1).replace(/[,;:]? \S{0,30}$|[\uD800-\uDBFF]$/, "")}…`;
+}
 
 /** Completes an event; fields that do not apply are null. */
 export function createEvent(
@@ -70,6 +84,7 @@ export function eventEnvironment(event: NotifyEvent): Record<string, string> {
     MASTERD_EVENT_AT: event.at,
     MASTERD_CLUSTER_ID: event.clusterId,
     MASTERD_SEVERITY: event.severity,
+    MASTERD_SUMMARY: event.summary,
     MASTERD_MESSAGE: event.message,
     MASTERD_SERVICE: event.service?.state ?? "",
     MASTERD_FINDING: event.finding ?? "",

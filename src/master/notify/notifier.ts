@@ -15,6 +15,7 @@ import {
   SETTLE_MS,
 } from "./changes.ts";
 import { createEvent, type NotifyEvent, randomToken, testEvent } from "./event.ts";
+import { isOut } from "./long_outage.ts";
 import { runNotifyCommand } from "./notify_command.ts";
 import { MAX_WAITING, Outbox, TOO_MANY } from "./outbox.ts";
 import {
@@ -48,6 +49,8 @@ export interface ClusterView {
 const INTERVAL_MS = 500;
 /** Asking all nodes would compete with a failover, which is normally over by then. */
 const QUIET_MS = 1000;
+/** The time for servers to elect their leader, or for the reporter to confirm an outage. */
+const DOUBT_MS = 3 * SETTLE_MS;
 
 /**
  * Compares the cluster with what was announced, and runs the notify command for the difference. With ZooKeeper, a master
@@ -73,6 +76,9 @@ export class Notifier {
   /** What it has announced alone, until it has corrected that; `since` is when the record returned. */
   #ownAlarm: { token: string; announced: Announced; since: number } | undefined;
   #isTestDue = false;
+  #isOperating = false;
+  /** The ID of an event with the severity `ok` that has waited until a later one reported an outage. */
+  #overtaken: string | undefined;
 
   constructor(options: NotifierOptions, cluster: ClusterView) {
     const { configuration, logger } = options;
@@ -137,7 +143,7 @@ export class Notifier {
     // A short interruption, such as an election among the servers, is not worth duplicates.
     const isInterrupted = this.#shared && view === undefined && now - this.#sharedAt < SETTLE_MS;
     if (kind === undefined || isInterrupted) return;
-    const { subject, facts, announced } = describeChange(kind, observation, before);
+    const { subject, facts, announced } = this.#detector.describe(kind, observation, before);
     const event = createEvent({ ...this.#source, ...facts, id: `${token}-${subject}` });
     if (view !== undefined) {
       const pending = [...view.record.pending, { member: view.own, event }];
@@ -190,14 +196,31 @@ export class Notifier {
 
   #deliverFirst({ record: { pending: [first] }, own }: RecordView): void {
     if (first?.member !== own) return;
-    this.#outbox.add(first.event, (signal) => this.#shared!.isNext(first.event, signal));
+    this.#outbox.add(
+      first.event,
+      (signal) => !this.#isFalseAllClear(first.event) && this.#shared!.isNext(first.event, signal),
+    );
+  }
+
+  /** An `ok` can be late, after a failed run or a reboot. While the service seems down, it waits for the next event. */
+  #isFalseAllClear({ id, severity }: NotifyEvent): boolean {
+    if (severity !== "ok") return false;
+    if (isOut(this.#record?.pending.at(-1)?.event.service)) {
+      this.#overtaken = id;
+      return true;
+    }
+    const waitedMs = this.#first?.key.startsWith(`${id} `) ? monotonicNow() - this.#first.since : 0;
+    const { state } = this.#cluster.observe({ asksNodes: true }).service;
+    // If only this master cannot see the leader, no later event comes.
+    return state === "down" || state === "unknown" && waitedMs < DOUBT_MS;
   }
 
   /** Others do not wait for an event that is not in the record. Once that is readable again, it must agree. */
   #deliverAlone(event: NotifyEvent): void {
     this.#outbox.add(event, () => {
       const announced = this.#alone ? undefined : this.#record?.announced;
-      if (announced === undefined || !isOutdated(event, announced)) return true;
+      const newest = event.severity === "ok" ? this.#alone?.announced ?? announced : announced;
+      if (newest === undefined || !isOutdated(event, newest)) return true;
       this.#logOutdated(event);
       return false;
     });
@@ -251,7 +274,9 @@ export class Notifier {
   }
 
   #unfinished(view: RecordView): NotifyRecord["pending"] {
-    const pending = view.record.pending.filter(({ event }) => !this.#outbox.isFinished(event.id));
+    const pending = view.record.pending.filter(({ event }) =>
+      !this.#outbox.isFinished(event.id) && event.id !== this.#overtaken
+    );
     const [first] = pending;
     if (first === undefined) return [];
     const key = `${first.event.id} ${first.member}`;
@@ -287,6 +312,12 @@ export class Notifier {
     const reportsVerdict = view === undefined ||
       reporter === this.#source.reportedBy && !isFailover;
     const asksNodes = reportsVerdict || ageMs >= QUIET_MS;
-    return { ...this.#cluster.observe({ asksNodes }), reportsVerdict };
+    // A rolling restart of ZooKeeper hides its own mark for a moment.
+    this.#isOperating = view?.isOperating ?? (this.#isOperating && now - this.#sharedAt < DOUBT_MS);
+    return {
+      ...this.#cluster.observe({ asksNodes }),
+      reportsVerdict,
+      isOperating: this.#isOperating,
+    };
   }
 }

@@ -53,7 +53,8 @@ export function isOutdated(
     case "no-leader":
       return !isLeaderless;
     case "verdict":
-      return event.finding !== verdict.name || event.severity !== verdict.severity;
+      return event.finding !== verdict.name ||
+        event.severity !== (verdict.isPlanned ? "info" : verdict.severity);
     case "test":
       return false;
   }

@@ -4,6 +4,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { orAbsent, tryParse, validItems } from "../../base/schema.ts";
+import { isOperationMark } from "../../coordination/planned_operation.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { nextVersion } from "../../zookeeper/wire/constants.ts";
 import { Announced, NOTHING_ANNOUNCED } from "./changes.ts";
@@ -53,6 +54,8 @@ export interface RecordView {
   members: readonly string[];
   /** The member of this session. */
   own: string;
+  /** Whether an operator is restarting or moving something. */
+  isOperating: boolean;
 }
 
 /** The `host:port` of a member. */
@@ -147,10 +150,12 @@ export class SharedRecord {
     while (true) {
       // In this order, the member of a pending event is missing only if it has left.
       const node = await orGone(zk.getData(path, options));
-      const members = (await orGone(zk.getChildren(path, options)))?.children ?? [];
+      const children = (await orGone(zk.getChildren(path, options)))?.children ?? [];
+      const members = children.filter((child) => !isOperationMark(child));
       if (node !== undefined && members.includes(own)) {
         const record = decodeRecord(node.data);
-        this.#view = { zk, record, version: node.stat.version, members, own };
+        const isOperating = members.length < children.length;
+        this.#view = { zk, record, version: node.stat.version, members, own, isOperating };
         return;
       }
       await this.#join(zk, own, signal);

@@ -10,6 +10,7 @@ import { electionLayout } from "../../election/layout.ts";
 import { controlProgram, type ProgramResult } from "../../election/program/control.ts";
 import type { ProgramAction } from "../../election/program/records.ts";
 import { openZooKeeper } from "../../coordination/command_session.ts";
+import { markOperation } from "../../coordination/planned_operation.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 
 export interface OperationOptions {
@@ -52,6 +53,7 @@ export async function operateProgram(
     logger,
     signal,
   });
+  await markOperation(zk, { zookeeper, logger, signal });
   const electionMs = 2 * (zookeeper.sessionTimeoutMs + zookeeper.tickTimeMs);
   return await controlProgram(zk, action, {
     layout: electionLayout(zookeeper.namespace),

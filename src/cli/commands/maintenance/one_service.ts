@@ -1,5 +1,6 @@
 import type { ZooKeeper } from "zookeeper";
 import { recordAction } from "../../../api/access/audit_records.ts";
+import { markOperation } from "../../../coordination/planned_operation.ts";
 import { nearest } from "../../../base/text/edit_distance.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";
@@ -55,6 +56,7 @@ export async function audit(zk: ZooKeeper, verb: "on" | "off", request: Request)
   const { name, configuration: { zookeeper }, context, signal } = request;
   const detail = [name, context.options.text("reason")].filter(Boolean).join(": ");
   await recordAction(zk, `maintenance ${verb}`, { zookeeper, detail, signal });
+  await markOperation(zk, { zookeeper, signal });
 }
 
 /** With a mistyped name, the operator would go on to reboot the leader. */

@@ -1,5 +1,6 @@
 import type { ZooKeeper } from "zookeeper";
 import { recordAction } from "../../../api/access/audit_records.ts";
+import { markOperation } from "../../../coordination/planned_operation.ts";
 import { isTimeoutError } from "../../../base/async/abortable.ts";
 import { EXIT_NOT_COMPLETED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { printable } from "../../../base/text/printable.ts";
@@ -82,6 +83,7 @@ async function requireMember(zk: ZooKeeper, removal: Removal, request: Request):
 async function bar(zk: ZooKeeper, request: Request): Promise<void> {
   const { name, configuration: { zookeeper }, signal } = request;
   await recordAction(zk, "remove-host", { zookeeper, detail: name, signal });
+  await markOperation(zk, { zookeeper, signal });
   const state = await readMaintenanceState(zk, request);
   const outcome = await enter(zk, state, { ...request, reason: REMOVAL_REASON });
   // A master that ignores the entry is stopped next.

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
 import {
   ChangeDetector,
-  describeChange,
   judge,
   NOTHING_ANNOUNCED,
   type Observation,
@@ -17,6 +16,7 @@ import {
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 import { judgeService, unknownService } from "../../../../src/diagnosis/service.ts";
+import { createEvent, type NotifyEvent } from "../../../../src/master/notify/event.ts";
 
 const leader = (name: string) => ({ sessionId: name, name, epoch: "7" });
 const verdict = (name: string, severity: Severity): Partial<Observation> => ({
@@ -26,15 +26,22 @@ const verdict = (name: string, severity: Severity): Partial<Observation> => ({
 const WELL = verdict("well", "ok");
 const MISSING = verdict("masters-missing", "warning");
 const NONE = { ...verdict("no-leader", "critical"), leadership: { kind: "none" } } as const;
+const DOWN = { ...unknownService(""), state: "down", sentence: "The service is down" } as const;
+const OF_STANDBY = { findings: undefined, reportsVerdict: false, service: unknownService("") };
+const ledBy = (name: string) => ({ leadership: { kind: "own", leader: leader(name) } } as const);
+const severities = (events: NotifyEvent[]) => events.map(({ severity }) => severity);
 
 /** Returns a function that observes one state for some seconds, and returns the subjects of the events. */
-function observer(): (state: Partial<Observation>, seconds: number) => string[] {
-  const detector = new ChangeDetector();
+function observer(
+  events: NotifyEvent[] = [],
+): (state: Partial<Observation>, seconds: number, reporter?: number) => string[] {
+  const detectors = [0, 1, 2].map(() => new ChangeDetector());
   let [announced, now] = [
     { ...NOTHING_ANNOUNCED, leader: leader("a") } as typeof NOTHING_ANNOUNCED,
     0,
   ];
-  return (state, seconds) => {
+  return (state, seconds, reporter = 0) => {
+    const detector = detectors[reporter]!;
     const leadership = { kind: "own", leader: leader("a") } as const;
     const observation = {
       leadership,
@@ -46,11 +53,15 @@ function observer(): (state: Partial<Observation>, seconds: number) => string[] 
     };
     const subjects = [];
     for (const end = now + seconds * 1000; now < end; now += 500) {
+      for (const other of detectors.filter((one) => one !== detector)) {
+        other.observe({ ...observation, ...OF_STANDBY }, announced, now);
+      }
       const kind = detector.observe(observation, announced, now);
       if (kind === undefined) continue;
-      const change = describeChange(kind, observation, announced);
+      const change = detector.describe(kind, observation, announced);
       announced = change.announced;
       detector.reported(kind, announced, now);
+      events.push(createEvent({ ...change.facts, id: "1", clusterId: "c", reportedBy: "a" }));
       subjects.push(change.subject);
     }
     return subjects;
@@ -139,6 +150,97 @@ Deno.test("a change of the service alone is an event, also after the event of a 
   assert.equal(see({ ...MISSING, leadership }, 60).length, 1);
   assert.equal(see({ ...MISSING, leadership, service }, 60).length, 1);
 });
+
+Deno.test("the severity is not ok while the service is down or unknown", () => {
+  const see = observer();
+  see(MISSING, 10);
+  assert.deepEqual([see(WELL, 4.5), see({ ...WELL, service: DOWN }, 1)], [[], []]);
+  assert.deepEqual(see({ ...WELL, service: DOWN }, 60), ["critical-service-down"]);
+  assert.deepEqual(see({ ...WELL, service: unknownService("") }, 60), ["warning-service-unknown"]);
+  assert.deepEqual(see(WELL, 6), ["ok-well"]);
+});
+
+Deno.test("the summary has the state and the main cause in 200 characters", () => {
+  const events: NotifyEvent[] = [];
+  const service = { ...DOWN, sentence: "detail ".repeat(60) };
+  observer(events)({ ...verdict("cause ".repeat(40), "critical"), service }, 6);
+  const [{ summary, message }] = events as [NotifyEvent];
+  assert.match(summary, /^The service is down\.( cause)+…$/);
+  assert.ok(summary.length <= 200 && message.length > 600);
+});
+
+Deno.test("an operation that goes well sends only info and ok, also with a slow start", () => {
+  const events: NotifyEvent[] = [];
+  const see = observer(events);
+  see(verdict("configuration-not-applied", "warning"), 60);
+  for (const name of ["servers-missing", "masters-missing", "different-versions"]) {
+    assert.deepEqual(see({ ...verdict(name, "warning"), isOperating: true }, 30), []);
+  }
+  assert.deepEqual(see({ ...NONE, service: DOWN, isOperating: true }, 60), ["no-leader"]);
+  see({ ...MISSING, ...ledBy("b"), isOperating: true }, 30, 1);
+  see({ ...MISSING, ...ledBy("b") }, 3, 1);
+  see({ ...WELL, ...ledBy("b") }, 30, 1);
+  assert.deepEqual(severities(events), ["info", "info", "info", "ok"]);
+});
+
+Deno.test("what a failed operation leaves behind is reported with its real severity", () => {
+  for (
+    const [state, expected] of [
+      [MISSING, ["verdict warning"]],
+      [{ ...NONE, service: DOWN }, ["no-leader info", "no-leader critical"]],
+    ] as const
+  ) {
+    for (const isStuck of [false, true]) {
+      const events: NotifyEvent[] = [];
+      const see = observer(events);
+      see({ ...state, isOperating: true }, 30);
+      see({ ...state, isOperating: isStuck }, isStuck ? 600 : 6);
+      assert.deepEqual(events.map(({ event, severity }) => `${event} ${severity}`), expected);
+    }
+  }
+});
+
+Deno.test("an operation does not hide a failure", () => {
+  const during = (name: string, severity: Severity) =>
+    observer()({ ...verdict(name, severity), isOperating: true }, 6);
+  assert.deepEqual(during("host-down", "warning"), ["warning-host-down"]);
+  assert.deepEqual(during("command-failing", "critical"), ["critical-command-failing"]);
+});
+
+Deno.test("drift becomes a warning if it lasts, and a pause does not", () => {
+  assert.deepEqual(observer()(verdict("configuration-differs", "warning"), 3600), [
+    "info-configuration-differs",
+    "warning-configuration-differs",
+  ]);
+  assert.deepEqual(observer()(verdict("paused", "warning"), 3600), ["info-paused"]);
+});
+
+for (const kind of ["unpublished", "published", "briefly up"]) {
+  Deno.test(`a day of turns of masters that are ${kind} sends few events, and its end`, () => {
+    const events: NotifyEvent[] = [];
+    const see = observer(events);
+    for (let turn = 0; turn < 86_400 / 20; turn++) {
+      const [led, reporter] = kind === "unpublished" ? [NONE, 0] : [ledBy(`${turn}`), turn % 3];
+      const problems = ["command-failing", `command-failing ${turn % 3}`];
+      const failing = {
+        ...led,
+        ...verdict("command-failing", "critical"),
+        problems,
+        service: DOWN,
+      };
+      see(kind === "briefly up" ? { ...led, ...WELL } : failing, 7, reporter);
+      see(failing, 7, reporter);
+      see({ ...NONE, service: DOWN }, 6);
+    }
+    assert.ok(events.length <= 30, `${events.length} events`);
+    assert.equal(events.at(-1)!.service!.state, "down");
+    const worse = { ...NONE, ...verdict("no-quorum", "critical"), service: DOWN };
+    assert.equal(see(worse, 6).length, 1);
+    assert.deepEqual(see({ ...WELL, ...ledBy("b") }, 27, 1), ["leader-7", "ok-well"]);
+    assert.deepEqual(see({ ...NONE, service: DOWN }, 6), ["no-leader"]);
+    assert.deepEqual(see(WELL, 6), ["leader-7", "ok-well"]);
+  });
+}
 
 Deno.test("a leader without a standby does not count as a missing master", () => {
   const masters = [LEADER, master("b:8081", silent())];

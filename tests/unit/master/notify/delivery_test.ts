@@ -11,7 +11,7 @@ import { EXAMPLE, runWith } from "../../../support/command_line.ts";
 
 const SOURCE = { clusterId: "/c", reportedBy: "a:8081" };
 const AWKWARD = '$(echo x) `echo y` "<!channel>" %s é\nBcc: x';
-const EVENT = createEvent({ ...testEvent(SOURCE), message: AWKWARD });
+const EVENT = createEvent({ ...testEvent(SOURCE), summary: AWKWARD, message: AWKWARD });
 const TEXT = AWKWARD.replace("\n", "?");
 const EXAMPLES = `${import.meta.dirname}/../../../../examples/notify`;
 
@@ -27,10 +27,11 @@ function run(script: string, { timeoutMs = 60_000, signal = testTimeout() } = {}
 
 Deno.test("the command gets the event as JSON and in variables, each text on one line", async () => {
   await using directory = await temporaryDirectory();
-  const script = `cd ${directory.path}; cat >json; printf %s "$MASTERD_MESSAGE" >text`;
+  const script =
+    `cd ${directory.path}; cat >json; printf %s "$MASTERD_SUMMARY$MASTERD_MESSAGE" >text`;
   assert.equal(await run(script), undefined);
   assert.deepEqual(JSON.parse(await directory.read("json")), EVENT);
-  assert.equal(await directory.read("text"), TEXT);
+  assert.equal(await directory.read("text"), TEXT + TEXT);
 });
 
 Deno.test("a failure of the command has its exit code and output, also after a timeout", async () => {
@@ -63,7 +64,7 @@ Deno.test("the examples keep text from events as text", async () => {
   }
   assert.equal(await run(`PATH=${path}:$PATH ${EXAMPLES}/mail.sh ops@example.org`), undefined);
   const [header, body] = (await directory.read("sendmail.in")).split("\n\n");
-  assert.match(header!, /^To: ops@example.org\nSubject: \[info\] masterd \/c: test\n/);
+  assert.match(header!, /^To: ops@example.org\nSubject: \[info\] \/c: [ -~]+\nMessage-ID/);
   const bytes = Uint8Array.from(atob(body!), (character) => character.charCodeAt(0));
   assert.ok(new TextDecoder().decode(bytes).startsWith(`${TEXT}\n`));
   assert.equal(await run(`PATH=${path}:$PATH ${EXAMPLES}/webhook.sh url`), undefined);
@@ -132,7 +133,12 @@ Deno.test("the stored record keeps its format, and invalid data is replaced", ()
     '"severity":"info","message":"m","finding":null,"advice":null,"leader":"a:1","epoch":"7",' +
     '"previousLeader":null,"reportedBy":"a:1","mayBeDuplicate":false}}]}';
   const decode = (text: string) => decodeRecord(new TextEncoder().encode(text));
-  assert.equal(new TextDecoder().decode(encodeRecord(decode(stored))), stored);
+  const rewrite = (text: string) => new TextDecoder().decode(encodeRecord(decode(text)));
+  // An event of 0.2.0 gets its message as the summary.
+  assert.equal(rewrite(stored), stored.replace("false}}]", 'false,"summary":"m"}}]'));
+  const current = stored.replace('"message"', '"summary":"s","message"')
+    .replace("[]}", '[],"isPlanned":true},"outage":{"events":9,"causes":["no-leader"]}');
+  assert.equal(rewrite(current), current);
   const service = '{"state":"up","master":"a:1","addresses":["::9"],"since":null,"sentence":"s"}';
   const withService = stored.replace('"finding"', `"service":${service},"finding"`);
   assert.equal(new TextDecoder().decode(encodeRecord(decode(withService))), withService);

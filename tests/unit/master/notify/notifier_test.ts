@@ -6,6 +6,7 @@ import type { Configuration } from "../../../../src/config/configuration.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import type { FollowedValues } from "../../../../src/master/master_observer.ts";
 import { NOTHING_ANNOUNCED } from "../../../../src/master/notify/changes.ts";
+import { testEvent } from "../../../../src/master/notify/event.ts";
 import { masterView } from "../../../../src/master/notify/master_view.ts";
 import { Notifier } from "../../../../src/master/notify/notifier.ts";
 import { encodeRecord, newRecord } from "../../../../src/master/notify/shared_record.ts";
@@ -20,6 +21,36 @@ const CONFIGURATION: Configuration = {
   ...testConfiguration(),
   notify: { argv: ["true"], timeoutMs: 60_000 },
 };
+
+Deno.test("An unfinished ok from before a reboot is not sent while the service is out", async () => {
+  const zk = new FakeZooKeeper();
+  zk.connect(10_000);
+  const path = electionLayout(CONFIGURATION.zookeeper.namespace).notify;
+  const source = { clusterId: "/c", reportedBy: "b:8081" };
+  const event = {
+    ...testEvent(source),
+    event: "verdict",
+    severity: "ok",
+    finding: "well",
+  } as const;
+  await zk.createPath(path);
+  await zk.setData(path, encodeRecord({ ...newRecord(), pending: [{ member: "gone@1", event }] }));
+  const { logger, lines } = recordedLog();
+  const view = masterView({
+    status: () => ({ ...STATUS, role: "standby", leader: null }),
+    snapshot: () => undefined,
+  }, {
+    leader: new LatestValue(undefined),
+    zookeeper: { connected: () => Promise.resolve(zk.asZooKeeper) },
+  } as unknown as FollowedValues);
+  const notifier = new Notifier({ configuration: () => CONFIGURATION, logger }, view);
+  const first = () => lines.find((line) => line.includes("notification sent"));
+  await runTogether([
+    (signal) => notifier.run(signal),
+    (signal) => until(first, Boolean, { signal }),
+  ], testTimeout());
+  assert.match(first()!, /-no-leader/);
+});
 
 Deno.test("An alarm does not end with a leader that only the record still names", async () => {
   const zk = new FakeZooKeeper();
