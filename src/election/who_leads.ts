@@ -46,7 +46,7 @@ export interface Standby {
 export type Decision =
   /** The leader serves what it can, and keeps retrying the part that fails. */
   | { kind: "stay"; why?: string }
-  /** It stays for now. `inMs` is null for a failback that was tried too often. */
+  /** It stays for now. `inMs` is null for a failback that was cancelled, or tried too often. */
   | { kind: "wait"; to: string; cause: MoveCause; inMs: number | null }
   /** It serves until the target is ready to take over, and leads again if the target fails. */
   | { kind: "switch-over"; to: string; cause: MoveCause; record: MoveRecord }
@@ -145,6 +145,19 @@ function whileServing(facts: Facts, cluster: ClusterFacts, defect?: Defect): Dec
   return defect && facts.isSwitchoverStuck
     ? { kind: "give-up", defect, record }
     : { kind: "switch-over", ...move, record };
+}
+
+/** The leader could not release its resources. Each further failback would stop the service again, whatever its target. */
+export function afterCancelledFailback(
+  record: MoveRecord,
+  { standbys, priority }: { standbys: readonly Standby[]; priority: number },
+): MoveRecord {
+  const targets = new Set([
+    ...record.attempts.slice(-1),
+    ...standbys.filter(({ rank }) => rank > priority).map(({ participant }) => participant),
+  ]);
+  const usedUp = [...targets].flatMap((to) => Array<string>(MAX_FAILBACKS).fill(to));
+  return { ...record, attempts: [...record.attempts, ...usedUp] };
 }
 
 /** The worst defect for which a leader would move. */

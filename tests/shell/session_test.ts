@@ -216,3 +216,19 @@ for (const [signal, code, releases] of [["SIGTERM", 0, 0], ["SIGKILL", 137, 1]] 
     assert.equal((await installation.noted("releases")).length, releases);
   });
 }
+
+Deno.test("jobmanager.sh stop fails and names the host while an after-stop hook is due", async () => {
+  const environment = {
+    FAKE_RELEASE: "hook",
+    FAKE_DAEMON: "ignore-term",
+    MASTERD_STOP_TIMEOUT: "1",
+  };
+  const { installation } = await started(environment);
+  await using _ = installation;
+  const { code, errors } = await installation.run("jobmanager.sh", ["stop"], { environment });
+  assert.equal(code, 71, errors);
+  assert.match(
+    errors,
+    /\[ERROR\] The standalonesession daemon on \S+ has stopped, but its after-stop/,
+  );
+});

@@ -4,6 +4,7 @@ import {
   decodeRequest,
   encodeReady,
   encodeRequest,
+  hookRetryMs,
 } from "../../../../src/election/switchover/documents.ts";
 import { randomSource } from "../../../support/random_source.ts";
 
@@ -75,4 +76,12 @@ Deno.test("decodeReady() reads back what encodeReady() wrote, and rejects other 
   for (const document of [{ format: 2, id: "x" }, { format: 1 }, { format: 1, id: 7 }]) {
     assert.equal(decodeReady(new TextEncoder().encode(JSON.stringify(document))), undefined);
   }
+});
+
+Deno.test("only an explicit timeout prolongs the repetition of a hook", () => {
+  const stored =
+    '{"format":1,"id":"x","target":{"participant":"b:1","latchName":"n"},"from":"a:1","timeoutMs":60000';
+  const retryMs = (end: string) =>
+    hookRetryMs(decodeRequest(new TextEncoder().encode(stored + end))!);
+  assert.deepEqual([retryMs("}"), retryMs(',"isTimeoutExplicit":true}')], [10_000, 60_000]);
 });
