@@ -1,6 +1,6 @@
 import { delay } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
-import type { ClusterCollector } from "./collect/cluster_collector.ts";
+import { type ClusterCollector, hasLostQuorum } from "./collect/cluster_collector.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";
 
@@ -27,7 +27,7 @@ export async function collectStatus(
 ): Promise<ClusterStatus> {
   const options = { limitMs: LIMIT_MS, signal };
   const first = statusOf(await cluster.collect(options));
-  if (!first.mayBeTransient) return first;
+  if (!first.mayBeTransient || hasLostQuorum(first.snapshot)) return first;
   await delay(SECOND_TRY_MS, { signal });
   return statusOf(await cluster.collect(options));
 }

@@ -34,8 +34,8 @@ export interface MaintenanceOptions {
 export interface EnterOptions extends MaintenanceOptions {
   /** Continues although no other master leads. */
   isForced: boolean;
-  /** Returns the reason if it fails. */
-  switchOver: (to: string) => Promise<string | undefined>;
+  /** Returns the reason if it fails, or a refusal that `isForced` does not override. */
+  switchOver: (to: string) => Promise<string | EnterOutcome & { kind: "refused" } | undefined>;
 }
 
 export interface MaintenanceState {
@@ -50,7 +50,7 @@ export interface MaintenanceState {
 }
 
 export type EnterOutcome =
-  | { kind: "refused"; problem: string }
+  | { kind: "refused"; problem: string; ignoresForce?: boolean }
   /** `ignored`: the entry exists, but its master is still in the queue. */
   | { kind: "entered" | "ignored"; state: MaintenanceState };
 
@@ -80,6 +80,7 @@ export async function enterMaintenance(
     const { leader, version, queue: [first] } = state;
     if (leader && isAffected(leader) && others.length > 0 && !hasSwitched) {
       const problem = await options.switchOver(bestOf(others)!.participant);
+      if (typeof problem === "object") return problem;
       if (problem !== undefined && !isForced) return { kind: "refused", problem };
       hasSwitched = true;
       deadline = monotonicNow() + timeoutMs;
@@ -94,7 +95,9 @@ export async function enterMaintenance(
       return { kind: "refused", problem: "no other master takes over before `masterd resume`" };
     } else if (!leader && first && isAffected(first) && !unpublished) {
       // Its start may hang. A refusal is not final, because it may not have been elected yet.
-      unpublished = { problem: await options.switchOver(bestOf(others)!.participant) };
+      const problem = await options.switchOver(bestOf(others)!.participant);
+      if (typeof problem === "object") return problem;
+      unpublished = { problem };
       if (unpublished.problem === undefined) deadline = monotonicNow() + timeoutMs;
     } else if (monotonicNow() >= deadline) {
       const problem = unpublished?.problem ?? "no other master has become the leader";

@@ -46,7 +46,8 @@ export async function recordRetirement(
   await ifReachable(configuration, markRetired, signal);
 }
 
-async function ifReachable<T>(
+/** Makes one short call; undefined if ZooKeeper does not answer. */
+export async function ifReachable<T>(
   { zookeeper }: Configuration,
   call: (zk: ZooKeeper, options: { layout: ElectionLayout; signal: AbortSignal }) => Promise<T>,
   signal: AbortSignal,

@@ -167,14 +167,21 @@ export async function stopShell(child: Deno.ChildProcess): Promise<undefined> {
 }
 
 /** ssh uses the first value of an option: the line of the host overrides `env.ssh.opts`, which overrides the defaults. */
-function sshArguments({ name, user, sshPort }: Host, options: readonly string[]): string[] {
+function sshArguments(host: Host, options: readonly string[]): string[] {
   return [
     ...["-o", "BatchMode=yes"],
+    ...loginArguments(host, options),
+    ...SSH_DEFAULTS.flatMap((option) => ["-o", option]),
+    host.name,
+  ];
+}
+
+/** The options that an operator needs, too, to reach a host. */
+export function loginArguments({ user, sshPort }: Host, options: readonly string[]): string[] {
+  return [
     ...(user === undefined ? [] : ["-l", user]),
     ...(sshPort === undefined ? [] : ["-p", `${sshPort}`]),
     ...options,
-    ...SSH_DEFAULTS.flatMap((option) => ["-o", option]),
-    name,
   ];
 }
 

@@ -23,6 +23,7 @@ import {
 } from "../election/who_leads.ts";
 import type { MasterRole, Term } from "./role.ts";
 import type { Standing } from "./standing.ts";
+import { AnySignal } from "../base/async/any_signal.ts";
 
 export interface AutomaticMovesOptions {
   participant: string;
@@ -87,6 +88,8 @@ export class AutomaticMoves {
   #observed: Observed | undefined;
   #review: Promise<void> | undefined;
   #turnEnd: Promise<void> | undefined;
+  /** Set while the target of a failback is checked. Its validation must not hold up a move for a defect. */
+  #cancelFailback: (() => void) | undefined;
 
   constructor(options: AutomaticMovesOptions) {
     this.#options = options;
@@ -192,6 +195,7 @@ export class AutomaticMoves {
         this.#turnEnd = this.#endTurn(observed, decision);
         return await this.#turnEnd.finally(() => this.#turnEnd = undefined);
       case "switch-over":
+        if (decision.cause !== "failback") this.#cancelFailback?.();
         return this.#switchover.set(this.#switchover.value ?? [observed, decision]);
       case "wait":
         this.#stays(observed, `the move to ${decision.to} is delayed`);
@@ -270,7 +274,11 @@ export class AutomaticMoves {
   ): Promise<void> {
     const { standing, retest, switchOver, logger } = this.#options;
     const needless = new Error("Its cause has passed");
+    const cancelled = new AbortController();
+    using ended = new AnySignal([signal, cancelled.signal]);
+    this.#cancelFailback = cause === "failback" ? () => cancelled.abort(needless) : undefined;
     const onPlan = async (): Promise<void> => {
+      this.#cancelFailback = undefined;
       await retest(signal);
       if ((impairmentOf(standing.defects)?.cause ?? "failback") !== cause) throw needless;
       // After a wait for the target, the plan may be about another leader.
@@ -279,8 +287,8 @@ export class AutomaticMoves {
       observed.movedAt = monotonicNow();
       await this.#write(observed, record);
     };
-    const problem = await switchOver(to, { cause, onPlan, signal }).catch((error) => {
-      if (error === needless) return undefined;
+    const problem = await switchOver(to, { cause, onPlan, signal: ended.signal }).catch((error) => {
+      if (error === needless || cancelled.signal.aborted) return undefined;
       observed.isSwitchoverStuck = true;
       return describeError(error);
     });

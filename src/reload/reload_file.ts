@@ -9,6 +9,9 @@ import { parseJson } from "../base/json_document.ts";
 import { Count, tryParse } from "../base/schema.ts";
 import { readUserFile, regularFile } from "../base/text/text_file.ts";
 
+/** How soon a daemon writes its file again after somebody has deleted it. */
+export const RESTORE_INTERVAL_MS = 2000;
+
 const Lines = v.array(v.string());
 
 export type ReloadResult = v.InferOutput<typeof ReloadResult>;

@@ -12,7 +12,10 @@ import {
   reloadFile,
   type ReloadRecord,
   type ReloadResult,
+  RESTORE_INTERVAL_MS,
 } from "./reload_file.ts";
+import { delay, untilTickMs } from "../base/async/delay.ts";
+import { runTogether } from "../base/async/run_together.ts";
 
 /** Reloads whenever the number of requests grows, until the signal aborts. Requests during a reload cause one more. */
 export async function serveReloads(
@@ -25,19 +28,38 @@ export async function serveReloads(
   const daemon = { role: live.origin.role, pid, startTime: readStartTime(pid), confDir };
   const path = reloadFile(pidDir, pid);
   const updates = new FileUpdates(path);
-  const write = (progress: Pick<ReloadRecord, "serial" | "result">) =>
+  let progress: Pick<ReloadRecord, "serial" | "result"> = { serial: 0 };
+  const save = () =>
     updates.run(() =>
       replaceInBackground(path, JSON.stringify({ ...daemon, ...progress }), { mode: 0o600 })
-    ).catch((error) =>
+    );
+  const write = (next: typeof progress) => {
+    progress = next;
+    return save().catch((error) =>
       logger.warn("masterd reload cannot find this daemon; SIGHUP works", { error: asError(error) })
     );
-  for await (const serial of requests.changes({ signal })) {
-    await write({ serial });
-    if (serial > 0) await write({ serial, result: await reload(live, { logger, signal }) });
-    else {await abortable(removeStaleFiles(pidDir), signal).catch((error) =>
-        logger.debug("cannot remove stale reload files", { error: asError(error) })
-      );}
-  }
+  };
+  const serve = async (signal: AbortSignal) => {
+    for await (const serial of requests.changes({ signal })) {
+      await write({ serial });
+      if (serial > 0) await write({ serial, result: await reload(live, { logger, signal }) });
+      else {await abortable(removeStaleFiles(pidDir), signal).catch((error) =>
+          logger.debug("cannot remove stale reload files", { error: asError(error) })
+        );}
+    }
+  };
+  const restore = async (signal: AbortSignal) => {
+    const exists = (path: string) =>
+      abortable(Deno.stat(path).then(() => true, () => false), signal);
+    while (true) {
+      await delay(untilTickMs(RESTORE_INTERVAL_MS), { signal });
+      // An installation that was removed must not come back. `write` reports a directory that is unwritable.
+      if (!await exists(path) && await exists(confDir)) {
+        await abortable(save().catch(() => {}), signal);
+      }
+    }
+  };
+  await runTogether([serve, restore], signal);
   // Readers ignore a file that remains.
   await updates.run(() => rm(path)).catch(() => {});
 }

@@ -45,12 +45,12 @@ export async function checkSwitchover(
     const { participant, name } = check.plan.target;
     const [problem, status] = await Promise.all([
       findFilesProblem(configuration, check.plan, signal),
-      askStatus(configuration, participant, signal),
+      askStatus(configuration, participant, { signal }),
     ]);
     const isPublished = check.plan.leader !== undefined;
     const leader = isPublished && !status?.cannotLead
       ? undefined
-      : await askStatus(configuration, check.plan.from.participant, signal);
+      : await askStatus(configuration, check.plan.from.participant, { signal });
     // The first candidate may be dead, or may still wait for its election.
     if (!isPublished && !leader?.isElected && leader?.role !== "leader") {
       return { kind: "refused", refusal: { kind: "no-leader" } };
@@ -109,7 +109,7 @@ export async function findFilesProblem(
 ): Promise<string | undefined> {
   if (configuration.state.files === undefined) return undefined;
   const problems = await Promise.all([from, target].map(async ({ participant: name }) => {
-    const status = await askStatus(configuration, name, signal);
+    const status = await askStatus(configuration, name, { signal });
     return status && filesProblem({ name, status });
   }));
   return problems[0] ?? problems[1];
@@ -128,10 +128,10 @@ async function planWithRetry(
 }
 
 /** Undefined if the master cannot be asked: a switchover needs only ZooKeeper. */
-async function askStatus(
+export async function askStatus(
   configuration: Configuration,
   name: string,
-  signal: AbortSignal,
+  { withConfiguration, signal }: { withConfiguration?: boolean; signal: AbortSignal },
 ): Promise<MasterStatus | undefined> {
   try {
     const answer = await askMaster(parseHostPort(name, { defaultPort: configuration.rest.port }), {
@@ -139,6 +139,7 @@ async function askStatus(
       web: await WebClient.withToken(configuration),
       resolve: resolveHost,
       limitMs: STATUS_LIMIT_MS,
+      withConfiguration,
       signal,
     });
     return answer.kind === "master" ? answer.status : undefined;

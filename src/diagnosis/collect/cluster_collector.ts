@@ -6,11 +6,24 @@ import { ElectionSource } from "./election_source.ts";
 import { type ConfiguredCluster, loadConfiguredCluster } from "./configured_cluster.ts";
 import { askFailovers, type Failover, parseFailovers } from "./failovers.ts";
 import { type CollectOptions, NODE_LIMIT_MS, NodeSurvey } from "./node_survey.ts";
-import { actingLeader, answering, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
+import {
+  actingLeader,
+  answering,
+  type ClusterSnapshot,
+  type Election,
+  type MasterSnapshot,
+} from "../snapshot.ts";
+import { aborted } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import { runTogether } from "../../base/async/run_together.ts";
 
 export type { CollectOptions };
 
 type Sources = { expected: ConfiguredCluster; election: ElectionSource; web: WebClient };
+
+/** A working ZooKeeper has usually answered by then, so that the nodes are asked only once. */
+const ELECTION_HEAD_START_MS = 250;
+const WITHOUT_QUORUM_LIMIT_MS = 2500;
 
 /** Collects snapshots of a cluster from outside: from ZooKeeper, and from the masters over HTTP. */
 export class ClusterCollector implements AsyncDisposable {
@@ -38,14 +51,46 @@ export class ClusterCollector implements AsyncDisposable {
 
   /** Rejects only with the signal's reason or a TokenError: all other errors are part of the snapshot. */
   async collect(options: CollectOptions): Promise<ClusterSnapshot> {
-    const election = await this.#election.read(options);
-    const seen = await this.#survey.collect(election, this.#expected, options);
+    let election: Election | undefined;
+    let withoutQuorum: ClusterSnapshot | undefined;
+    await runTogether([
+      async (signal) => election = await this.#election.read({ ...options, signal }),
+      async (signal) => {
+        withoutQuorum = await this.#collectWithoutQuorum({ ...options, signal });
+        if (withoutQuorum === undefined) await aborted(signal);
+      },
+    ], options.signal);
+    options.signal.throwIfAborted();
+    if (withoutQuorum) return withoutQuorum;
+    const seen = await this.#survey.collect(election!, this.#expected, options);
     requireAccess(seen.masters);
     return { ...seen, failovers: await this.#askFailovers(seen, options) };
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#election[Symbol.asyncDispose]();
+  }
+
+  /** Undefined unless the nodes show that it is useless to wait for the election. */
+  async #collectWithoutQuorum(
+    { limitMs, signal }: CollectOptions,
+  ): Promise<ClusterSnapshot | undefined> {
+    if (limitMs <= ELECTION_HEAD_START_MS + WITHOUT_QUORUM_LIMIT_MS) return undefined;
+    await delay(ELECTION_HEAD_START_MS, { signal });
+    if (this.#election.isConnected) return undefined;
+    const limits = { limitMs: WITHOUT_QUORUM_LIMIT_MS, signal };
+    const election: Election = { kind: "unreachable", cause: "its servers have no quorum" };
+    const [seen, ...histories] = await Promise.all([
+      this.#survey.collect(election, this.#expected, limits),
+      ...this.#expected.masters.flatMap(({ host, ports }) =>
+        ports.map((port) =>
+          askFailovers({ host, port }, { ...limits, web: this.#web, resolve: resolveHost })
+        )
+      ),
+    ]);
+    if (!hasLostQuorum(seen) || this.#election.isConnected) return undefined;
+    requireAccess(seen.masters);
+    return { ...seen, failovers: histories.find((history) => history?.length) };
   }
 
   /** Asks a master only if ZooKeeper has not told them, because that master then asks all others. */
@@ -59,6 +104,14 @@ export class ClusterCollector implements AsyncDisposable {
     const limits = { signal, limitMs: Math.min(limitMs, NODE_LIMIT_MS) };
     return await askFailovers(master, { ...limits, web: this.#web, resolve: resolveHost });
   }
+}
+
+/** Servers that are merely silent may be slow, so one of them must say that it has no majority, and nobody contradict. */
+export function hasLostQuorum(snapshot: ClusterSnapshot): boolean {
+  const states = (snapshot.servers ?? []).map(({ state }) => state.kind);
+  return snapshot.election.kind === "unreachable" && states.includes("not-serving") &&
+    states.every((kind) => kind === "not-serving" || kind === "unreachable") &&
+    answering(snapshot).every(({ status }) => status.connection.kind !== "connected");
 }
 
 /** Without a valid token, a healthy cluster would seem to be down. */

@@ -45,6 +45,10 @@ export class ElectionSource implements AsyncDisposable {
     this.#layout = layout;
   }
 
+  get isConnected(): boolean {
+    return this.#services?.connection.value.kind === "connected";
+  }
+
   /** Rejects only with the signal's reason. */
   async read(options: { limitMs: number; signal: AbortSignal }): Promise<Election> {
     const services = this.#services;

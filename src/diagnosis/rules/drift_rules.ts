@@ -1,6 +1,6 @@
 import { covers, type UnappliedChange } from "../../api/configuration_report.ts";
 import { listed } from "../../base/text/phrases.ts";
-import { actingLeader, type ClusterSnapshot } from "../snapshot.ts";
+import { actingLeader, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
 import { restartCommands } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
 
@@ -49,6 +49,15 @@ export function isDrift(finding: { name: string }): boolean {
   return DRIFT_RULES.some(({ name }) => name === finding.name);
 }
 
+/** The keys and files in which these masters differ. */
+export function differingNames(masters: Reporting["masters"]): string[] {
+  return differences({ masters }).map(({ name }) => name);
+}
+
+interface Reporting {
+  masters: readonly Pick<MasterSnapshot, "name" | "configuration">[];
+}
+
 interface Difference {
   name: string;
   where: string;
@@ -60,14 +69,14 @@ function describe(found: readonly Difference[]): string {
 }
 
 /** In one order, so that all views have the same sentence. */
-function reports({ masters }: ClusterSnapshot) {
+function reports({ masters }: Reporting) {
   return masters.flatMap(({ name, configuration }) =>
     configuration ? [{ daemon: name, ...configuration }] : []
   )
     .sort((one, other) => one.daemon < other.daemon ? -1 : 1);
 }
 
-function differences(snapshot: ClusterSnapshot): Difference[] {
+function differences(snapshot: Reporting): Difference[] {
   const all = reports(snapshot);
   const ignored = all.flatMap(({ ignored }) => ignored);
   const keyed = all.flatMap(({ daemon, keyedDigests }) =>

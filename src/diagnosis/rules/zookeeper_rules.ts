@@ -192,9 +192,10 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       )),
     advice: (missing, snapshot) =>
       missing.every(({ state }) => state.kind === "not-serving")
-        ? `${WAIT} check that the servers reach each other on their ports in conf/zoo.cfg. If its ` +
-          "name is new and has a loopback address in its /etc/hosts, write the real address there, " +
-          "and restart that server"
+        ? `${WAIT} restart that server on its host (bin/zookeeper.sh stop N; bin/zookeeper.sh start N, ` +
+          "with its number in conf/zoo.cfg): after the address of a host has changed, its server still " +
+          "listens on the old one. If its name has a loopback address in its /etc/hosts, first write the " +
+          "real address there. Otherwise, check that the servers reach each other on their ports in conf/zoo.cfg"
         : unreachableAdvice("the missing servers", { ...snapshot, servers: missing }) +
           `. \`masterd quorum-status\` on a host with conf/zoo.cfg shows details. ${KEEP_DATA}`,
     causedBy: hostDownOf,

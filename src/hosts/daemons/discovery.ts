@@ -126,7 +126,7 @@ function isOfKind({ argv }: ProcessDetails, kind: DaemonKind): boolean {
     kind === "zookeeper" && (argv.includes(APACHE_MAIN_CLASS) || argv.includes(SHADED_MAIN_CLASS));
 }
 
-function confDirOf({ argv, environment = {} }: ProcessDetails): string | undefined {
+export function confDirOf({ argv, environment = {} }: ProcessDetails): string | undefined {
   const option = valueOf("--configDir", argv) ??
     argv.find((word) => word.startsWith(APACHE_CONF_OPTION))?.slice(APACHE_CONF_OPTION.length);
   const { MASTERD_HOME: home, MASTERD_CONF_DIR, FLINK_CONF_DIR } = environment;

@@ -1,16 +1,23 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import * as v from "valibot";
-import { delay } from "../../base/async/delay.ts";
+import { delay, poll } from "../../base/async/delay.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import {
   pidOfReloadFile,
   readReloadFile,
   ReloadRecord,
   ReloadResult,
+  RESTORE_INTERVAL_MS,
 } from "../../reload/reload_file.ts";
-import { DAEMON_COMMANDS } from "./discovery.ts";
-import { findProcesses, isSameProcess, POLL_INTERVAL_MS, sendSignal } from "./process_table.ts";
+import { confDirOf, DAEMON_COMMANDS } from "./discovery.ts";
+import {
+  findProcesses,
+  isSameProcess,
+  POLL_INTERVAL_MS,
+  type ProcessDetails,
+  sendSignal,
+} from "./process_table.ts";
 import { canonicalConfDir } from "./settings.ts";
 
 export type ReloadedDaemon = v.InferOutput<typeof ReloadedDaemon>;
@@ -38,19 +45,22 @@ export async function reloadDaemons(
     DAEMON_COMMANDS.standalonesession,
     DAEMON_COMMANDS.taskexecutor,
   ]);
-  const isSelected = (record: ReloadRecord) =>
+  const isSelected = (record: Pick<ReloadRecord, "pid" | "confDir">) =>
     pid === undefined
       ? canonicalConfDir(record.confDir, homeDir) === canonicalConfDir(confDir, homeDir)
       : record.pid === pid;
-  const found = new Map<number, ReloadRecord & { path: string }>();
-  for (const path of await findReloadFiles(pidDir)) {
-    const record = await readReloadFile(path);
-    if (record === undefined || !isSelected(record)) continue;
-    if (processes.some((process) => isSameProcess(process, record))) {
-      found.set(record.pid, { ...record, path });
-    }
-  }
-  const records = [...found.values()].sort((one, other) =>
+  // One that names no configuration directory may use this one. The files of other users cannot be read.
+  const expected = processes.filter((process) =>
+    process.environment !== undefined &&
+    isSelected({ pid: process.pid, confDir: confDirOf(process) ?? confDir })
+  );
+  // A daemon whose file was deleted writes it again.
+  const found = await poll(
+    () => readRecords(pidDir, processes),
+    (found) => expected.every(({ pid }) => found.has(pid)),
+    { timeoutMs: 2 * RESTORE_INTERVAL_MS, intervalMs: POLL_INTERVAL_MS, signal },
+  );
+  const records = [...found.values()].filter(isSelected).sort((one, other) =>
     one.role.localeCompare(other.role) || one.pid - other.pid
   );
   return {
@@ -59,6 +69,21 @@ export async function reloadDaemons(
     ))),
     hasOtherUsers: Deno.uid() !== 0 && processes.some(({ uid }) => uid !== Deno.uid()),
   };
+}
+
+/** The records of these processes, by PID. */
+async function readRecords(
+  pidDir: string,
+  processes: readonly ProcessDetails[],
+): Promise<Map<number, ReloadRecord & { path: string }>> {
+  const found = new Map<number, ReloadRecord & { path: string }>();
+  for (const path of await findReloadFiles(pidDir)) {
+    const record = await readReloadFile(path);
+    if (record && processes.some((process) => isSameProcess(process, record))) {
+      found.set(record.pid, { ...record, path });
+    }
+  }
+  return found;
 }
 
 /** Each systemd unit has its own PID directory. */

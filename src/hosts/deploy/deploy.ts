@@ -32,6 +32,7 @@ import {
   writeOwnSerial,
   writeSerialCommand,
 } from "./serial.ts";
+import { reportRejectedFiles } from "./rejected_files.ts";
 
 const CONF_FILES = "flink-conf.yaml config.yaml masters workers zoo.cfg";
 
@@ -76,6 +77,8 @@ export async function deployTo(
   } finally {
     deployment.printSummary();
   }
+  const restored = deployment.targets.find(({ progress }) => progress.kind === "switched");
+  if (mode === "rollback" && restored) await reportRejectedFiles(restored, operation);
   return { exitCode: deployment.exitCode, hasSwitched: hasSwitched() };
 }
 

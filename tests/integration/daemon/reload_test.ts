@@ -41,6 +41,13 @@ masterd.taskmanager.stop-timeout: 1 h
     await until(() => read("checks"), (checks) => checks.length > 2);
   });
 
+  await step("find daemons whose files were deleted", async () => {
+    await Deno.remove(`${home.homeDir}/run`, { recursive: true });
+    const { code, text } = await home.run("reload");
+    assert.equal(code, 0, text);
+    assert.match(text, new RegExp(`master +${leader.pid} [^]*worker +${worker.pid} `));
+  });
+
   await step("reject a health check that would stop the command", async () => {
     await edit("echo >>checks", "exit 3");
     const { code, text } = await home.run("reload", "--pid", `${leader.pid}`);

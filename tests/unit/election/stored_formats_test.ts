@@ -83,6 +83,27 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     encodeRecord({ action: "reload", sessions: ["17"], isForced: false }),
     '{"format":1,"action":"reload","sessions":["17"],"isForced":false}',
   ],
+  "request without validation": [
+    encodeRecord({ action: "restart", sessions: [], isForced: false, skipsValidation: true }),
+    '{"format":1,"action":"restart","sessions":[],"isForced":false,"skipsValidation":true}',
+  ],
+  "reply with output": [
+    encodeRecord({
+      hasCommand: true,
+      validationMs: 30_000,
+      showsOutput: true,
+      replies: [{
+        id: "i",
+        session: "17",
+        outcome: "refused",
+        message: "m",
+        output: ["o"],
+        isLeader: true,
+      }],
+    }),
+    '{"format":1,"hasCommand":true,"validationMs":30000,"showsOutput":true,"replies":[{"id":"i",' +
+    '"session":"17","outcome":"refused","message":"m","output":["o"],"isLeader":true}]}',
+  ],
   "replies about the program": [
     encodeRecord({
       hasCommand: true,

@@ -13,6 +13,8 @@ import {
 import type { Style } from "../../../base/text/style.ts";
 import { judgeService } from "../../../diagnosis/service.ts";
 import { consequenceLines, serviceLine } from "../status/report.ts";
+import type { MasterReport } from "../../../election/program/inquiries.ts";
+import { replyText } from "../../../election/program/records.ts";
 
 export interface DoctorReport {
   snapshot: ClusterSnapshot;
@@ -20,6 +22,8 @@ export interface DoctorReport {
   findings: readonly Finding[];
   /** The finding about the master in the command line. */
   candidate: Finding | undefined;
+  /** Of programs and validations that fail. */
+  outputs?: readonly MasterReport[];
 }
 
 export function isWell({ findings, candidate }: DoctorReport): boolean {
@@ -29,7 +33,7 @@ export function isWell({ findings, candidate }: DoctorReport): boolean {
 }
 
 export function formatDiagnosis(
-  { snapshot, findings, candidate }: DoctorReport,
+  { snapshot, findings, candidate, outputs = [] }: DoctorReport,
   style: Style,
 ): string {
   const all = [...(candidate ? [candidate] : []), ...findings];
@@ -37,6 +41,7 @@ export function formatDiagnosis(
   return [
     serviceLine(snapshot, style),
     ...findingLines(all, style),
+    ...outputs.map(replyText),
     ...protectionLines(snapshot),
     ...bootNote(withoutUnit),
   ].join(
@@ -75,6 +80,7 @@ export function diagnosisJson(diagnosis: DoctorReport): string {
     verdict: findings[0],
     findings,
     prospect: candidate ?? null,
+    ...(diagnosis.outputs?.length && { outputs: diagnosis.outputs }),
     facts: factsJson(snapshot),
   });
 }

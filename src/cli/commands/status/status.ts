@@ -19,6 +19,8 @@ import { styleFor } from "../../../base/text/style.ts";
 import { ProgressLine } from "../../screen.ts";
 import { showWaiting, waitOf } from "./waiting.ts";
 import { watchCluster } from "./watching.ts";
+import { collectOutputs } from "../../../diagnosis/collect/program_output.ts";
+import { replyText } from "../../../election/program/records.ts";
 
 /** Prints the status of the whole cluster. */
 export async function status(context: CommandContext): Promise<number> {
@@ -41,6 +43,11 @@ export async function status(context: CommandContext): Promise<number> {
     print(status, context);
     const isQuiet = options.flag("json") || options.flag("roles") && code === EXIT_OK;
     if (!isQuiet) printProblems(status, { waitMs, context });
+    // `start-cluster --wait` fails here if the program does not start.
+    if (!isQuiet && code === EXIT_TRY_AGAIN) {
+      const outputs = await collectOutputs(status.snapshot, { configuration, signal });
+      for (const output of outputs) context.printError(replyText(output));
+    }
     return code;
   });
 }

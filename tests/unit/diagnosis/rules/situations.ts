@@ -716,6 +716,11 @@ export const SITUATIONS: readonly [
     /^The systemd unit of b:8081 has outdated/,
   ],
   [
+    "validation-failing",
+    withStandby({ validationProblem: "its exit code is 1" }),
+    /masterd\.jobmanager\.validate fails on b:8081 \(its exit code is 1\)$/,
+  ],
+  [
     "notify-failing",
     withStandby({ notifyProblem: "its exit code is 7" }),
     /^Notifications may be lost: masterd\.notify failed on b:8081 \(its exit code is 7\)$/,
