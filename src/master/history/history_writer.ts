@@ -134,6 +134,9 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   async follow(values: FollowedValues, signal: AbortSignal): Promise<void> {
     const { leader, connection, heartbeat, command, evidence = [] } = this.#values = values;
     const observe = () => this.#observe();
+    // The stop of the daemon ends this function first, and can then take long to stop the command.
+    const onStop = () => command && this.#own?.downtime.observe({ kind: "idle" }, []);
+    signal.addEventListener("abort", onStop, { once: true });
     await runTogether([
       (signal) =>
         connection.follow(({ kind }) => {

@@ -74,6 +74,7 @@ async function start(
     log,
     leader,
     connection,
+    stop,
     command,
     evidence,
     recorder,
@@ -328,4 +329,26 @@ Deno.test("HistoryWriter gives no length to an outage that began with an unobser
   started.see();
   const [newest, before] = await begun(zk);
   assert.deepEqual([newest!.gapMs, before!.endedAt], [null, null]);
+});
+
+Deno.test("HistoryWriter counts the time in which a stopping daemon stops its command", async () => {
+  await using started = await start();
+  const { recorder, zk, leadership, command, stop } = started;
+  command.set({
+    kind: "running",
+    pid: 1,
+    startedAt: "",
+    isReady: true,
+    restarts: 0,
+    lastEnd: undefined,
+  });
+  recorder.published(leadership);
+  started.see();
+  await begun(zk);
+  await tick();
+  stop.abort();
+  await new Promise((resolve) => setTimeout(resolve, 60));
+  recorder.leadershipEnded(leadership, ENDED);
+  await recorder[Symbol.asyncDispose]();
+  assert.ok(historyOf(zk)[0]!.stopMs! >= 50);
 });
