@@ -901,6 +901,7 @@ components:
         protection: { enum: [cgroup, subreaper], description: How its processes are found }
         untracked: { type: string, description: Why it could survive a crash }
         unfinished: { type: string, description: Why the last command may still be active }
+        kept: { type: string, description: Why after-stop has failed before this run }
     State:
       type: object
       required: [kind, entries, broken, brokenCount]

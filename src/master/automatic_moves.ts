@@ -12,6 +12,7 @@ import { rankOf } from "../election/latch_order.ts";
 import type { ElectionLayout } from "../election/layout.ts";
 import { type MoveRecord, NO_MOVES, readMoves, writeMoves } from "../election/move_record.ts";
 import {
+  afterCancelledFailback,
   type ClusterFacts,
   DAMPING_MS,
   decide,
@@ -43,7 +44,13 @@ export interface AutomaticMovesOptions {
   /** Awaits `onPlan` before it changes anything. Returns why it was refused or failed; throws if it got no answer. */
   switchOver: (
     to: string,
-    options: { cause: MoveCause; onPlan: () => Promise<void>; signal: AbortSignal },
+    options: {
+      cause: MoveCause;
+      onPlan: () => Promise<void>;
+      /** Awaited if this leader has cancelled the move, because its after-stop hook fails. */
+      onCancel: () => Promise<void>;
+      signal: AbortSignal;
+    },
   ) => Promise<string | undefined>;
   logger: Logger;
 }
@@ -57,6 +64,7 @@ interface Observed extends Term {
   /** When each latch node was first seen. A restart, a new session and a new rank replace the node. */
   seenAt: ReadonlyMap<string, number>;
   record?: MoveRecord;
+  standbys?: ClusterFacts["standbys"];
   decision?: Decision;
   logged?: string;
 }
@@ -254,7 +262,7 @@ export class AutomaticMoves {
     const isSuspended = pause || isHeld && !impairmentOf(standing.defects);
     if (!isSuspended) observed.seenAt = seen;
     observed.record = record;
-    const standbys = queue.filter(({ owner, participant }) =>
+    const standbys = observed.standbys = queue.filter(({ owner, participant }) =>
       owner !== zk.credentials.id && !participant.startsWith(STATE_COMMAND)
     ).map(({ name, participant, isMaster }) => ({
       participant,
@@ -287,11 +295,22 @@ export class AutomaticMoves {
       observed.movedAt = monotonicNow();
       await this.#write(observed, record);
     };
-    const problem = await switchOver(to, { cause, onPlan, signal: ended.signal }).catch((error) => {
-      if (error === needless || cancelled.signal.aborted) return undefined;
-      observed.isSwitchoverStuck = true;
-      return describeError(error);
-    });
+    // The other standbys leave the queue during the switchover.
+    const before = {
+      standbys: observed.standbys ?? [],
+      priority: this.#options.settings().priority,
+    };
+    const onCancel = () =>
+      this.#write(observed, afterCancelledFailback(record, before)).catch((error) =>
+        logger.warn("cannot record the move", { error })
+      );
+    const problem = await switchOver(to, { cause, onPlan, onCancel, signal: ended.signal }).catch(
+      (error) => {
+        if (error === needless || cancelled.signal.aborted) return undefined;
+        observed.isSwitchoverStuck = true;
+        return describeError(error);
+      },
+    );
     observed.seenAt = new Map();
     if (problem === undefined || signal.aborted) return void this.#failedAt.delete(to);
     if (!this.#failedAt.has(to)) logger.warn("cannot switch over", { to, cause, problem });

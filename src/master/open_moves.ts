@@ -41,6 +41,7 @@ export function openMoves(master: Placed, parts: Parts): AutomaticMoves {
       const request = { ...options, to, timeoutMs, actor, logger: parts.logger };
       const result = await planAndSwitchOver(configuration, request);
       if (result.kind === "switched") return undefined;
+      if (result.kind === "failed" && result.hold?.isCancelled) await options.onCancel();
       const problem = switchoverText(result, timeoutMs);
       if (result.kind === "failed" && isUnanswered(result) && !result.filesProblem) {
         throw new Error(problem);

@@ -132,9 +132,12 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
       const failback = actingLeader(snapshot)?.status.failback;
       return failback?.inMs === null ? failback.to : undefined;
     },
-    sentence: (to) => `There is no more failback to ${to}: ${MAX_FAILBACKS} attempts did not last`,
+    sentence: (to) =>
+      `There is no more failback to ${to}: ${MAX_FAILBACKS} attempts did not last, or the after-stop hook has failed in one`,
     advice: (to, snapshot) =>
-      `Read its log and fix the cause; then run ${movingCommand(`switchover ${to}`, snapshot)}`,
+      `Read its log and that of the leader, and fix the cause; then run ${
+        movingCommand(`switchover ${to}`, snapshot)
+      }`,
   }),
 ];
 

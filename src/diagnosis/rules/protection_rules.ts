@@ -15,6 +15,17 @@ export const PROTECTION_RULES: readonly Rule[] = [
     explains: ["command-failing", "cooling-down"],
   }),
   rule({
+    name: "resources-kept",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => some(reasons(snapshot, "kept")),
+    sentence: (masters) =>
+      `The command was restarted without releasing its resources on ${listed(masters)}`,
+    advice: () =>
+      "Fix the cause on that host, such as a process that keeps a mount busy, because a failover would leave " +
+      "the resources there. This warning ends when the hook succeeds at the next stop or restart of the command",
+  }),
+  rule({
     name: "command-untracked",
     severity: "warning",
     isTolerated: true,
@@ -36,7 +47,7 @@ export function protectionLines(snapshot: ClusterSnapshot): string[] {
   return parts.length === 0 ? [] : [`process protection: ${parts.join("; ")}`];
 }
 
-function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "untracked"): string[] {
+function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "kept" | "untracked"): string[] {
   return answering(snapshot).flatMap(({ name, status: { command } }) =>
     typeof command?.[field] === "string" ? [`${name} (${command[field]})`] : []
   );

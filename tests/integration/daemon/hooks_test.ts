@@ -259,3 +259,35 @@ Deno.test("a hook that is due survives each stop of the daemon, until it succeed
   await Deno.remove(`${a.home.homeDir}/after-fails`);
   await expect("after0 before0 run0");
 });
+
+Deno.test("a failback that after-stop prevents is cancelled, and waits for an operator", async () => {
+  await using cluster = await clusterWithHooks({
+    settings: "high-availability.failback-delay: 1 s",
+    sessionTimeout: "60 s",
+  });
+  const { masters: [a, b], expect } = cluster;
+  for (const { home } of [a, b]) {
+    await Deno.writeTextFile(
+      `${home.homeDir}/conf/masters`,
+      `localhost:${a.port}\nlocalhost:${b.port} priority=1\n`,
+    );
+  }
+  a.start();
+  await expect("before0 run0");
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  b.start();
+  await expect("before0 run0");
+  const downMs = a.timeOf("cancelling the switchover") - a.timeOf("command ended");
+  assert.ok(downMs > 9900 && downMs < 30_000, `${downMs} ms`);
+  await until(() => a.status(), ({ failback }) => failback?.inMs === null);
+  assert.equal(a.process.text.match(/stopping the command for a switchover/g)!.length, 1);
+
+  const operator = a.home.startBy([], "switchover", "--timeout", "300");
+  const failures = () => a.process.text.match(/hook failed hook=/g)!.length;
+  const before = failures();
+  // The hook is repeated once per second.
+  await until(failures, (count) => count > before + 13);
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+  await expect("after0 before1 run1");
+  await operator.waitForLine("switched over");
+});

@@ -27,7 +27,12 @@ export interface Reported {
   lastZxid?: string;
   session?: string;
   command?:
-    | CommandCondition & { memoryBytes?: number; unfinished?: string; untracked?: string }
+    | CommandCondition & {
+      memoryBytes?: number;
+      unfinished?: string;
+      kept?: string;
+      untracked?: string;
+    }
     | null;
   stateProblem?: string;
   stateAccess?: StateAccess;

@@ -343,7 +343,7 @@ export const SITUATIONS: readonly [
   [
     "failback-suspended",
     { masters: [leading("a:8081", { failback: { to: "b:8081", inMs: null } }), master("b:8081")] },
-    /^There is no more failback to b:8081: 3 attempts did not last$/,
+    /^There is no more failback to b:8081: 3 attempts did not last, or the after-stop hook has failed in one$/,
   ],
   [
     "paused",
@@ -621,6 +621,15 @@ export const SITUATIONS: readonly [
     },
     /^The program on a:8081 was started on request, and is not ready yet$/,
   ],
+  ["resources-kept", {
+    masters: [
+      master(
+        "a:8081",
+        reports({ role: "leader", command: { kind: "running", isReady: true, kept: "busy" } }),
+      ),
+      master("b:8081"),
+    ],
+  }, /without releasing its resources on a:8081 \(busy\)$/],
   [
     "command-untracked",
     withStandby({ command: { kind: "standby", untracked: "sudo" } }),
