@@ -24,6 +24,8 @@ export interface CommandContext {
   readonly workingDirectory: string;
   /** The binary, the launcher or main.ts. The directory of the configuration can be next to it. */
   readonly programFile?: string;
+  /** Whether `programFile` was made by `deno compile`, and so needs no other file. */
+  readonly isSingleBinary?: boolean;
   readonly package?: InstalledPackage;
   /** Set if the command acts on a real Flink. */
   readonly flink?: FlinkInstallation;
@@ -54,6 +56,7 @@ export function processContext(options: { exit: (code: number) => void }): Proce
     ),
     workingDirectory: Deno.cwd(),
     programFile: builtProgram() ?? fileURLToPath(Deno.mainModule),
+    isSingleBinary: Deno.build.standalone,
     package: ownPackage(),
     input: standardInput(),
     output: standardOutput(),

@@ -1,10 +1,11 @@
+import { existsSync, readdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { ConfigError, ProblemList } from "../base/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { loadConfiguration, type LoadedConfiguration } from "../config/read_configuration.ts";
 import type { ConfigurationSource } from "../config/sources.ts";
 import { resolvePath } from "../config/values/path_value.ts";
-import type { InstalledPackage } from "../os/own_program.ts";
+import { type InstalledPackage, isSystemDirectory, SYSTEM } from "../os/own_program.ts";
 import { featuresOf } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
 
@@ -16,9 +17,6 @@ export interface Directories {
   homeDir: string;
   package?: InstalledPackage;
 }
-
-/** Used if there is no installation directory, for example if masterd was installed from a package. */
-export const SYSTEM: Directories = { confDir: "/etc/masterd", homeDir: "/var/lib/masterd" };
 
 /** A directory is used only if it contains one of these files, because other programs also have a `conf`. */
 const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo.cfg"];
@@ -41,11 +39,17 @@ function searchDirectories(context: CommandContext): Directories {
   // An upgrade replaces the directory of a package, so it must not get configuration or state.
   const programFile = isPackaged ? undefined : context.programFile;
   const home = homeFromEnvironment(context);
+  const hasSystemConf = home === SYSTEM.homeDir &&
+    (isPackaged || !isConfDir(join(home, "conf")) && isConfDir(SYSTEM.confDir));
   const named = options.text("config-dir") || MASTERD_CONF_DIR || FLINK_CONF_DIR ||
-    (isPackaged && home === SYSTEM.homeDir ? SYSTEM.confDir : home && join(home, "conf"));
+    (hasSystemConf ? SYSTEM.confDir : home && join(home, "conf"));
   if (named) {
     const confDir = resolve(workingDirectory, named);
-    const isSystem = isPackaged && confDir === SYSTEM.confDir;
+    // Without a package, 0.2.0 used /etc as the installation directory. Its data must not be left behind.
+    const isSystem = confDir === SYSTEM.confDir &&
+      (isPackaged ||
+        !existsSync("/etc/state") &&
+          (context.isSingleBinary || existsSync(join(SYSTEM.homeDir, "masterd"))));
     return { confDir, homeDir: home || (isSystem ? SYSTEM.homeDir : dirname(confDir)) };
   }
   const candidates = [
@@ -55,7 +59,24 @@ function searchDirectories(context: CommandContext): Directories {
   ];
   return candidates.find(({ confDir }) => isConfDir(confDir)) ??
     (context.package?.kind === "system" ? SYSTEM : undefined) ??
-    candidates.find(({ confDir }) => isConfDir(`${confDir}.example`)) ?? candidates[0]!;
+    candidates.find(({ confDir }) => isConfDir(`${confDir}.example`)) ??
+    (context.isSingleBinary ? newDirectories(context) : candidates[0]!);
+}
+
+/** Where the single binary creates an installation: beside itself if it is alone, or else in the working directory. */
+function newDirectories({ programFile, workingDirectory }: CommandContext): Directories {
+  const programDir = dirname(programFile!);
+  if (!isSystemDirectory(programDir) && hasOneFile(programDir)) return directoriesIn(programDir);
+  return isSystemDirectory(workingDirectory) ? SYSTEM : directoriesIn(workingDirectory);
+}
+
+function hasOneFile(directory: string): boolean {
+  try {
+    return readdirSync(directory).length === 1;
+  } catch {
+    // A directory that this user cannot list is no place for an installation.
+    return false;
+  }
 }
 
 function homeFromEnvironment(
@@ -79,7 +100,7 @@ function installationOf(programFile: string): string {
   return basename(dirname(directory)) === "versions" ? resolve(directory, "../..") : directory;
 }
 
-function isConfDir(path: string): boolean {
+export function isConfDir(path: string): boolean {
   return CONF_FILES.some((name) => {
     try {
       return !Deno.statSync(join(path, name)).isDirectory;

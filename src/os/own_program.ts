@@ -10,6 +10,9 @@ export interface InstalledPackage {
   readonly directory: string;
 }
 
+/** Used if there is no installation directory, for example if masterd was installed from a package. */
+export const SYSTEM = { confDir: "/etc/masterd", homeDir: "/var/lib/masterd" };
+
 /** The binary, or the launcher of tools/build/launcher.sh. Undefined if masterd runs from its sources. */
 export function builtProgram(): string | undefined {
   if (Deno.build.standalone) return Deno.execPath();
@@ -35,4 +38,14 @@ export function ownPackage(): InstalledPackage | undefined {
 /** The directory with `masterd` and `bin`. */
 export function programDirOf(place: { homeDir: string; package?: InstalledPackage }): string {
   return place.package?.directory ?? place.homeDir;
+}
+
+/** Whether many programs share this directory, like /usr/local/bin. */
+export function isProgramDirectory(path: string): boolean {
+  return /\/s?bin$/.test(path);
+}
+
+/** Whether an installation in this directory would mix its files with those of the system. */
+export function isSystemDirectory(path: string): boolean {
+  return isProgramDirectory(path) || ["/", "/etc", "/usr", "/usr/local"].includes(path);
 }

@@ -56,6 +56,8 @@ export function importProblem(file: string, specifier: string): string | undefin
   if (specifier.startsWith("node:")) return undefined;
   const target = ALIASES[specifier] ?? targetPath(path, specifier);
   if (target === undefined) return packageProblem(layer, specifier);
+  const isBundledFile = /^(bin|conf|docs|examples)\//.test(target);
+  if (isBundledFile && path === "src/hosts/bundled_file_list.ts") return undefined;
   const targetLayer = layerOf(target) ?? target;
   if ((LEVELS.get(targetLayer) ?? Infinity) <= level) return undefined;
   return `Layer ${layer} may not import ${targetLayer}, which is not below it`;

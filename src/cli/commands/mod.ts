@@ -34,6 +34,7 @@ export * from "./switchover/command.ts";
 export * from "./takeover/command.ts";
 export * from "./taskmanager/command.ts";
 export * from "./units/command.ts";
+export * from "./unpack/command.ts";
 export * from "./upgrade/command.ts";
 export * from "./zoo_cfg/command.ts";
 export * from "./zookeeper/command.ts";

@@ -1,6 +1,7 @@
 import { EXIT_NO_PROGRAM } from "../../base/exit_codes.ts";
 import { hasConfFile } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
+import { SYSTEM } from "../../os/own_program.ts";
 import { OperationError } from "../errors.ts";
 import {
   configuredMasters,
@@ -56,8 +57,9 @@ export async function deployTo(
   const { installation, signal } = operation;
   const problem = await whyNotDeployable(installation);
   if (problem !== undefined) throw new OperationError(problem);
+  const parts = PARTS.filter((part) => part !== "conf" || !hasSystemConf(installation));
   const manifest = () =>
-    readManifest(installation.homeDir, { parts: PARTS, version: installation.version, signal });
+    readManifest(installation.homeDir, { parts, version: installation.version, signal });
   await using deployment = new Deployment(hosts, operation);
   const hasSwitched = () => deployment.targets.some(({ progress }) => progress.kind === "switched");
   try {
@@ -69,6 +71,7 @@ export async function deployTo(
       serial = nextSerial(await readSerials(deployment), { own: serial, isForced });
     }
     await deployment.switch({ isPartial, isDryRun: mode === "dry-run", isProgramStopped });
+    if (mode !== "dry-run") await deployment.updatePathCopies();
     if (mode === "deploy" || mode === "install") {
       const hasTakenPlace = isPartial || deployment.exitCode === 0 || hasSwitched();
       if (serial && hasTakenPlace) await writeSerials(deployment, { serial, operation });
@@ -79,7 +82,23 @@ export async function deployTo(
   }
   const restored = deployment.targets.find(({ progress }) => progress.kind === "switched");
   if (mode === "rollback" && restored) await reportRejectedFiles(restored, operation);
-  return { exitCode: deployment.exitCode, hasSwitched: hasSwitched() };
+  let { exitCode } = deployment;
+  if (hasSystemConf(installation) && (exitCode === 0 || isPartial)) {
+    if (mode === "dry-run" || mode === "rollback") {
+      operation.output.printError(
+        `[WARN] --${mode} does not cover ${installation.confDir}, which has no versions.`,
+      );
+    } else {
+      const ready = hosts.filter((host) => !deployment.hasFailed(host));
+      exitCode = await deployConfiguration(ready, operation, { isForced, mode }) || exitCode;
+    }
+  }
+  return { exitCode, hasSwitched: hasSwitched() };
+}
+
+/** Such a configuration is copied like that of a package. */
+function hasSystemConf({ homeDir, confDir }: Installation): boolean {
+  return homeDir === SYSTEM.homeDir && confDir === SYSTEM.confDir;
 }
 
 async function readSerials(deployment: Deployment): Promise<HostSerial[]> {
@@ -115,7 +134,9 @@ export async function whyNotDeployable(
   if (!await hasBinary(homeDir)) {
     return `There is no binary ${homeDir}/masterd. In a source tree, run make dist and deploy from the unpacked tarball.`;
   }
-  if (realPath(confDir) === realPath(`${homeDir}/conf`)) return undefined;
+  if (hasSystemConf(installation) || realPath(confDir) === realPath(`${homeDir}/conf`)) {
+    return undefined;
+  }
   return `Only ${homeDir}/conf can be deployed, but the configuration directory is ${confDir}.`;
 }
 
@@ -190,7 +211,7 @@ export async function installOnNewHosts(
 export async function deployConfiguration(
   hosts: readonly Host[],
   operation: Operation,
-  { isForced }: Pick<DeployOptions, "isForced"> = {},
+  { isForced, mode }: Pick<DeployOptions, "isForced" | "mode"> = {},
 ): Promise<number> {
   const { installation, signal } = operation;
   const { confDir } = installation;
@@ -204,7 +225,9 @@ export async function deployConfiguration(
   const directory = quoted(confDir);
   const calls = new HostCalls(operation);
   const found = await fetchSerials(hosts, { ...operation, directory: confDir, calls });
-  const serial = nextSerial(found, { own: await readOwnSerial(confDir), isForced });
+  const own = await readOwnSerial(confDir);
+  const next = nextSerial(found, { own, isForced });
+  const serial = mode === "install" ? own ?? next : next;
   const prefix = `$(mkdir -p ${directory} 2>/dev/null && [[ -w ${directory} ]] || echo sudo -n)`;
   const record = writeSerialCommand(serial, { directory, prefix });
   await writeOwnSerial(record, operation);

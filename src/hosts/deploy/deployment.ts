@@ -13,6 +13,7 @@ import { checkLock, lockInstallation, stageVersion, verifyVersion } from "./stag
 import { type Layout, readInventory, readLayout, readProcesses } from "./survey.ts";
 import { installedName, partsOf, switchCommands, unusedVersions, versionOf } from "./versions.ts";
 import { sendManual } from "./manual.ts";
+import { readPathCopy, updatePathCopy } from "./path_copy.ts";
 
 /** The switch of a host to another version. */
 export interface Change {
@@ -148,6 +149,23 @@ export class Deployment implements AsyncDisposable {
     });
   }
 
+  /** Updates a copy such as /usr/local/bin/masterd on the hosts that have the version. A failure is only a warning. */
+  async updatePathCopies(): Promise<void> {
+    const { installation, ssh, output } = this.#operation;
+    const path = await readPathCopy(installation.homeDir);
+    if (path === undefined) return;
+    const current = this.targets.filter(({ host, progress }) =>
+      !this.hasFailed(host) && progress.kind !== "ready"
+    );
+    await inParallel(current, ssh.parallel, async ({ host, session }) => {
+      const line = await updatePathCopy(session, path).catch((error) => {
+        if (!(error instanceof StepError)) throw error;
+        return `[WARN] Cannot update ${path}: ${error.message}`;
+      });
+      if (line !== "") output.printError(`${host.name}: ${printableLine(line)}`);
+    });
+  }
+
   /** Deletes unused versions on the hosts that have switched, and sends them the manual of `source`. A failure is only a warning. */
   async finish(source?: Pick<Manifest, "sourceDir">): Promise<void> {
     const { ssh, output } = this.#operation;
@@ -220,6 +238,13 @@ export class Deployment implements AsyncDisposable {
 }
 
 async function compare(session: ShellSession, manifest: Manifest): Promise<Preparation> {
+  const architecture = manifest.architecture && (await session.run("uname -m")).trim();
+  if (architecture !== manifest.architecture) {
+    throw new OperationError(
+      `This masterd runs on ${manifest.architecture}, but the host has the architecture ${architecture}. ` +
+        "Hosts of different architectures need the packages.",
+    );
+  }
   const layout = await readLayout(session);
   const plan = planVersion(manifest, { layout, inventory: await readInventory(session, manifest) });
   if (plan === undefined) return { layout, progress: { kind: "up to date" } };

@@ -22,6 +22,10 @@ export interface Manifest {
   /** The version number and a checksum of all entries, which distinguishes builds and configurations. */
   readonly id: string;
   readonly sourceDir: string;
+  /** As `uname -m` prints it. Undefined if the files contain no runtime. */
+  readonly architecture?: string;
+  /** Whether the files come from a tarball or a binary, and not from the operator's installation. */
+  readonly isRelease?: boolean;
   readonly parts: readonly Part[];
   /** Each directory precedes those that it contains. */
   readonly directories: readonly ManifestEntry[];
@@ -53,7 +57,34 @@ export async function readManifest(
     }
   }
   const sum = createHash("sha256").update(JSON.stringify([directories, files])).digest("hex");
-  return { id: `${version}-${sum.slice(0, 12)}`, sourceDir, parts, directories, files };
+  const architecture = await architectureOf(`${sourceDir}/masterd`) ??
+    await architectureOf(`${sourceDir}/bin/lib/runtime/masterd`);
+  return {
+    id: `${version}-${sum.slice(0, 12)}`,
+    sourceDir,
+    architecture,
+    parts,
+    directories,
+    files,
+  };
+}
+
+const ELF_MAGIC = 0x7f454c46;
+const ELF_MACHINES: Readonly<Record<number, string>> = { 62: "x86_64", 183: "aarch64" };
+
+/** The architecture of an executable; undefined for any other file, and for one that cannot be read. */
+export async function architectureOf(path: string): Promise<string | undefined> {
+  const header = new DataView(new ArrayBuffer(20));
+  try {
+    // Reading from a pipe would take the bytes from its real reader.
+    if (!(await Deno.stat(path)).isFile) return undefined;
+    using file = await Deno.open(path);
+    await file.read(new Uint8Array(header.buffer));
+  } catch {
+    return undefined;
+  }
+  if (header.getUint32(0) !== ELF_MAGIC) return undefined;
+  return ELF_MACHINES[header.getUint16(18, true)] ?? "an unknown architecture";
 }
 
 /** The contents of files, one after another. Never yields more bytes than the receiver expects. */
@@ -112,7 +143,7 @@ async function readEntry(
   }
 }
 
-async function sha256Of(path: string): Promise<string> {
+export async function sha256Of(path: string): Promise<string> {
   const hash = createHash("sha256");
   for await (const bytes of (await Deno.open(path)).readable) hash.update(bytes);
   return hash.digest("hex");

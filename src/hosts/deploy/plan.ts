@@ -13,7 +13,7 @@ export interface Plan {
   readonly reuse: readonly { path: string; from: string; isHardLink: boolean }[];
   /** Files of the host that the new version does not contain. */
   readonly drop: readonly string[];
-  /** Files in `conf` that exist only on the host and were never deployed. */
+  /** Files that only the host has: those in `conf` that were never deployed, and in an upgrade the operator's in `bin`. */
   readonly keep: readonly string[];
   /** Whether the new version gets the whole `conf` of the current one. */
   readonly inheritsConf: boolean;
@@ -28,9 +28,12 @@ export function planVersion(
 ): Plan | undefined {
   const { sums, modes, files, deployed } = inventory;
   const listed = new Set(manifest.files.map(({ path }) => path));
+  // `init` advises putting programs into bin, and no release contains those.
+  const isOperators = (path: string) =>
+    isConf(path) ? !deployed.has(path) : manifest.isRelease && !path.startsWith("bin/lib/");
   const { drop = [], keep = [] } = Object.groupBy(
     [...files.keys()].filter((path) => !listed.has(path)).sort(),
-    (path) => isConf(path) && !deployed.has(path) ? "keep" : "drop",
+    (path) => isOperators(path) ? "keep" : "drop",
   );
   const isUpToDate = drop.length === 0 &&
     manifest.files.every(({ path, sha256 }) => sums.get(path) === sha256) &&
@@ -38,6 +41,16 @@ export function planVersion(
       modes.get(path) === mode
     );
   if (isUpToDate) return undefined;
+  if (
+    drop.length > 0 && !layout.entries.has("masterd") && !files.has("bin/config.sh") &&
+    deployed.size === 0
+  ) {
+    throw new OperationError(
+      `A deployment would remove ${layout.home}/${
+        drop[0]
+      }, which does not belong to masterd: use a directory of its own.`,
+    );
+  }
   for (const [path, link] of files) if (link !== undefined) checkLink(layout, { path, link });
   const copyOf = ({ path, sha256 }: ManifestFile) =>
     [path, `previous/${path}`].find((copy) => sums.get(copy) === sha256);

@@ -50,9 +50,8 @@ export async function stageVersion(
       return file.isHardLink ? `ln -L ${paths} 2>/dev/null || cp ${paths}` : `cp ${paths}`;
     }),
     explained(
-      plan.inheritsConf
-        ? `cp -a current/conf ${directory}`
-        : forPaths(`cp -a --parents -t ${directory}`, plan.keep),
+      `${plan.inheritsConf ? `cp -a current/conf ${directory}` : ":"} && ` +
+        forPaths(`cp -a --parents -t ${directory}`, plan.keep),
       "Cannot copy the configuration",
     ),
     ...[...byMode].map(([mode, entries]) =>

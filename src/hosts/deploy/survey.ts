@@ -1,5 +1,6 @@
 import { quoted } from "../../base/text/shell_word.ts";
-import { type Manifest, parseSums, PARTS } from "./manifest.ts";
+import { SUM_FILES } from "../bundled_files.ts";
+import { formatSums, type Manifest, parseSums, PARTS } from "./manifest.ts";
 import { forPaths, type ShellSession } from "./shell_session.ts";
 import fileSystemScript from "./file_system.sh" with { type: "text" };
 import commandLinesScript from "./command_lines.sh" with { type: "text" };
@@ -97,6 +98,18 @@ export async function readRecordedSums(
   directory: string,
 ): Promise<Map<string, string>> {
   return parseSums(await session.run(ifPresent(`cat ${quoted(directory)}/sha256sums`)));
+}
+
+/** The files that differ from what masterd has put there. Those without a recorded checksum do not count. */
+export async function readChangedFiles(
+  session: ShellSession,
+  paths: readonly string[],
+): Promise<string[]> {
+  const records = await session.run(ifPresent(`cat ${SUM_FILES.join(" ")}`));
+  const recorded = parseSums(records);
+  const sums = parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
+  return [...sums].filter((sum) => recorded.has(sum[0]) && !records.includes(formatSums([sum])))
+    .map(([path]) => path);
 }
 
 export async function readProcesses(session: ShellSession): Promise<HostProcess[]> {

@@ -13,14 +13,17 @@ import {
 } from "../rolling_restart.ts";
 import { printableLine } from "../ssh.ts";
 import { SystemdUnits } from "../systemd_restarter.ts";
+import { quoted } from "../../base/text/shell_word.ts";
+import { explained, forPaths } from "./shell_session.ts";
 import { Deployment, type Target } from "./deployment.ts";
 import { checkTargetVersion } from "./target_version.ts";
-import { readLayout, readProcesses } from "./survey.ts";
-import { copyDocumentation, unpackTarball } from "./tarball.ts";
+import { readChangedFiles, readLayout, readProcesses } from "./survey.ts";
+import { copyDocumentation, replacingFiles, unpackRelease } from "./release.ts";
 import { linkVersion, versionOf, versionRunBy } from "./versions.ts";
 
 export interface UpgradeOptions {
-  readonly tarball: string;
+  /** A tarball or a binary. */
+  readonly file: string;
   /** Including the local host. */
   readonly hosts: readonly Host[];
   readonly configuration: Configuration;
@@ -45,9 +48,9 @@ export class Upgrade {
 
   /** Throws at the first failure. Call `rollBack()` then. */
   async run(operation: Operation): Promise<void> {
-    const { tarball, hosts, configuration, isForced } = this.#options;
+    const { file, hosts, configuration, isForced } = this.#options;
     const { installation, output } = operation;
-    await using manifest = await unpackTarball(tarball, operation);
+    await using manifest = await unpackRelease(file, operation);
     await using rolling = await this.#openRestart(operation);
     this.#restart = rolling?.restart;
     await this.#restart?.check();
@@ -59,6 +62,10 @@ export class Upgrade {
       await deployment.forEach((target) =>
         checkTargetVersion(target, { ...operation, isForced, stagedDir: deployment.stagedDir })
       );
+      if (deployment.exitCode === 0) {
+        const paths = await replacingFiles(manifest);
+        await deployment.forEach((target, print) => saveChangedFiles(target, { paths, print }));
+      }
       await deployment.switch({
         isProgramStopped: await isProgramStopped(configuration, operation.signal),
       });
@@ -70,6 +77,7 @@ export class Upgrade {
     await this.#restart?.run();
     try {
       await deployment.forEach(reportOldDaemons);
+      await deployment.updatePathCopies();
       await deployment.finish(manifest);
       await copyDocumentation(manifest, operation);
     } catch (error) {
@@ -117,7 +125,7 @@ export class Upgrade {
     if (failed.length > 0) {
       return output.printError(
         `[ERROR] Not rolled back: ${failed.join(", ")}. Fix the cause, start stopped daemons, ` +
-          "and run masterd upgrade with the old or the new tarball.",
+          "and run masterd upgrade with the old or the new version.",
       );
     }
     await deployment.finish();
@@ -155,6 +163,32 @@ function anyVersionRestarter(operation: Operation): Restarter {
     ...scriptRestarter({ ...operation, installation }),
     check: () => Promise.resolve(undefined),
   };
+}
+
+/** Copies the files that the operator has changed, because the next upgrade deletes the previous version. */
+async function saveChangedFiles(
+  { host, session, layout, progress }: Target,
+  { paths, print }: { paths: readonly string[]; print: (line: string) => void },
+): Promise<void> {
+  const changed = await readChangedFiles(
+    session,
+    paths.filter((path) => path.startsWith("bin/") ? progress.kind === "ready" : host.isLocal),
+  );
+  if (changed.length === 0) return;
+  const copy = forPaths("cp -p --parents --backup=numbered -t replaced", changed);
+  await session.run(
+    explained(
+      `cd ${quoted(layout.home)} && mkdir -p replaced && ${copy}`,
+      "Cannot save your changed files",
+    ),
+  );
+  for (const path of changed) {
+    print(
+      printableLine(
+        `[WARN] The upgrade replaces your ${path}. It is saved as ${layout.home}/replaced/${path}.`,
+      ),
+    );
+  }
 }
 
 /** Looks at the executables, because two builds can have the same version number. */

@@ -23,6 +23,7 @@ import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
+import { completeInstallation } from "../../single_binary.ts";
 import { Options } from "../../options.ts";
 import { reportConfiguration } from "../hosts/hosts.ts";
 import { quorumStatus } from "../quorum_status/quorum_status.ts";
@@ -147,6 +148,7 @@ export async function stopZooKeeperQuorum(
 }
 
 async function ensureConf(context: CommandContext): Promise<void> {
+  await completeInstallation(context);
   const { confDir } = findDirectories(context);
   if (await createConfFromExample(confDir)) {
     context.printError(`Created ${confDir} from ${confDir}.example.`);

@@ -6,6 +6,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { runOperation } from "../../host_operation.ts";
+import { completeInstallation } from "../../single_binary.ts";
 
 /** Copies the installation to all other hosts, or switches them back to their previous version. */
 export async function deployCluster(context: CommandContext): Promise<number> {
@@ -16,6 +17,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   requireLease(loaded);
   const { configuration } = loaded;
+  await completeInstallation(context);
   return await runOperation(context, configuration, async (operation) => {
     const { installation, output } = operation;
     const hosts = (await clusterHosts(configuration, installation)).filter(({ isLocal }) =>

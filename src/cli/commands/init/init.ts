@@ -42,10 +42,12 @@ import { checkVirtualIps } from "../../../hosts/init/virtual_ip_checks.ts";
 import type { Operation } from "../../../hosts/installation.ts";
 import { quoted } from "../../../base/text/shell_word.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { type Directories, findDirectories, SYSTEM } from "../../configuration_files.ts";
+import { type Directories, findDirectories } from "../../configuration_files.ts";
 import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { parseHostOperand, runOperation } from "../../host_operation.ts";
+import { completeInstallation } from "../../single_binary.ts";
+import { SYSTEM } from "../../../os/own_program.ts";
 import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
 import type { Host } from "../../../hosts/host.ts";
@@ -103,6 +105,7 @@ export async function init(context: CommandContext): Promise<number> {
     const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
       .filter(({ isKept }) => !isKept);
     await warnOfChanges(configuration, { ...directories, context });
+    await completeInstallation(context, { isNew: true });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
     const names = listed(changed.map(({ name }) => name));
@@ -341,22 +344,25 @@ function usesPackageUser(directories: Directories): boolean {
 
 function printNextStep(
   place: Directories & { needsDeployment: boolean; hasSystemd: boolean },
-  { workingDirectory, print }: CommandContext,
+  { workingDirectory, print, isSingleBinary, programFile }: CommandContext,
 ): void {
   const { confDir, homeDir } = place;
   const isDefault = place.package
     ? usesPackageUser(place) || confDir === join(workingDirectory, "conf")
-    : confDir === join(homeDir, "conf");
+    : confDir === join(homeDir, "conf") || confDir === SYSTEM.confDir && homeDir === SYSTEM.homeDir;
   const variable = isDefault ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
   const isHere = workingDirectory === homeDir;
+  const lacksScripts = isSingleBinary && !existsSync(join(homeDir, "bin/config.sh"));
   const program = place.package
     ? "masterd"
+    : lacksScripts
+    ? `MASTERD_HOME=DIRECTORY ${quoted(programFile!)}`
     : isHere
     ? "./masterd"
     : quoted(join(homeDir, "masterd"));
   const bin = isHere ? "bin" : quoted(join(homeDir, "bin"));
   const script = (name: string) =>
-    variable + (place.package ? `masterd ${name}` : `${bin}/${name}.sh`);
+    variable + (place.package || lacksScripts ? `${program} ${name}` : `${bin}/${name}.sh`);
   const deploy = place.needsDeployment ? `${script("deploy-cluster")} && ` : "";
   const install = `${variable}${program} install-units`;
   const start = `${script("start-cluster")} --wait`;

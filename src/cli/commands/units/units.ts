@@ -22,6 +22,7 @@ import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
+import { completeInstallation } from "../../single_binary.ts";
 import { Options } from "../../options.ts";
 import { managedServers, startCluster } from "../cluster_control/cluster_control.ts";
 import { settingsFor } from "../daemon_script/daemon_script.ts";
@@ -47,6 +48,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
+  await completeInstallation(context);
   const settings = await localSettings(context, configuration);
   const needs = await unitNeeds(loaded, settings);
   const before = await installedVersion(settings);

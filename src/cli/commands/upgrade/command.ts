@@ -5,8 +5,8 @@ import { HOST_ACCESS } from "../../permissions.ts";
 export const UPGRADE: Declaration = {
   name: "upgrade",
   task: "operate",
-  summary: "Installs a tarball on all hosts and restarts the daemons one at a time",
-  operands: { usage: "TARBALL", min: 1, max: 1, values: ["file"] },
+  summary: "Installs a new version on all hosts and restarts the daemons one at a time",
+  operands: { usage: "BINARY|TARBALL", min: 1, max: 1, values: ["file"] },
   notes: [
     "Run the new binary in the directory of the installation, or set MASTERD_HOME. It replaces masterd and bin,",
     "but not conf. No host is changed until the new binary has accepted the configuration on all of them. Then",
@@ -15,7 +15,7 @@ export const UPGRADE: Declaration = {
     "",
     "Exit codes:",
     "   0  all hosts are upgraded",
-    "   1  the tarball is invalid, the cluster is not healthy, or a host failed",
+    "   1  the file is invalid, the cluster is not healthy, or a host failed",
     "  78  the new version rejects the configuration, or ignores a key that is in use",
     " 124  a host did not respond within MASTERD_SSH_TIMEOUT",
     " 255  SSH failed",
@@ -29,7 +29,7 @@ export const UPGRADE: Declaration = {
     ...COMMON,
   },
   examples: [
-    ["upgrade masterd-0.3.0-linux-x86_64.tar.gz", "Upgrade a running cluster"],
+    ["upgrade /tmp/masterd", "Upgrade a running cluster"],
     ["upgrade --no-restart masterd-0.3.0-linux-x86_64.tar.gz", "Upgrade a stopped cluster"],
   ],
   permissions: HOST_ACCESS,

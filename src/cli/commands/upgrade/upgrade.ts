@@ -13,7 +13,7 @@ import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import { restartPlanFor } from "../rolling_restart/rolling_restart.ts";
 
-/** Installs a tarball on all hosts, and rolls back after a failure or an interruption. */
+/** Installs a tarball or a binary on all hosts, and rolls back after a failure or an interruption. */
 export async function upgrade(context: CommandContext): Promise<number> {
   const { options } = context;
   const isRestarting = !options.flag("no-restart");
@@ -45,7 +45,7 @@ export async function upgrade(context: CommandContext): Promise<number> {
     );
   }
   const upgrade = new Upgrade({
-    tarball: resolve(context.workingDirectory, options.operands[0]!),
+    file: resolve(context.workingDirectory, options.operands[0]!),
     hosts: distinctHosts([...await clusterHosts(configuration, directories), localHost()]),
     configuration,
     isForced: options.flag("force"),

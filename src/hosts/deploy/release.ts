@@ -1,9 +1,13 @@
+/**
+ * The source of an upgrade: a tarball of `make dist`, or a binary of `make build`.
+ * @module
+ */
 import { OperationError } from "../errors.ts";
 import { localHost } from "../host.ts";
 import type { Operation } from "../installation.ts";
 import { printableLine, runShell } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { type Manifest, parseSums, readManifest } from "./manifest.ts";
+import { architectureOf, type Manifest, parseSums, readManifest, sha256Of } from "./manifest.ts";
 
 /** Files of a tarball that no daemon needs. */
 const DOCUMENTATION = [
@@ -18,8 +22,8 @@ const DOCUMENTATION = [
   "SHA256SUMS",
 ];
 
-/** Unpacks a tarball of `make dist` into a temporary directory, verifies it, and lists `masterd` and `bin`. */
-export async function unpackTarball(
+/** Unpacks a release into a temporary directory, verifies it, and lists `masterd` and `bin`. */
+export async function unpackRelease(
   file: string,
   operation: Operation,
 ): Promise<Manifest & AsyncDisposable> {
@@ -32,14 +36,12 @@ export async function unpackTarball(
   const remove = () => Deno.remove(directory, { recursive: true });
   try {
     operation.output.progress(`unpacking ${file}`);
-    // The modes must not depend on the umask, because daemons may run as another user.
-    const tar = `TAR_OPTIONS= tar -xpf ${quoted(file)} --no-same-owner --strip-components=1 -C ${
-      quoted(directory)
-    }`;
-    const problem = await problemOf(tar, operation);
-    if (problem !== undefined) throw new OperationError(`Cannot unpack ${file}: ${problem}`);
+    const architecture = await architectureOf(file);
+    if (architecture === undefined) await unpackTarball(file, { directory, operation });
+    else await unpackBinary(file, { directory, architecture, operation });
     return {
       ...await verify(file, { directory, signal: operation.signal }),
+      isRelease: true,
       [Symbol.asyncDispose]: remove,
     };
   } catch (error) {
@@ -48,7 +50,49 @@ export async function unpackTarball(
   }
 }
 
-/** Copies the manual and the examples of an unpacked tarball into the local installation. */
+type Destination = { directory: string; operation: Operation };
+
+async function unpackTarball(file: string, { directory, operation }: Destination): Promise<void> {
+  // The modes must not depend on the umask, because daemons may run as another user.
+  const options = `--no-same-owner --strip-components=1 -C ${quoted(directory)}`;
+  const problem = await problemOf(`TAR_OPTIONS= tar -xpf ${quoted(file)} ${options}`, operation);
+  if (problem !== undefined) throw new OperationError(`Cannot unpack ${file}: ${problem}`);
+}
+
+async function unpackBinary(
+  file: string,
+  { directory, architecture, operation }: Destination & { architecture: string },
+): Promise<void> {
+  if (architecture !== Deno.build.arch) {
+    throw new OperationError(
+      `${file} runs on ${architecture}, but this host has the architecture ${Deno.build.arch}.`,
+    );
+  }
+  const published = await Deno.readTextFile(`${file}.sha256`).catch(() => undefined);
+  if (published !== undefined && !published.toLowerCase().includes(await sha256Of(file))) {
+    throw new OperationError(`${file} is damaged: it does not match ${file}.sha256.`);
+  }
+  const [original, copy] = [file, `${directory}/masterd`].map(quoted);
+  // A download is not executable, and the temporary directory may be mounted with noexec.
+  const problem = await problemOf(
+    `install -m 755 ${original} ${copy} && program=${copy} && ` +
+      `{ [[ -x $program ]] || program=${original}; } && "$program" unpack ${quoted(directory)}`,
+    operation,
+  );
+  if (problem === undefined) return;
+  throw new OperationError(
+    `Cannot unpack ${file} (${problem}). It must be a complete, executable binary of masterd 0.3.0 or newer; ` +
+      "for an older version, use its tarball.",
+  );
+}
+
+/** The files of a release that replace those of an installation, except for the program. */
+export async function replacingFiles({ sourceDir }: Manifest): Promise<string[]> {
+  const paths = parseSums(await Deno.readTextFile(`${sourceDir}/SHA256SUMS`)).keys();
+  return [...paths].filter((path) => /^(bin\/(?!lib\/runtime\/)|conf\.example\/)/.test(path));
+}
+
+/** Copies the manual and the examples of an unpacked release into the local installation. */
 export async function copyDocumentation(
   { sourceDir }: Manifest,
   operation: Operation,
@@ -73,7 +117,7 @@ async function verify(
   const expected = parseSums(await read("SHA256SUMS"));
   if (!/^\d[\w.+-]{0,63}$/.test(version) || !expected.has("masterd")) {
     throw new OperationError(
-      `${file} is not a tarball of masterd: it has no valid VERSION and SHA256SUMS.`,
+      `${file} is not a tarball or binary of masterd: it has no valid VERSION and SHA256SUMS.`,
     );
   }
   const manifest = await readManifest(directory, { parts: ["masterd", "bin"], version, signal });

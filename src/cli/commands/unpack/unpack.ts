@@ -1,0 +1,20 @@
+import { resolve } from "node:path";
+import { EXIT_OK } from "../../../base/exit_codes.ts";
+import { VERSION } from "../../../base/version.ts";
+import { BUNDLED_FILES } from "../../../hosts/bundled_file_list.ts";
+import { sumOf, writeBundledFiles } from "../../../hosts/bundled_files.ts";
+import { formatSums, sha256Of } from "../../../hosts/deploy/manifest.ts";
+import type { CommandContext } from "../../command_context.ts";
+import { asLocalFileError } from "../../errors.ts";
+
+/** Writes the bundled files with VERSION and SHA256SUMS, so that `upgrade` can treat them like a tarball. */
+export async function unpack(context: CommandContext): Promise<number> {
+  const directory = resolve(context.workingDirectory, context.options.operands[0]!);
+  const files = { ...BUNDLED_FILES, VERSION: `${VERSION}\n` };
+  const sums = new Map(Object.entries(files).map(([path, text]) => [path, sumOf(text)]));
+  await asLocalFileError(`write in ${directory}`, async () => {
+    sums.set("masterd", await sha256Of(context.programFile!));
+    writeBundledFiles({ ...files, SHA256SUMS: formatSums(sums) }, directory);
+  });
+  return EXIT_OK;
+}

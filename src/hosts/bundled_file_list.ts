@@ -1,0 +1,203 @@
+// deno-fmt-ignore-file
+// @ts-nocheck: Only Deno resolves imports of text, so editors would report each line.
+// The files that the single binary contains. `make manual` generates this list.
+import type { BundledFiles } from "./bundled_files.ts";
+import BIN_CLUSTER_STATUS_SH from "../../bin/cluster-status.sh" with { type: "text" };
+import BIN_CONFIG_SH from "../../bin/config.sh" with { type: "text" };
+import BIN_DEPLOY_CLUSTER_SH from "../../bin/deploy-cluster.sh" with { type: "text" };
+import BIN_JOBMANAGER_SH from "../../bin/jobmanager.sh" with { type: "text" };
+import BIN_LIB_SESSION_WATCH_SH from "../../bin/lib/session-watch.sh" with { type: "text" };
+import BIN_MASTERD_DAEMON_SH from "../../bin/masterd-daemon.sh" with { type: "text" };
+import BIN_ROLLING_RESTART_SH from "../../bin/rolling-restart.sh" with { type: "text" };
+import BIN_START_CLUSTER_SH from "../../bin/start-cluster.sh" with { type: "text" };
+import BIN_START_ZOOKEEPER_QUORUM_SH from "../../bin/start-zookeeper-quorum.sh" with { type: "text" };
+import BIN_STOP_CLUSTER_SH from "../../bin/stop-cluster.sh" with { type: "text" };
+import BIN_STOP_ZOOKEEPER_QUORUM_SH from "../../bin/stop-zookeeper-quorum.sh" with { type: "text" };
+import BIN_TASKMANAGER_SH from "../../bin/taskmanager.sh" with { type: "text" };
+import BIN_ZOOKEEPER_SH from "../../bin/zookeeper.sh" with { type: "text" };
+import CONF_FLINK_CONF_YAML from "../../conf/flink-conf.yaml" with { type: "text" };
+import CONF_HAPROXY_CFG from "../../conf/haproxy.cfg" with { type: "text" };
+import CONF_MASTERS from "../../conf/masters" with { type: "text" };
+import CONF_PROMETHEUS_MASTERD_RULES_YML from "../../conf/prometheus/masterd.rules.yml" with { type: "text" };
+import CONF_PROMETHEUS_PROMETHEUS_YML from "../../conf/prometheus/prometheus.yml" with { type: "text" };
+import CONF_SYSTEMD_MASTERD_FORWARD_SERVICE from "../../conf/systemd/masterd-forward@.service" with { type: "text" };
+import CONF_SYSTEMD_MASTERD_JOBMANAGER_SERVICE from "../../conf/systemd/masterd-jobmanager@.service" with { type: "text" };
+import CONF_SYSTEMD_MASTERD_RELEASE_SERVICE from "../../conf/systemd/masterd-release@.service" with { type: "text" };
+import CONF_SYSTEMD_MASTERD_TASKMANAGER_SERVICE from "../../conf/systemd/masterd-taskmanager.service" with { type: "text" };
+import CONF_SYSTEMD_MASTERD_ZOOKEEPER_SERVICE from "../../conf/systemd/masterd-zookeeper@.service" with { type: "text" };
+import CONF_SYSTEMD_VIRTUAL_IP_CONF from "../../conf/systemd/virtual-ip.conf" with { type: "text" };
+import CONF_SYSTEMD_WATCHDOG_CONF from "../../conf/systemd/watchdog.conf" with { type: "text" };
+import CONF_WORKERS from "../../conf/workers" with { type: "text" };
+import CONF_ZOO_CFG from "../../conf/zoo.cfg" with { type: "text" };
+import DOCS_ACCESS_CONTROL_MD from "../../docs/access-control.md" with { type: "text" };
+import DOCS_COMMANDS_MD from "../../docs/commands.md" with { type: "text" };
+import DOCS_CONFIGURATION_MD from "../../docs/configuration.md" with { type: "text" };
+import DOCS_DEVELOPMENT_MD from "../../docs/development.md" with { type: "text" };
+import DOCS_EMBEDDED_ZOOKEEPER_MD from "../../docs/embedded-zookeeper.md" with { type: "text" };
+import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
+import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
+import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
+import DOCS_FLINK_JOBS_MD from "../../docs/flink-jobs.md" with { type: "text" };
+import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
+import DOCS_GLOSSARY_MD from "../../docs/glossary.md" with { type: "text" };
+import DOCS_GUARANTEES_MD from "../../docs/guarantees.md" with { type: "text" };
+import DOCS_HOST_CHECK_MD from "../../docs/host-check.md" with { type: "text" };
+import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
+import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
+import DOCS_KAFKA_MD from "../../docs/kafka.md" with { type: "text" };
+import DOCS_KEEPALIVED_MD from "../../docs/keepalived.md" with { type: "text" };
+import DOCS_MONITORING_MD from "../../docs/monitoring.md" with { type: "text" };
+import DOCS_NOTIFICATIONS_MD from "../../docs/notifications.md" with { type: "text" };
+import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
+import DOCS_PERFORMANCE_MD from "../../docs/performance.md" with { type: "text" };
+import DOCS_PROGRAM_MD from "../../docs/program.md" with { type: "text" };
+import DOCS_RUN_MD from "../../docs/run.md" with { type: "text" };
+import DOCS_SECURE_STORAGE_MD from "../../docs/secure-storage.md" with { type: "text" };
+import DOCS_SECURE_ZOOKEEPER_MD from "../../docs/secure-zookeeper.md" with { type: "text" };
+import DOCS_SEVERAL_HOSTS_MD from "../../docs/several-hosts.md" with { type: "text" };
+import DOCS_STATE_MD from "../../docs/state.md" with { type: "text" };
+import DOCS_SYSTEMD_MD from "../../docs/systemd.md" with { type: "text" };
+import DOCS_TROUBLESHOOTING_MD from "../../docs/troubleshooting.md" with { type: "text" };
+import DOCS_TUTORIAL_MD from "../../docs/tutorial.md" with { type: "text" };
+import DOCS_UPGRADE_MD from "../../docs/upgrade.md" with { type: "text" };
+import DOCS_WATCHDOG_MD from "../../docs/watchdog.md" with { type: "text" };
+import DOCS_WHO_LEADS_MD from "../../docs/who-leads.md" with { type: "text" };
+import DOCS_ZOOKEEPER_SERVERS_MD from "../../docs/zookeeper-servers.md" with { type: "text" };
+import EXAMPLES_ANSIBLE_README_MD from "../../examples/ansible/README.md" with { type: "text" };
+import EXAMPLES_ANSIBLE_APPLY_YML from "../../examples/ansible/apply.yml" with { type: "text" };
+import EXAMPLES_ANSIBLE_INVENTORY from "../../examples/ansible/inventory" with { type: "text" };
+import EXAMPLES_ANSIBLE_MASTERD_YML from "../../examples/ansible/masterd.yml" with { type: "text" };
+import EXAMPLES_FLOATING_IP_README_MD from "../../examples/floating-ip/README.md" with { type: "text" };
+import EXAMPLES_HAPROXY_README_MD from "../../examples/haproxy/README.md" with { type: "text" };
+import EXAMPLES_HAPROXY_PROXY_CFG from "../../examples/haproxy/proxy.cfg" with { type: "text" };
+import EXAMPLES_HAPROXY_SETTINGS_YAML from "../../examples/haproxy/settings.yaml" with { type: "text" };
+import EXAMPLES_NGINX_README_MD from "../../examples/nginx/README.md" with { type: "text" };
+import EXAMPLES_NGINX_NGINX_CONF from "../../examples/nginx/nginx.conf" with { type: "text" };
+import EXAMPLES_NGINX_SETTINGS_YAML from "../../examples/nginx/settings.yaml" with { type: "text" };
+import EXAMPLES_NOTIFY_MAIL_SH from "../../examples/notify/mail.sh" with { type: "text" };
+import EXAMPLES_NOTIFY_WEBHOOK_SH from "../../examples/notify/webhook.sh" with { type: "text" };
+import EXAMPLES_POSTGRESQL_README_MD from "../../examples/postgresql/README.md" with { type: "text" };
+import EXAMPLES_POSTGRESQL_SETTINGS_YAML from "../../examples/postgresql/settings.yaml" with { type: "text" };
+import EXAMPLES_QUEUE_README_MD from "../../examples/queue/README.md" with { type: "text" };
+import EXAMPLES_QUEUE_CONF_FLINK_CONF_YAML from "../../examples/queue/conf/flink-conf.yaml" with { type: "text" };
+import EXAMPLES_QUEUE_CONF_MASTERS from "../../examples/queue/conf/masters" with { type: "text" };
+import EXAMPLES_QUEUE_CONF_WORKERS from "../../examples/queue/conf/workers" with { type: "text" };
+import EXAMPLES_QUEUE_CONF_ZOO_CFG from "../../examples/queue/conf/zoo.cfg" with { type: "text" };
+import EXAMPLES_QUEUE_MASTER_MJS from "../../examples/queue/master.mjs" with { type: "text" };
+import EXAMPLES_QUEUE_SETTINGS_YAML from "../../examples/queue/settings.yaml" with { type: "text" };
+import EXAMPLES_QUEUE_WORKER_MJS from "../../examples/queue/worker.mjs" with { type: "text" };
+import EXAMPLES_REDIS_README_MD from "../../examples/redis/README.md" with { type: "text" };
+import EXAMPLES_REDIS_CONF_FLINK_CONF_YAML from "../../examples/redis/conf/flink-conf.yaml" with { type: "text" };
+import EXAMPLES_REDIS_CONF_MASTERS from "../../examples/redis/conf/masters" with { type: "text" };
+import EXAMPLES_REDIS_CONF_WORKERS from "../../examples/redis/conf/workers" with { type: "text" };
+import EXAMPLES_REDIS_CONF_ZOO_CFG from "../../examples/redis/conf/zoo.cfg" with { type: "text" };
+import EXAMPLES_REDIS_REDIS_CONF from "../../examples/redis/redis.conf" with { type: "text" };
+import EXAMPLES_REDIS_SETTINGS_YAML from "../../examples/redis/settings.yaml" with { type: "text" };
+import EXAMPLES_SCHEDULED_JOB_README_MD from "../../examples/scheduled-job/README.md" with { type: "text" };
+import EXAMPLES_SCHEDULED_JOB_EVERY_SH from "../../examples/scheduled-job/every.sh" with { type: "text" };
+import EXAMPLES_SCHEDULED_JOB_SETTINGS_YAML from "../../examples/scheduled-job/settings.yaml" with { type: "text" };
+import EXAMPLES_SYSTEMD_UNIT_README_MD from "../../examples/systemd-unit/README.md" with { type: "text" };
+import EXAMPLES_SYSTEMD_UNIT_MASTERD_UNIT_SH from "../../examples/systemd-unit/masterd-unit.sh" with { type: "text" };
+import EXAMPLES_SYSTEMD_UNIT_MASTERD_RULES from "../../examples/systemd-unit/masterd.rules" with { type: "text" };
+import EXAMPLES_SYSTEMD_UNIT_SETTINGS_YAML from "../../examples/systemd-unit/settings.yaml" with { type: "text" };
+
+export const BUNDLED_FILES: BundledFiles = {
+  "bin/cluster-status.sh": BIN_CLUSTER_STATUS_SH,
+  "bin/config.sh": BIN_CONFIG_SH,
+  "bin/deploy-cluster.sh": BIN_DEPLOY_CLUSTER_SH,
+  "bin/jobmanager.sh": BIN_JOBMANAGER_SH,
+  "bin/lib/session-watch.sh": BIN_LIB_SESSION_WATCH_SH,
+  "bin/masterd-daemon.sh": BIN_MASTERD_DAEMON_SH,
+  "bin/rolling-restart.sh": BIN_ROLLING_RESTART_SH,
+  "bin/start-cluster.sh": BIN_START_CLUSTER_SH,
+  "bin/start-zookeeper-quorum.sh": BIN_START_ZOOKEEPER_QUORUM_SH,
+  "bin/stop-cluster.sh": BIN_STOP_CLUSTER_SH,
+  "bin/stop-zookeeper-quorum.sh": BIN_STOP_ZOOKEEPER_QUORUM_SH,
+  "bin/taskmanager.sh": BIN_TASKMANAGER_SH,
+  "bin/zookeeper.sh": BIN_ZOOKEEPER_SH,
+  "conf.example/flink-conf.yaml": CONF_FLINK_CONF_YAML,
+  "conf.example/haproxy.cfg": CONF_HAPROXY_CFG,
+  "conf.example/masters": CONF_MASTERS,
+  "conf.example/prometheus/masterd.rules.yml": CONF_PROMETHEUS_MASTERD_RULES_YML,
+  "conf.example/prometheus/prometheus.yml": CONF_PROMETHEUS_PROMETHEUS_YML,
+  "conf.example/systemd/masterd-forward@.service": CONF_SYSTEMD_MASTERD_FORWARD_SERVICE,
+  "conf.example/systemd/masterd-jobmanager@.service": CONF_SYSTEMD_MASTERD_JOBMANAGER_SERVICE,
+  "conf.example/systemd/masterd-release@.service": CONF_SYSTEMD_MASTERD_RELEASE_SERVICE,
+  "conf.example/systemd/masterd-taskmanager.service": CONF_SYSTEMD_MASTERD_TASKMANAGER_SERVICE,
+  "conf.example/systemd/masterd-zookeeper@.service": CONF_SYSTEMD_MASTERD_ZOOKEEPER_SERVICE,
+  "conf.example/systemd/virtual-ip.conf": CONF_SYSTEMD_VIRTUAL_IP_CONF,
+  "conf.example/systemd/watchdog.conf": CONF_SYSTEMD_WATCHDOG_CONF,
+  "conf.example/workers": CONF_WORKERS,
+  "conf.example/zoo.cfg": CONF_ZOO_CFG,
+  "docs/access-control.md": DOCS_ACCESS_CONTROL_MD,
+  "docs/commands.md": DOCS_COMMANDS_MD,
+  "docs/configuration.md": DOCS_CONFIGURATION_MD,
+  "docs/development.md": DOCS_DEVELOPMENT_MD,
+  "docs/embedded-zookeeper.md": DOCS_EMBEDDED_ZOOKEEPER_MD,
+  "docs/failover.md": DOCS_FAILOVER_MD,
+  "docs/failsafe.md": DOCS_FAILSAFE_MD,
+  "docs/files.md": DOCS_FILES_MD,
+  "docs/flink-jobs.md": DOCS_FLINK_JOBS_MD,
+  "docs/flink.md": DOCS_FLINK_MD,
+  "docs/glossary.md": DOCS_GLOSSARY_MD,
+  "docs/guarantees.md": DOCS_GUARANTEES_MD,
+  "docs/host-check.md": DOCS_HOST_CHECK_MD,
+  "docs/https.md": DOCS_HTTPS_MD,
+  "docs/installation.md": DOCS_INSTALLATION_MD,
+  "docs/kafka.md": DOCS_KAFKA_MD,
+  "docs/keepalived.md": DOCS_KEEPALIVED_MD,
+  "docs/monitoring.md": DOCS_MONITORING_MD,
+  "docs/notifications.md": DOCS_NOTIFICATIONS_MD,
+  "docs/operations.md": DOCS_OPERATIONS_MD,
+  "docs/performance.md": DOCS_PERFORMANCE_MD,
+  "docs/program.md": DOCS_PROGRAM_MD,
+  "docs/run.md": DOCS_RUN_MD,
+  "docs/secure-storage.md": DOCS_SECURE_STORAGE_MD,
+  "docs/secure-zookeeper.md": DOCS_SECURE_ZOOKEEPER_MD,
+  "docs/several-hosts.md": DOCS_SEVERAL_HOSTS_MD,
+  "docs/state.md": DOCS_STATE_MD,
+  "docs/systemd.md": DOCS_SYSTEMD_MD,
+  "docs/troubleshooting.md": DOCS_TROUBLESHOOTING_MD,
+  "docs/tutorial.md": DOCS_TUTORIAL_MD,
+  "docs/upgrade.md": DOCS_UPGRADE_MD,
+  "docs/watchdog.md": DOCS_WATCHDOG_MD,
+  "docs/who-leads.md": DOCS_WHO_LEADS_MD,
+  "docs/zookeeper-servers.md": DOCS_ZOOKEEPER_SERVERS_MD,
+  "examples/ansible/README.md": EXAMPLES_ANSIBLE_README_MD,
+  "examples/ansible/apply.yml": EXAMPLES_ANSIBLE_APPLY_YML,
+  "examples/ansible/inventory": EXAMPLES_ANSIBLE_INVENTORY,
+  "examples/ansible/masterd.yml": EXAMPLES_ANSIBLE_MASTERD_YML,
+  "examples/floating-ip/README.md": EXAMPLES_FLOATING_IP_README_MD,
+  "examples/haproxy/README.md": EXAMPLES_HAPROXY_README_MD,
+  "examples/haproxy/proxy.cfg": EXAMPLES_HAPROXY_PROXY_CFG,
+  "examples/haproxy/settings.yaml": EXAMPLES_HAPROXY_SETTINGS_YAML,
+  "examples/nginx/README.md": EXAMPLES_NGINX_README_MD,
+  "examples/nginx/nginx.conf": EXAMPLES_NGINX_NGINX_CONF,
+  "examples/nginx/settings.yaml": EXAMPLES_NGINX_SETTINGS_YAML,
+  "examples/notify/mail.sh": EXAMPLES_NOTIFY_MAIL_SH,
+  "examples/notify/webhook.sh": EXAMPLES_NOTIFY_WEBHOOK_SH,
+  "examples/postgresql/README.md": EXAMPLES_POSTGRESQL_README_MD,
+  "examples/postgresql/settings.yaml": EXAMPLES_POSTGRESQL_SETTINGS_YAML,
+  "examples/queue/README.md": EXAMPLES_QUEUE_README_MD,
+  "examples/queue/conf/flink-conf.yaml": EXAMPLES_QUEUE_CONF_FLINK_CONF_YAML,
+  "examples/queue/conf/masters": EXAMPLES_QUEUE_CONF_MASTERS,
+  "examples/queue/conf/workers": EXAMPLES_QUEUE_CONF_WORKERS,
+  "examples/queue/conf/zoo.cfg": EXAMPLES_QUEUE_CONF_ZOO_CFG,
+  "examples/queue/master.mjs": EXAMPLES_QUEUE_MASTER_MJS,
+  "examples/queue/settings.yaml": EXAMPLES_QUEUE_SETTINGS_YAML,
+  "examples/queue/worker.mjs": EXAMPLES_QUEUE_WORKER_MJS,
+  "examples/redis/README.md": EXAMPLES_REDIS_README_MD,
+  "examples/redis/conf/flink-conf.yaml": EXAMPLES_REDIS_CONF_FLINK_CONF_YAML,
+  "examples/redis/conf/masters": EXAMPLES_REDIS_CONF_MASTERS,
+  "examples/redis/conf/workers": EXAMPLES_REDIS_CONF_WORKERS,
+  "examples/redis/conf/zoo.cfg": EXAMPLES_REDIS_CONF_ZOO_CFG,
+  "examples/redis/redis.conf": EXAMPLES_REDIS_REDIS_CONF,
+  "examples/redis/settings.yaml": EXAMPLES_REDIS_SETTINGS_YAML,
+  "examples/scheduled-job/README.md": EXAMPLES_SCHEDULED_JOB_README_MD,
+  "examples/scheduled-job/every.sh": EXAMPLES_SCHEDULED_JOB_EVERY_SH,
+  "examples/scheduled-job/settings.yaml": EXAMPLES_SCHEDULED_JOB_SETTINGS_YAML,
+  "examples/systemd-unit/README.md": EXAMPLES_SYSTEMD_UNIT_README_MD,
+  "examples/systemd-unit/masterd-unit.sh": EXAMPLES_SYSTEMD_UNIT_MASTERD_UNIT_SH,
+  "examples/systemd-unit/masterd.rules": EXAMPLES_SYSTEMD_UNIT_MASTERD_RULES,
+  "examples/systemd-unit/settings.yaml": EXAMPLES_SYSTEMD_UNIT_SETTINGS_YAML,
+};

@@ -1,0 +1,78 @@
+/**
+ * Writes the files that the single binary contains, and tells which of them the operator has changed since.
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { ifExists, writeDraft } from "../os/files.ts";
+import { formatSums, parseSums } from "./deploy/manifest.ts";
+
+/** Texts by their path in an installation. */
+export type BundledFiles = Readonly<Record<string, string>>;
+
+/** Not SHA256SUMS as in a tarball, because that file may have been downloaded with the binary. */
+const WRITTEN_SUMS = ".sha256sums";
+/** The files of an installation that list the checksums of what masterd has put there. */
+export const SUM_FILES = [WRITTEN_SUMS, "SHA256SUMS", "current/sha256sums"];
+
+/**
+ * Writes the files that are missing, and replaces the unchanged ones of another version. `kept` are the files that this
+ * version would replace if the operator had not changed them.
+ */
+export function writeBundledFiles(
+  files: BundledFiles,
+  homeDir: string,
+): { written: string[]; kept: string[] } {
+  const read = (path: string) => ifExists(() => Deno.readTextFileSync(join(homeDir, path)));
+  const records = SUM_FILES.map((name) => parseSums(read(name) ?? ""));
+  const sums = new Map(records[0]);
+  const written: string[] = [];
+  const kept: string[] = [];
+  for (const [path, text] of Object.entries(files)) {
+    const old = read(path);
+    const isRecorded = (text: string) => records.some((sums) => sums.get(path) === sumOf(text));
+    if (old !== undefined && old !== text && !isRecorded(old)) {
+      if (!isRecorded(text)) kept.push(path);
+      continue;
+    }
+    sums.set(path, sumOf(text));
+    if (old === text) continue;
+    installFile(join(homeDir, path), { text });
+    written.push(path);
+  }
+  if (written.length > 0) installFile(join(homeDir, WRITTEN_SUMS), { text: formatSums(sums) });
+  return { written, kept };
+}
+
+/** Writes a text, or copies a program, so that no other process and no power failure leaves a part of it. */
+export function installFile(
+  path: string,
+  { text = "", program }: { text?: string; program?: string },
+): void {
+  createDirectory(dirname(path));
+  using draft = writeDraft(path, text, {});
+  if (program) Deno.copyFileSync(program, draft.path);
+  setAccess(draft.path, program || path.endsWith(".sh") && text.startsWith("#!") ? 0o755 : 0o644);
+  using file = Deno.openSync(draft.path);
+  file.syncSync();
+  Deno.renameSync(draft.path, path);
+}
+
+export function sumOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
+
+function createDirectory(path: string): void {
+  if (existsSync(path)) return;
+  createDirectory(dirname(path));
+  Deno.mkdirSync(path, { recursive: true });
+  setAccess(path, 0o755);
+}
+
+/** Daemons may run as another user, whatever the umask. After `sudo`, the owner must still be able to upgrade. */
+function setAccess(path: string, mode: number): void {
+  Deno.chmodSync(path, mode);
+  const { uid, gid } = Deno.statSync(dirname(path));
+  if (uid !== 0 && Deno.statSync(path).uid === 0) Deno.chownSync(path, uid, gid);
+}
