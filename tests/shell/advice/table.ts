@@ -4,6 +4,7 @@
  */
 import { ELECTION_ROWS } from "./election_rows.ts";
 import { FILES_ROWS } from "./files_rows.ts";
+import { FLINK_ROWS } from "./flink_rows.ts";
 import { PROGRAM_ROWS } from "./program_rows.ts";
 
 export interface Table {
@@ -13,6 +14,19 @@ export interface Table {
   /** The findings whose advice names no command of masterd. */
   withoutCommand: readonly string[];
 }
+
+/** Without the findings about ZooKeeper, which are the same for Flink. */
+export const FLINK_TABLE: Table = {
+  rows: FLINK_ROWS,
+  elsewhere: {
+    "interop_extra/flink_upgrade_test.ts": ["jars-differ", "job-upgrade-unfinished"],
+    "interop_extra/flink_versions_test.ts": ["jobs-of-other-version"],
+  },
+  withoutCommand: `
+    checkpoints-stale jobs-interrupted jobs-not-running jobs-restarting jobs-unreadable
+    slow-failover storage-not-shared storage-unusable taskmanagers-dead well
+  `.trim().split(/\s+/),
+};
 
 export const TABLE: Table = {
   rows: [...PROGRAM_ROWS, ...ELECTION_ROWS, ...FILES_ROWS],
