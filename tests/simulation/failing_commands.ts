@@ -1,17 +1,18 @@
 /** Masters whose command fails, and what their cool-downs must not cause. */
 import type { Fault } from "./bad_days.ts";
-import { decodeMoves } from "../../src/election/move_record.ts";
-import { type Cluster, layout } from "./cluster.ts";
+import type { Cluster } from "./cluster.ts";
 import { failChecksEverywhere } from "./host_checks.ts";
-import { DAMPING_MS, expectBestService, failAtRandom, repairAll } from "./lasting_faults.ts";
+import {
+  electedMaster,
+  expectBestService,
+  failAtRandom,
+  outageLimitMs,
+  repairAll,
+  TURN_MS,
+} from "./lasting_faults.ts";
 import type { Master } from "./master.ts";
-import { expectLeader, expectRecovery, RECOVERY_LIMIT } from "./recovery.ts";
+import { expectLeader, expectRecovery } from "./recovery.ts";
 import { type Defect, DEFECTS, RESTART } from "./restarts.ts";
-
-/** The attempts of one master before it gives up, and its longest restart delay. */
-const TURN_MS = 4000 + RESTART.maxDelayMs;
-const OBSERVED_DELAYS = 4;
-const MAX_ROUNDS = 8;
 
 export const FAILING_COMMANDS: Readonly<Record<string, Fault>> = {
   "the command fails on HOST": (_, victim, ms) => breakCommand(victim, { ms }),
@@ -50,8 +51,8 @@ export async function tryLastingDefects(cluster: Cluster): Promise<void> {
   const defect = world.chance(0.8) ? failAtRandom : world.pick([
     failEverywhere,
     failExceptOnOne,
-    failWithUnfitStandbys,
     failDuringPause,
+    ...cluster.ips.length > 0 ? [failWithUnfitStandbys] : [],
     ...cluster.settings.hasHostCheck ? [failChecksEverywhere] : [],
   ]);
   world.actor.log(`fault for good: ${defect.name}`);
@@ -60,58 +61,50 @@ export async function tryLastingDefects(cluster: Cluster): Promise<void> {
   await expectRecovery(cluster);
 }
 
-/** Moves must become rare, and the command must be restarted with the longest delay. Then its host ends. */
+/** The masters must take turns and keep their restart delays. Then one of them is repaired, or the leader's host ends. */
 export async function failEverywhere(cluster: Cluster, queue: readonly Master[]): Promise<void> {
   const { world, processes } = cluster;
   for (const master of processes) {
     breakCommand(master, { kind: world.pick(["crashes", "cannot-start"]) });
   }
-  let last: Master | undefined;
-  let count = 0;
-  for (let round = 0; last === undefined; round++) {
-    if (round > MAX_ROUNDS) throw new Error("moves do not become rare");
-    const elected = processes.find(({ role, actor }) => role.term && !actor.isDead);
-    const ended = elected?.role.term?.ended;
-    await expectBestService(cluster, queue, TURN_MS);
-    const before = elected?.restarts.attempts ?? 0;
-    await world.run(OBSERVED_DELAYS * RESTART.maxDelayMs);
-    if (ended?.aborted === false) [last, count] = [elected, elected!.restarts.attempts - before];
+  const attempts = () => processes.reduce((sum, { restarts }) => sum + restarts.attempts, 0);
+  await expectBestService(cluster, queue, 3 * queue.length * TURN_MS);
+  const before = attempts();
+  await expectBestService(cluster, queue, 4 * TURN_MS);
+  // Delays that double leave room for five attempts in each turn.
+  if (attempts() - before > 5 * 5) {
+    throw new Error(`the restart delays are ignored: ${attempts() - before} attempts`);
   }
-  if (Math.abs(count - OBSERVED_DELAYS) > 1) {
-    throw new Error(`the restart delays are ignored: ${count} attempts`);
+  if (world.chance(0.5)) {
+    world.pick(queue).host.defect = undefined;
+    return await expectBestService(cluster, queue, 0);
   }
-  last[world.pick(["kill", "powerOff", "stop"] as const)]();
+  electedMaster(cluster)?.[world.pick(["kill", "powerOff", "stop"] as const)]();
   await world.run(RESTART.initialDelayMs);
 }
 
-/** The one master whose command works must lead, although it is unfit at first. */
+/** The one master whose command works must lead, although a file seems to be missing there. */
 export async function failExceptOnOne(cluster: Cluster, queue: readonly Master[]): Promise<void> {
   const { world, unfitUntil } = cluster;
   const healthy = queue.at(-1)!;
-  // If an earlier outage is not over, these have had their move without damping.
-  const { tried } = decodeMoves(cluster.ensemble.peek(layout.failback) ?? new Uint8Array());
-  const dampingMs = Math.max(1, tried.length) * DAMPING_MS;
   unfitUntil[healthy.name] = Infinity;
   await world.run(TURN_MS);
   for (const master of cluster.processes) {
     if (master !== healthy) breakCommand(master, { kind: "cannot-start" });
   }
-  await world.run(turnsMs(cluster, queue));
-  delete unfitUntil[healthy.name];
-  if (!await world.run(dampingMs + turnsMs(cluster, queue), () => healthy.isLeading)) {
+  if (!await world.run(outageLimitMs(cluster, queue.length - 1), () => healthy.isLeading)) {
     throw new Error(`no working leader, although ${healthy.name} could run the command`);
   }
 }
 
-/** A leader whose command fails for a while must not give up for standbys that know that they cannot run it. */
+/** A leader whose command fails for a while must not give up for standbys that know that they cannot serve. */
 export async function failWithUnfitStandbys(
   cluster: Cluster,
   [leader]: readonly Master[],
 ): Promise<void> {
-  const { world, unfitUntil } = cluster;
-  for (const master of cluster.processes.filter((one) => one !== leader)) {
-    unfitUntil[master.name] = Infinity;
-    breakCommand(master, { kind: "cannot-start" });
+  const { world, ips } = cluster;
+  for (const { host } of cluster.processes.filter((one) => one !== leader)) {
+    for (const ip of ips) host.kernel.cutLink(ip, Infinity);
   }
   await world.run(TURN_MS);
   breakCommand(leader!, { ms: TURN_MS });
@@ -129,8 +122,4 @@ export async function failDuringPause(
   breakCommand(leader!, { ms: TURN_MS });
   await expectBestService(cluster, [leader!], TURN_MS);
   await expectLeader(cluster);
-}
-
-function turnsMs({ settings }: Cluster, queue: readonly Master[]): number {
-  return queue.length * TURN_MS + RECOVERY_LIMIT * settings.sessionTimeoutMs;
 }

@@ -6,15 +6,15 @@ import { breakCommand } from "./failing_commands.ts";
 import { breakCheck } from "./host_checks.ts";
 import type { Master } from "./master.ts";
 import { recoveryMs } from "./recovery.ts";
-import { DEFECTS } from "./restarts.ts";
+import { DEFECTS, readyTimeoutMs } from "./restarts.ts";
 import { breakStorage } from "./storage.ts";
 
-/** The longest time for which the manual lets an automatic move wait. */
+/** The longest time for which the manual lets a leader wait that still serves some clients. */
 export const DAMPING_MS = 600_000;
-/** Moves are rare if, after these and one for each master, there are at most two in that time. */
+/** Moves are rare if, after these, there are at most two in that time. */
 const EARLY_MOVES = 8;
-/** The part of the time that rare moves may cost. */
-const MOVING_SHARE = 0.1;
+/** The length of a turn from the third round, according to the manual. */
+export const TURN_MS = 20_000;
 /** An observation does not end this soon after a move. */
 const QUIET_MS = 25_000;
 const SAMPLE_MS = 250;
@@ -54,44 +54,62 @@ export async function expectBestService(
   candidates: readonly Master[],
   ms: number,
 ): Promise<void> {
-  const { world, world: { now: start }, commandCount } = cluster;
-  const { share, limitMs } = findTarget(cluster, candidates);
+  const { world, world: { now: start } } = cluster;
+  const share = Math.max(0, ...candidates.map(possibleShare));
+  const limitMs = outageLimitMs(
+    cluster,
+    candidates.filter((one) => possibleShare(one) === 0).length,
+  );
   const irreplaceable = candidates.length === 1 && candidates[0]!.isPublished &&
       !hasSlowLink(candidates[0]!)
     ? candidates[0]
     : undefined;
-  let downMs = 0;
-  let [moves, endsAt] = [0, start + ms];
+  let [downMs, degradedMs, moves, turns, endsAt] = [0, 0, 0, 0, start + ms];
+  let elected = electedMaster(cluster);
   while (world.now < endsAt || servedShare(cluster) < share) {
     if (await world.run(SAMPLE_MS, () => irreplaceable?.isPublished === false)) {
       throw new Error("a leader is unpublished although no other master can lead");
     }
-    if (servedShare(cluster) < share) downMs += SAMPLE_MS;
     const elapsedMs = Math.round(world.now - start);
-    if (cluster.commandCount > commandCount + moves && elapsedMs < DAMPING_MS) {
-      endsAt = Math.max(endsAt, world.now + QUIET_MS);
+    const next = electedMaster(cluster);
+    if (next !== undefined && next !== elected) {
+      if (elected && possibleShare(elected) > 0) moves++;
+      else turns++;
+      if (elapsedMs < DAMPING_MS && share > 0) endsAt = Math.max(endsAt, world.now + QUIET_MS);
+      elected = next;
     }
-    moves = cluster.commandCount - commandCount;
-    if (downMs > limitMs + MOVING_SHARE * elapsedMs) {
+    const served = servedShare(cluster);
+    // A broken master that answers for a moment does not end an outage.
+    if (served > 0 && elected && possibleShare(elected) > 0) downMs = 0;
+    if (served === 0 && share > 0) downMs += SAMPLE_MS;
+    degradedMs = served < share ? degradedMs + SAMPLE_MS : 0;
+    if (downMs > limitMs) {
       throw new Error(`clients are not served for ${downMs} ms, although a master could serve`);
     }
-    // A leader that loses its lease is replaced without a delay.
-    const isExcused = share === 0 && candidates.some(hasSlowLink);
-    if (moves > EARLY_MOVES + candidates.length + 2 * elapsedMs / DAMPING_MS && !isExcused) {
+    if (degradedMs > limitMs + DAMPING_MS) {
+      throw new Error(
+        `some clients are not served for ${degradedMs} ms, although a master could serve them`,
+      );
+    }
+    if (moves > EARLY_MOVES + 2 * elapsedMs / DAMPING_MS) {
       throw new Error(`moves do not become rare: ${moves} in ${elapsedMs} ms`);
+    }
+    // guarantees.md: "A leader that loses its lease is replaced without a delay."
+    const isExcused = share === 0 && candidates.some(hasSlowLink);
+    if (turns > (moves + 2) * candidates.length + elapsedMs / TURN_MS && !isExcused) {
+      throw new Error(`leadership flaps: ${turns} turns in ${elapsedMs} ms`);
     }
   }
 }
 
-/** Each master that serves less may get a turn first, and the move away from it may be damped. */
-function findTarget(
-  cluster: Cluster,
-  candidates: readonly Master[],
-): { share: number; limitMs: number } {
-  const share = Math.max(0, ...candidates.map(possibleShare));
-  const worse = candidates.filter((master) => possibleShare(master) < share);
-  const limitMs = (worse.length + 1) * recoveryMs(cluster) + worse.length * DAMPING_MS;
-  return { share, limitMs };
+/** The bound of guarantees.md: each broken master may have one turn, and one start that uses up its timeout. */
+export function outageLimitMs(cluster: Cluster, brokenCount: number): number {
+  const { sessionTimeoutMs } = cluster.settings;
+  return recoveryMs(cluster) + brokenCount * (TURN_MS + readyTimeoutMs(cluster) + sessionTimeoutMs);
+}
+
+export function electedMaster({ processes }: Cluster): Master | undefined {
+  return processes.find(({ role, actor }) => role.term?.ended.aborted === false && !actor.isDead);
 }
 
 function faultsOf(cluster: Cluster): LastingFault[] {

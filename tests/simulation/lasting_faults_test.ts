@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { IPS } from "./addresses.ts";
+import { servedShare } from "./clients.ts";
 import { breakCommand } from "./failing_commands.ts";
 import { breakCheck } from "./host_checks.ts";
 import { DAMPING_MS, expectBestService } from "./lasting_faults.ts";
@@ -25,10 +26,23 @@ scenario("moves become rare if the host check fails under load", async (cluster,
   await expectBestService(cluster, [a, b], 2 * DAMPING_MS);
 }, { ...PAIR, hasHostCheck: true });
 
-scenario("moves become rare if the command fails under load", async (cluster, _, { a, b }) => {
-  for (const master of [a, b]) breakCommand(master, { kind: "overloaded" });
-  await expectBestService(cluster, [a, b], 2 * DAMPING_MS);
-}, PAIR);
+scenario(
+  "turns keep their length if the command fails under load",
+  async (cluster, _, { a, b }) => {
+    for (const master of [a, b]) breakCommand(master, { kind: "overloaded" });
+    await expectBestService(cluster, [a, b], 2 * DAMPING_MS);
+  },
+  PAIR,
+);
+
+scenario("the address follows each pull of a cable", async (cluster, world, { a, b }) => {
+  for (const { host } of [a, b, a, b, a, b, a, b]) {
+    host.kernel.cutLink(IPS[0], Infinity);
+    assert.ok(await world.run(10_000, () => servedShare(cluster) === 1));
+    host.kernel.cutLink(IPS[0], 0);
+    await world.run(3000);
+  }
+}, { ...PAIR, addressCount: 1 });
 
 scenario("one network is served while the other is dead", async (cluster, _, { a, b }) => {
   for (const { host } of [a, b]) host.kernel.cutLink(IPS[1], Infinity);

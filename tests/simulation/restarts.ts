@@ -39,6 +39,10 @@ const HEALTH = {
 } as const;
 const EXIT = { cause: "exit", code: 1, signal: null, leftovers: 0, isGone: true } as const;
 
+export function readyTimeoutMs({ settings: { loadMs = 0 } }: Master["cluster"]): number {
+  return loadMs + 5000;
+}
+
 /** Starts one run of the command under its guard. */
 type Launch = (signal: AbortSignal) => StartedCommand;
 
@@ -125,7 +129,7 @@ export class Restarts {
   get #health(): HealthOptions {
     return {
       ...HEALTH,
-      readyTimeoutMs: (this.master.cluster.settings.loadMs ?? 0) + 5000,
+      readyTimeoutMs: readyTimeoutMs(this.master.cluster),
       probe: () =>
         this.isAnswering
           ? Promise.resolve()

@@ -9,10 +9,11 @@
  * - Once all faults have ended and delayed messages have arrived, all clients are served within the
  *   recovery time: four session timeouts, two starts of the command, and 30 s. This does not apply
  *   if an operator is needed.
- * - While faults last, clients get what the best master could serve. They may get less for one
- *   recovery time, another one plus 10 min for each worse master, and a tenth of the elapsed time.
- * - Moves become rare: after the first eight and one for each master, two in 10 min on average. A
- *   leader that no other master can replace stays published.
+ * - While faults last and a master could serve, no outage is longer than the recovery time plus one
+ *   turn for each broken master, whatever has happened before (`outageLimitMs`). A leader that serves
+ *   only some clients may also be held once by damping.
+ * - Moves from a master that can serve become rare: after the first eight, two in 10 min on average.
+ *   Turns keep their length. A leader that no other master can replace stays published.
  *
  * Every eighth seed also has saved files in a temporary directory, failing saves, and
  * forced operations. An orderly stop must lose no change silently, and masters may wait only for a

@@ -132,10 +132,20 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["usesModule ? coolDownMs : barredMs", "coolDownMs"],
     scenario: "the last master ends its cool-down",
   },
-  "a leader gives up for a standby that is no better": {
+  "a leader gives up for a standby that cannot serve": {
     file: "who_leads.ts",
-    replace: ["one.rank > rank", "one.rank >= rank"],
+    replace: ["rank === RANKS.suspect", "true"],
     scenario: "does not give up for unfit standbys",
+  },
+  "equal masters take no turns": {
+    file: "who_leads.ts",
+    replace: ["rank === RANKS.suspect", "false"],
+    scenario: "a standby gets its turn",
+  },
+  "a cool-down ends during an outage": {
+    file: "../master/standing.ts",
+    replace: [" && this.#triedAt === undefined", ""],
+    scenario: "do not keep out a third",
   },
   "a standby can lead during a pause": {
     file: "who_leads.ts",
@@ -152,7 +162,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
   },
   "moves are not damped": {
     file: "who_leads.ts",
-    replace: ["isDamped ?", "false ?"],
+    replace: ["dampingMs - cluster.sinceMoveMs", "0"],
     scenario: "the host check fails under load",
   },
   "a leader holds all addresses or none": {
