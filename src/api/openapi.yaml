@@ -821,6 +821,13 @@ components:
         hasOutdatedUnit:
           type: boolean
           description: Set if the watchdog of its systemd unit would leave the command running
+        unitMismatch:
+          type: object
+          description: How its systemd unit differs from what the configuration on disk needs; absent if it fits
+          required: [problems, isUserUnit]
+          properties:
+            problems: { type: array, items: { type: string } }
+            isUserUnit: { type: boolean }
         startsAtBoot:
           type: boolean
           description: Whether an enabled systemd unit runs this master; absent under an unknown supervisor

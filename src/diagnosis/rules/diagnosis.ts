@@ -22,7 +22,7 @@ import { PROGRAM_RULES } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
 import { CERTIFICATE_EXPIRING, RESTART_WOULD_FAIL } from "./restart_rules.ts";
 import { HOST_DOWN } from "./silent_hosts.ts";
-import { UNIT_OUTDATED } from "./unit_rules.ts";
+import { UNIT_MISMATCH, UNIT_OUTDATED } from "./unit_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
 
@@ -56,6 +56,7 @@ export const RULES: readonly Rule[] = [
   ...CLOCK_RULES,
   CERTIFICATE_EXPIRING,
   NOTIFY_FAILING,
+  UNIT_MISMATCH,
   ...DRIFT_RULES,
   UNIT_OUTDATED,
   ...LAST_RULES,

@@ -3,6 +3,7 @@ import { listed } from "../../base/text/phrases.ts";
 import { actingLeader, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
 import { restartCommands } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { UNIT_MISMATCH } from "./unit_rules.ts";
 
 const REMEDIES: Readonly<Partial<Record<UnappliedChange["needs"], string>>> = {
   "correction":
@@ -46,7 +47,7 @@ export const DRIFT_RULES: readonly Rule[] = [
 ];
 
 export function isDrift(finding: { name: string }): boolean {
-  return DRIFT_RULES.some(({ name }) => name === finding.name);
+  return [...DRIFT_RULES, UNIT_MISMATCH].some(({ name }) => name === finding.name);
 }
 
 /** The keys and files in which these masters differ. */

@@ -3,6 +3,7 @@
  * @module
  */
 import type { Configuration } from "../../config/configuration.ts";
+import { openOperation } from "../../coordination/planned_operation.ts";
 import { monitorCluster } from "../cluster_monitor.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
@@ -79,6 +80,7 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
       "The master was not restarted: the leader runs without ZooKeeper, and needs all masters for that.",
     );
   }
+  await using _ = await openOperation(operation.configuration, operation);
   const scripts = scriptRestarter(operation);
   const restarter = {
     ...scripts,

@@ -8,7 +8,12 @@ import type { Finding } from "../../diagnosis/rules/finding.ts";
 /** An operator has asked for these states, for as long as they last. */
 const REQUESTED = ["paused", "program-stopped", "maintenance-without-reserve"];
 /** A change reaches the hosts one after the other, also with other tools, and is applied afterwards. */
-const OF_ROLLOUT = ["configuration-differs", "configuration-not-applied", "different-versions"];
+const OF_ROLLOUT = [
+  "configuration-differs",
+  "configuration-not-applied",
+  "different-versions",
+  "unit-mismatch",
+];
 /** The critical findings of a leader that is being replaced. All but the first are those of Flink. */
 const OF_HANDOVER = ["no-leader", "flink-stopped", "jobmanagers-unreachable", "rest-unreadable"];
 /** No operation causes these warnings. Others make the operation fail if they last, and are reported then. */
