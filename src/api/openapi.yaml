@@ -1169,6 +1169,43 @@ components:
             - address failed
             - storage failed
             - host unfit
+            - forced takeover ended
+            - unknown
+        isForced: { type: boolean, description: "It began with `takeover --force`" }
+        outages:
+          type: array
+          description: The outages within it, newest first; absent if they were not recorded
+          items: { $ref: "#/components/schemas/Outage" }
+        omitted:
+          type: object
+          description: The failed leaderships immediately before it that have no entry
+          required: [from, count, servedMs]
+          additionalProperties: false
+          properties:
+            from: { $ref: "#/components/schemas/Time" }
+            count: { type: integer }
+            servedMs: { type: number }
+    Outage:
+      type: object
+      required: [from, until, downMs, count, cause]
+      additionalProperties: false
+      properties:
+        from: { $ref: "#/components/schemas/Time" }
+        until:
+          type: [string, "null"]
+          format: date-time
+          description: Null if the service has not returned in this leadership
+        downMs: { type: [number, "null"], description: The time without service }
+        count: { type: integer, description: The number of outages that this entry combines }
+        cause:
+          enum:
+            - command failed
+            - command stopped
+            - move cancelled
+            - host check failed
+            - address failed
+            - zookeeper unavailable
+            - various
             - unknown
     Pause:
       type: object

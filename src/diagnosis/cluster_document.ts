@@ -111,7 +111,8 @@ export function leaseOf(
 
 /** A leadership as the API shows it. */
 export function pastLeadership(recorded: RecordedLeadership): PastLeadership {
-  const { epoch, host, port, publishedAt, endedAt, gapMs, cause } = recorded;
+  const { epoch, host, port, publishedAt, endedAt, gapMs, cause, isForced, outages, omitted } =
+    recorded;
   return {
     epoch,
     host: shortText(host),
@@ -120,6 +121,15 @@ export function pastLeadership(recorded: RecordedLeadership): PastLeadership {
     endedAt: endedAt === null ? null : shortText(endedAt),
     gapMs,
     cause,
+    ...isForced && { isForced },
+    ...outages && {
+      outages: outages.map((one) => ({
+        ...one,
+        from: shortText(one.from),
+        until: one.until && shortText(one.until),
+      })),
+    },
+    ...omitted && { omitted: { ...omitted, from: shortText(omitted.from) } },
   };
 }
 
