@@ -4,7 +4,7 @@ import { stateName } from "../diagnosis/ensemble/server_state.ts";
 import { surveyQuorum } from "../diagnosis/ensemble/survey.ts";
 import { evaluateQuorum } from "../diagnosis/ensemble/verdict.ts";
 import { failsafeLeader } from "../diagnosis/rules/failsafe_rules.ts";
-import { type MasterRole, masterRole } from "../diagnosis/snapshot.ts";
+import { answering, type MasterRole, masterRole } from "../diagnosis/snapshot.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { localHostTest } from "../config/local_host.ts";
@@ -16,6 +16,8 @@ import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
 import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
 import type { Operation } from "./installation.ts";
+import { poll } from "../base/async/delay.ts";
+import { endStandbyCoolDowns, validateSuccessors } from "./program_changes.ts";
 
 /** The running cluster, as operations on its hosts see it. */
 export interface ClusterMonitor {
@@ -23,6 +25,9 @@ export interface ClusterMonitor {
   roles(): Promise<readonly MasterRole[]>;
   /** Waits at most `waitMs` until the cluster is healthy, and returns the problems that remain. */
   problems(waitMs?: number): Promise<readonly string[]>;
+  /** Runs masterd.jobmanager.validate on the masters that could lead next, and returns the failures. */
+  validate(): Promise<readonly string[]>;
+  endCoolDowns(): Promise<void>;
   maintenance(): Promise<readonly Maintenance[]>;
   /** Prevents failbacks until the result is disposed of, unless ZooKeeper is unavailable. */
   suspendFailback(): Promise<AsyncDisposable | undefined>;
@@ -30,7 +35,7 @@ export interface ClusterMonitor {
   /** Moves leadership to the next standby. */
   switchOver(
     timeoutMs: number,
-    options: { isForced: boolean },
+    options: { isForced: boolean; skipsValidation?: boolean },
   ): Promise<{ isDone: boolean; message: string }>;
 }
 
@@ -79,6 +84,19 @@ export async function monitorCluster(
         });
       return obstacles.map(({ sentence }) => sentence);
     },
+    validate: () => validateSuccessors(configuration, signal),
+    async endCoolDowns() {
+      const hasAny = async () => {
+        const snapshot = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });
+        return snapshot.election.kind === "seen" &&
+          answering(snapshot).some(({ status: { fitness, command } }) =>
+            fitness?.code === "cool-down" || command?.kind === "cooling-down"
+          );
+      };
+      if (!await hasAny()) return;
+      await endStandbyCoolDowns(configuration, signal);
+      await poll(hasAny, (has) => !has, { timeoutMs: REQUEST_TIMEOUT_MS, intervalMs: 200, signal });
+    },
     async maintenance() {
       const { election } = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });
       return election.maintenance ?? [];
@@ -109,7 +127,7 @@ export async function monitorCluster(
         ),
       };
     },
-    async switchOver(wantedMs, { isForced }) {
+    async switchOver(wantedMs, { isForced, skipsValidation }) {
       const timeoutMs = Math.min(wantedMs, MAX_SWITCHOVER_MS);
       try {
         const result = await planAndSwitchOver(configuration, {
@@ -117,6 +135,7 @@ export async function monitorCluster(
           cause: "rolling-restart",
           timeoutMs,
           isForced,
+          skipsValidation,
           onPlan: ({ from, target }) =>
             output.printError(`switching over from ${from.participant} to ${target.participant}`),
           onWait: (message) => output.printError(message),

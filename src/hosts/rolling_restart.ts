@@ -28,6 +28,7 @@ export interface Restarter {
 export interface RestartPlan extends ClusterDaemons {
   /** Restarts an unhealthy cluster, without the daemons that are unavailable. */
   readonly isForced: boolean;
+  readonly skipsValidation?: boolean;
   /** The time for each daemon to recover. */
   readonly timeoutMs: number;
 }
@@ -73,13 +74,18 @@ export class RollingRestart {
     return [...this.#restarted, ...(this.#current ? [this.#current] : [])];
   }
 
-  /** Checks that the restart can be completed, and changes nothing. */
+  /** Checks that the restart can be completed, and changes nothing but cool-downs. */
   async check(): Promise<void> {
     const { isForced, servers, cluster } = this.#options;
     this.#maintenance = await cluster.maintenance();
     if (!isForced) await this.#checkMasters();
     if (!isForced && servers !== undefined) await this.#checkServers(servers);
     await this.#checkHosts();
+    if (this.#options.skipsValidation) return;
+    this.#rejectProblems(
+      await cluster.validate(),
+      "No daemon was restarted, because the program might not start again. Fix the cause, or use --no-validate.",
+    );
   }
 
   async run(): Promise<void> {
@@ -160,6 +166,8 @@ export class RollingRestart {
         `There is only one master${others}, so the cluster has no leader while it restarts. Use --force to restart it.`,
       );
     }
+    // The restart may be the repair, and would end them anyway.
+    await this.#options.cluster.endCoolDowns();
     this.#rejectProblems(
       await this.#options.cluster.problems(),
       "The cluster is not healthy. Fix it first (bin/start-cluster.sh starts stopped daemons), or use --force.",
@@ -264,9 +272,9 @@ export class RollingRestart {
   }
 
   async #switchOver(leader: MasterDaemon): Promise<void> {
-    const { cluster, timeoutMs, isForced, output } = this.#options;
+    const { cluster, timeoutMs, isForced, skipsValidation, output } = this.#options;
     output.print(`Handing leadership over from ${addressOf(leader)}.`);
-    const { isDone, message } = await cluster.switchOver(timeoutMs, { isForced });
+    const { isDone, message } = await cluster.switchOver(timeoutMs, { isForced, skipsValidation });
     this.#rejectProblems(isDone ? [] : [message], "The switchover failed.");
     output.print(message);
     await this.#until(

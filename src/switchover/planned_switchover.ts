@@ -21,6 +21,7 @@ import { StartError } from "../base/start_error.ts";
 import { checkSwitchover, findFilesProblem } from "./target_check.ts";
 import { MOVE_CAUSES } from "../election/fitness.ts";
 import { hookRetryMs, type SwitchoverCause } from "../election/switchover/documents.ts";
+import { checkProgram, outputOfTarget } from "./program_check.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
@@ -30,11 +31,12 @@ export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | 
   isTimeoutExplicit?: boolean;
   /** Accepts the loss of files that are not saved, a failed after-stop hook, and a target that seems unable to lead. */
   isForced?: boolean;
+  skipsValidation?: boolean;
   /** Absent if an operator asks only for the switchover. */
   cause?: SwitchoverCause;
   /** Called before anything is changed. */
   onPlan: (plan: SwitchoverPlan) => void | Promise<void>;
-  /** Called once if the target is not ready yet, and whenever the leader reports why it does not hand over. */
+  /** Called with warnings, once if the target is not ready yet, and whenever the leader reports why it does not hand over. */
   onWait?: (message: string) => void;
   signal: AbortSignal;
 }
@@ -43,7 +45,13 @@ export type PlannedSwitchover =
   | { kind: "leads-already"; leader: LeaderInformation }
   | { kind: "refused"; refusal: SwitchoverRefusal }
   | { kind: "session-lost"; plan: SwitchoverPlan; error: Error }
-  | { plan: SwitchoverPlan; filesProblem?: string; wasKilled?: boolean; isUnconfirmed?: boolean }
+  | {
+    plan: SwitchoverPlan;
+    filesProblem?: string;
+    output?: readonly string[];
+    wasKilled?: boolean;
+    isUnconfirmed?: boolean;
+  }
     & Exclude<SwitchoverOutcome, { kind: "refused" }>;
 
 const REQUEST_LIMIT_MS = 10_000;
@@ -74,6 +82,8 @@ export async function planAndSwitchOver(
   const [planning] = await Promise.all([checked, recorded]);
   if (planning.kind !== "plan") return planning;
   let { plan } = planning;
+  const refusal = await checkProgram(zk, plan, { ...options, configuration });
+  if (refusal) return { kind: "refused", refusal };
   await onPlan(plan);
   if (!isAutomatic || cause === "failback") await markOperation(zk, { zookeeper, logger, signal });
   if (isAutomatic) await record();
@@ -112,6 +122,11 @@ export async function planAndSwitchOver(
       return {
         plan,
         ...outcome,
+        // Anybody may read why an automatic move has failed.
+        output: isAutomatic ? undefined : await abandonAfter(
+          (signal) => outputOfTarget(zk, plan, { configuration, signal }),
+          limit,
+        ).catch(() => undefined),
         filesProblem: await findFilesProblem(configuration, plan, signal),
       };
     }

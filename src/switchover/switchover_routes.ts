@@ -2,6 +2,12 @@ import { readOptionalJson } from "../net/http/server/request_body.ts";
 import { jsonResponse, RequestError } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 
+/** The checks that a request turns off. */
+export interface Overrides {
+  isForced?: boolean;
+  skipsValidation?: boolean;
+}
+
 /** Starts switchovers. */
 export interface SwitchoverCalls {
   /**
@@ -11,7 +17,7 @@ export interface SwitchoverCalls {
   switchOver(
     to: string | undefined,
     request: Request,
-    options: { isForced: boolean },
+    options: Overrides,
   ): Promise<SwitchoverAnswer>;
 }
 
@@ -40,22 +46,23 @@ export function switchoverRoutes(calls: SwitchoverCalls | undefined): Route[] {
         const message = "Switchovers over HTTP require masterd.token-file and ZooKeeper";
         throw new RequestError(403, message);
       }
-      const { to, isForced } = parseBody(await readOptionalJson(request, BODY_LIMITS));
-      const { outcome, message } = await calls.switchOver(to, request, { isForced });
+      const { to, ...overrides } = parseBody(await readOptionalJson(request, BODY_LIMITS));
+      const { outcome, message } = await calls.switchOver(to, request, overrides);
       return jsonResponse(STATUSES[outcome], { outcome, message });
     },
   }];
 }
 
-function parseBody(body: unknown): { to: string | undefined; isForced: boolean } {
+function parseBody(body: unknown): { to: string | undefined } & Overrides {
   const isObject = typeof body === "object" && body !== null && !Array.isArray(body);
-  if (!isObject || Object.keys(body).some((name) => name !== "to" && name !== "force")) {
+  if (!isObject || Object.keys(body).some((name) => !["to", "force", "validate"].includes(name))) {
     throw new RequestError(400, 'The body is not {"to": "host:port"} or {}');
   }
-  const { to, force: isForced = false } = body as { to?: unknown; force?: unknown };
+  const { to, force: isForced = false, validate = true } = body as Record<string, unknown>;
+  if (typeof validate !== "boolean") throw new RequestError(400, '"validate" is not true or false');
   if (typeof isForced !== "boolean") throw new RequestError(400, '"force" is not true or false');
   if (to === undefined || typeof to === "string" && to !== "" && to.length <= MAX_NAME) {
-    return { to, isForced };
+    return { to, isForced, ...(!validate && { skipsValidation: true }) };
   }
   throw new RequestError(400, `"to" is not the address of a master, "host:port"`);
 }

@@ -4,7 +4,7 @@ import { formatHostPort, parseHostPort } from "../config/values/host_port.ts";
 import type { Actor } from "../api/access/audit_records.ts";
 import type { PlannedSwitchover, PlannedSwitchoverOptions } from "./planned_switchover.ts";
 import { RequestError } from "../net/http/server/responses.ts";
-import type { SwitchoverAnswer } from "./switchover_routes.ts";
+import type { Overrides, SwitchoverAnswer } from "./switchover_routes.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
 
 export interface SwitchoverServiceOptions {
@@ -46,14 +46,14 @@ export class SwitchoverService implements AsyncDisposable {
   async switchOver(
     to: string | undefined,
     actor: Actor,
-    { isForced = false } = {},
+    overrides: Overrides = {},
   ): Promise<SwitchoverAnswer> {
     const target = this.#targetOf(to);
     if (this.#stop.signal.aborted) return { outcome: "undone", message: "This master is stopping" };
     if (this.#running !== undefined) {
       return { outcome: "refused", message: "This master is already executing a switchover" };
     }
-    this.#running = this.#carryOut(target, actor, { isForced });
+    this.#running = this.#carryOut(target, actor, overrides);
     try {
       return await this.#running;
     } finally {
@@ -70,7 +70,7 @@ export class SwitchoverService implements AsyncDisposable {
   async #carryOut(
     to: string | undefined,
     actor: Actor,
-    { isForced }: { isForced: boolean },
+    { isForced = false, skipsValidation }: Overrides,
   ): Promise<SwitchoverAnswer> {
     const { configuration, logger } = this.#options;
     const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
@@ -85,6 +85,7 @@ export class SwitchoverService implements AsyncDisposable {
         logger,
         timeoutMs,
         isForced,
+        skipsValidation,
         onPlan: () => {},
         signal: this.#stop.signal,
       });

@@ -36,9 +36,13 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
       const what = failure(result.why, result.plan.target.participant, timeoutMs);
       return [what, result.hold?.problem, consequence(result), result.filesProblem].filter(Boolean)
         .join("; ") +
-        killWarning(result);
+        killWarning(result) + quote("last output of the target's program", result.output);
     }
   }
+}
+
+function quote(label: string, lines: readonly string[] = []): string {
+  return lines.length > 0 ? `; ${label}: ${lines.join(" | ")}` : "";
 }
 
 function killWarning({ wasKilled }: { wasKilled?: boolean }): string {
@@ -93,6 +97,9 @@ function refusalMessage(refusal: SwitchoverRefusal): string {
       return `${refusal.target} ${
         refusal.isImpaired ? "is impaired" : "cannot lead"
       }: ${refusal.problem}`;
+    case "invalid":
+      return `${refusal.target}: ${refusal.problem}${quote("its output", refusal.output)}. ` +
+        "Fix the cause, or skip this test with --no-validate";
     case "paused":
       return "Failovers and switchovers are paused: run `masterd resume` first";
     case "under-way":

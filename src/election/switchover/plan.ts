@@ -32,6 +32,8 @@ export type SwitchoverRefusal =
   | { kind: "foreign-between"; participant: string; target: string }
   | { kind: "files"; problem: string }
   | { kind: "unable"; target: string; problem: string; isImpaired?: boolean }
+  /** masterd.jobmanager.validate fails on the target. */
+  | { kind: "invalid"; target: string; problem: string; output?: readonly string[] }
   | { kind: "paused" }
   | { kind: "under-way"; target: string }
   | { kind: "foreign-request"; path: string };

@@ -59,6 +59,14 @@ class FakeHosts implements ClusterMonitor, Restarter {
     return Promise.resolve({ hasQuorum: true, servers });
   }
 
+  validate(): Promise<string[]> {
+    return Promise.resolve([]);
+  }
+
+  endCoolDowns(): Promise<void> {
+    return Promise.resolve();
+  }
+
   switchOver(): Promise<{ isDone: boolean; message: string }> {
     const [from, to] = [this.masterRoles.indexOf("leader"), this.masterRoles.indexOf("standby")];
     if (to < 0) return Promise.resolve({ isDone: false, message: "no standby" });

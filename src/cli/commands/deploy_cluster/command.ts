@@ -11,13 +11,16 @@ export const DEPLOY_CLUSTER: Declaration = {
     "Each host in conf/masters, conf/workers and conf/zoo.cfg receives the files that it lacks, and verifies",
     "them. When all hosts are ready, each switches to the new version and keeps the old one as `previous`.",
     "If masterd belongs to a package, only the configuration is copied, and there are no versions.",
+    "Running masters then run masterd.jobmanager.validate; a failure is a warning.",
     "The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
   ],
   options: {
     "dry-run": flag("Prints what would be changed"),
     "partial": flag("Switches the hosts that are ready, even if others fail"),
     "force": flag("Overwrites a newer deployment that this host has missed"),
-    "rollback": flag("Switches the other hosts to their previous version"),
+    "rollback": flag(
+      "Switches the other hosts to their previous version, and prints how to restore this one",
+    ),
     ...COMMON,
   },
   examples: [

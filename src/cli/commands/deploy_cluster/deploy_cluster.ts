@@ -7,6 +7,7 @@ import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { runOperation } from "../../host_operation.ts";
 import { completeInstallation } from "../../single_binary.ts";
+import { afterDeployment } from "../../../hosts/program_changes.ts";
 
 /** Copies the installation to all other hosts, or switches them back to their previous version. */
 export async function deployCluster(context: CommandContext): Promise<number> {
@@ -29,8 +30,12 @@ export async function deployCluster(context: CommandContext): Promise<number> {
       );
     }
     const isForced = context.options.flag("force");
+    const tellMasters = () =>
+      afterDeployment(configuration, { ...operation, isRollback: mode === "rollback" });
     if (installation.package && !mode) {
-      return await deployConfiguration(hosts, operation, { isForced });
+      const exitCode = await deployConfiguration(hosts, operation, { isForced });
+      await tellMasters();
+      return exitCode;
     }
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
@@ -45,6 +50,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
           "For changes of the configuration, try masterd reload.",
       );
     }
+    if (hasSwitched || exitCode === 0 && mode !== "dry-run") await tellMasters();
     return exitCode;
   });
 }

@@ -10,12 +10,13 @@ import { diagnosisJson, formatDiagnosis, isWell } from "./report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
 import { styleFor } from "../../../base/text/style.ts";
-import { targetOf } from "../switchover/switchover.ts";
+import { configuredTarget } from "../switchover/switchover.ts";
+import { collectOutputs } from "../../../diagnosis/collect/program_output.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
 export async function doctor(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
-  const name = targetOf(context.options, loaded.configuration.rest.port);
+  const name = await configuredTarget(context.options, loaded.configuration);
   return await interruptible(context, async (signal) => {
     const snapshot = await collectEverything(loaded, {
       ...findDirectories(context),
@@ -26,10 +27,11 @@ export async function doctor(context: CommandContext): Promise<number> {
     });
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
     const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
+    const outputs = isWell(diagnosis) ? [] : await collectOutputs(snapshot, { ...loaded, signal });
     context.print(
       context.options.flag("json")
-        ? diagnosisJson(diagnosis)
-        : formatDiagnosis(diagnosis, styleFor(context)),
+        ? diagnosisJson({ ...diagnosis, outputs })
+        : formatDiagnosis({ ...diagnosis, outputs }, styleFor(context)),
     );
     if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
     return isWell(diagnosis) ? EXIT_OK : EXIT_FAILED;

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const DRILL: Declaration = {
@@ -34,6 +34,7 @@ export const DRILL: Declaration = {
     ),
     "kill": flag("Kills leaders on this host instead of a switchover"),
     "timeout": text("SECONDS", "Timeout for each failover (default: as for switchover)"),
+    ...NO_VALIDATE,
     ...REPORTING,
   },
   examples: [

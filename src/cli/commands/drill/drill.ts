@@ -24,9 +24,10 @@ import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.t
 import { programDirOf } from "../../../os/own_program.ts";
 import { UsageError } from "../../errors.ts";
 import { openZooKeeper, suspendFailback } from "../../../coordination/command_session.ts";
-import { targetOf } from "../switchover/switchover.ts";
+import { configuredTarget, targetOf } from "../switchover/switchover.ts";
 import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
+import { validateSuccessors } from "../../../hosts/program_changes.ts";
 
 const MAX_ROUNDS = 10_000;
 const MAX_TIMEOUT_SECONDS = 600;
@@ -42,7 +43,10 @@ interface Request {
 /** Causes failovers and measures them, if the configuration allows it. */
 export async function drill(context: CommandContext): Promise<number> {
   const { configuration } = await loadFor(context);
-  const request = requestOf(context.options, configuration);
+  const request = {
+    ...requestOf(context.options, configuration),
+    to: await configuredTarget(context.options, configuration),
+  };
   requireDrillAllowed(configuration);
   const report = new DrillReport(request.rounds, { isJson: context.options.flag("json"), context });
   using interruption = new Interruption();
@@ -76,7 +80,10 @@ async function run(
   await using cluster = await ClusterCollector.open(configuration, { signal });
   await using _ = await suspendFailback(configuration, signal);
   const restart = restarter(configuration, context);
-  const kill = async (leader: DrilledLeader) => {
+  const skipsValidation = context.options.flag("no-validate");
+  const kill = async (leader: DrilledLeader): Promise<RoundResult> => {
+    const [failure] = skipsValidation ? [] : await validateSuccessors(configuration, signal);
+    if (failure !== undefined) return { kind: "bad", reason: failure };
     await using zk = await openZooKeeper(zookeeper, { signal });
     await recordAction(zk, "kill in a drill", { zookeeper, detail: leader.name, signal });
     return await killRound(leader, { services, namespace, timeoutMs, restart, signal });
@@ -87,6 +94,7 @@ async function run(
     const result = await planAndSwitchOver(configuration, {
       ...asked,
       isTimeoutExplicit: request.timeoutMs !== undefined,
+      skipsValidation,
       cause: "drill",
     });
     if (result.kind === "switched") return doneRound("switchover", leader, result);

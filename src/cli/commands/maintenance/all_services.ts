@@ -27,6 +27,7 @@ import {
   type Result,
   warnOfQuorum,
 } from "./one_service.ts";
+import { checkProgram } from "../../../switchover/program_check.ts";
 
 const STATUS_LIMIT_MS = 3000;
 
@@ -119,6 +120,10 @@ async function findObstacle(zk: ZooKeeper, service: Service): Promise<string | u
   const to = bestOf(others)!.participant;
   const check = await checkSwitchover(zk, configuration, { to, timeoutMs, signal });
   if (check.kind === "refused") return switchoverText(check, timeoutMs);
+  const skipsValidation = service.context.options.flag("no-validate");
+  const refusal = check.kind === "plan" &&
+    await checkProgram(zk, check.plan, { configuration, skipsValidation, signal });
+  if (refusal) return switchoverText({ kind: "refused", refusal }, timeoutMs);
   return await findUnsavedFiles([leader.participant, to], service);
 }
 
@@ -181,6 +186,7 @@ async function undoOne(zk: ZooKeeper, service: Service): Promise<string | undefi
   const result = await planAndSwitchOver(configuration, {
     to,
     cause: "maintenance",
+    skipsValidation: context.options.flag("no-validate"),
     timeoutMs,
     isTimeoutExplicit: context.options.text("timeout") !== undefined,
     onPlan,

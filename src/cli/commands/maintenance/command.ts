@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const MAINTENANCE: Declaration = {
@@ -28,6 +28,7 @@ export const MAINTENANCE: Declaration = {
       "Accepts the loss of unsaved files and a failed after-stop hook, and stops the service if no other master can lead",
     ),
     "timeout": text("SECONDS", "Timeout of each step (default: that of a switchover)"),
+    ...NO_VALIDATE,
     ...REPORTING,
   },
   examples: [

@@ -95,6 +95,7 @@ export async function enter(
     reason: request.reason ?? options.text("reason") ?? before?.reason ?? null,
   };
   const isForced = options.flag("force");
+  const skipsValidation = options.flag("no-validate");
   return await enterMaintenance(zk, entry, {
     ...request,
     isForced,
@@ -106,6 +107,7 @@ export async function enter(
         timeoutMs,
         isTimeoutExplicit,
         isForced,
+        skipsValidation,
         onPlan,
         onWait: printError,
         signal,
@@ -115,6 +117,9 @@ export async function enter(
         return result.refusal.problem;
       }
       const text = switchoverText(result, timeoutMs);
+      if (result.kind === "refused" && result.refusal.kind === "invalid") {
+        return { kind: "refused", problem: text, ignoresForce: true };
+      }
       if (result.kind !== "switched" && result.kind !== "leads-already") return text;
       printError(printable(text));
     },
@@ -128,8 +133,9 @@ async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request):
     const loss = configuration.state.files
       ? ", and changes to files that are not saved are lost"
       : "";
-    const message = `${name} is not in maintenance: ${outcome.problem}. ` +
-      `With --force, it stops leading even if no other master takes over${loss}`;
+    const force = `. With --force, it stops leading even if no other master takes over${loss}`;
+    const message = `${name} is not in maintenance: ${outcome.problem}` +
+      (outcome.ignoresForce ? "" : force);
     return { outcome: "refused", message };
   }
   if (outcome.kind === "ignored") {

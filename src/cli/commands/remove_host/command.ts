@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag } from "../../common_options.ts";
+import { COMMON, flag, NO_VALIDATE } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const REMOVE_HOST: Declaration = {
@@ -26,6 +26,7 @@ export const REMOVE_HOST: Declaration = {
     "local": flag(
       "Uses no SSH, and changes only the files of this host; run it on HOST, unless that is dead",
     ),
+    ...NO_VALIDATE,
     ...COMMON,
   },
   examples: [["remove-host host4", "Take host4 out of the cluster"]],

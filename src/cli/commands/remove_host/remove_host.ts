@@ -88,8 +88,10 @@ async function bar(zk: ZooKeeper, request: Request): Promise<void> {
   const outcome = await enter(zk, state, { ...request, reason: REMOVAL_REASON });
   // A master that ignores the entry is stopped next.
   if (outcome.kind !== "refused") return;
+  const refusal = `${name} was not removed: ${outcome.problem}.`;
+  if (outcome.ignoresForce) throw new OperationError(printable(refusal));
   throw new OperationError(printable(
-    `${name} was not removed: ${outcome.problem}. With --force, it is removed even if no other ` +
+    `${refusal} With --force, it is removed even if no other ` +
       "master takes over, and changes to files that are not saved are lost.",
   ));
 }

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, HOST_NOTES } from "../../common_options.ts";
+import { COMMON, flag, HOST_NOTES, NO_VALIDATE } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const ROLLING_RESTART: Declaration = {
@@ -19,6 +19,7 @@ export const ROLLING_RESTART: Declaration = {
     "force": flag(
       "Restarts an unhealthy cluster, without its unreachable daemons; may lose unsaved files, and ignores a failed after-stop hook",
     ),
+    ...NO_VALIDATE,
     ...COMMON,
   },
   examples: [["rolling-restart", "Apply a changed configuration after a deployment"]],

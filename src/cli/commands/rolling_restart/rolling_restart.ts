@@ -62,6 +62,7 @@ export async function restartPlanFor(
     servers: context.options.flag("zookeeper")
       ? await configuredServers(findDirectories(context))
       : undefined,
+    skipsValidation: context.options.flag("no-validate"),
     isForced: context.options.flag("force"),
   };
 }

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const SWITCHOVER: Declaration = {
@@ -17,7 +17,7 @@ export const SWITCHOVER: Declaration = {
     "  75  not completed; the output names the current leader",
     "  78  invalid configuration",
   ],
-  operands: { usage: "[HOST:PORT]", min: 0, max: 1, values: ["master"] },
+  operands: { usage: "[HOST[:PORT]]", min: 0, max: 1, values: ["master"] },
   options: {
     "to": text(
       "HOST:PORT",
@@ -31,6 +31,7 @@ export const SWITCHOVER: Declaration = {
       "SECONDS",
       "Timeout (default: 30, plus the stop and ready timeouts of the command)",
     ),
+    ...NO_VALIDATE,
     ...REPORTING,
   },
   examples: [

@@ -1,5 +1,5 @@
 import { switchoverTimeoutMs } from "../../../config/sections/leader_command.ts";
-import { formatHostPort, parseHostPort } from "../../../config/values/host_port.ts";
+import { formatHostPort, parseHostPort, splitHostPort } from "../../../config/values/host_port.ts";
 import {
   planAndSwitchOver,
   type PlannedSwitchover,
@@ -14,6 +14,9 @@ import { interruptible } from "../../interruption.ts";
 import type { Options } from "../../options.ts";
 import { rounded, switchoverText } from "../../../switchover/switchover_text.ts";
 import { leadershipJson } from "../leader/leader_text.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { electedMasters } from "../../../diagnosis/collect/configured_cluster.ts";
+import { isSameName } from "../../../diagnosis/text.ts";
 
 /** Transfers leadership to another master and prints the result in one line. */
 export async function switchover(context: CommandContext): Promise<number> {
@@ -22,13 +25,14 @@ export async function switchover(context: CommandContext): Promise<number> {
   const givenMs = options.durationMs("timeout", { maxSeconds });
   const { configuration } = await loadFor(context);
   const timeoutMs = givenMs ?? switchoverTimeoutMs(configuration.jobmanager.command);
-  const to = targetOf(options, configuration.rest.port);
+  const to = await configuredTarget(options, configuration);
   return await interruptible(context, async (signal) => {
     const result = await planAndSwitchOver(configuration, {
       to,
       timeoutMs,
       isTimeoutExplicit: givenMs !== undefined,
       isForced: options.flag("force"),
+      skipsValidation: options.flag("no-validate"),
       onPlan: ({ from, target }) =>
         context.printError(`switching over from ${from.participant} to ${target.participant}`),
       onWait: context.printError,
@@ -48,6 +52,23 @@ export function targetOf(options: Options, defaultPort: number): string | undefi
   const [option, operand] = [options.parsed("to", parse), options.parsedOperand(parse)];
   if (option === undefined || operand === undefined) return option ?? operand;
   throw new UsageError(`the new leader is given twice: ${operand} and --to ${option}`);
+}
+
+/** Like `targetOf()`, but a host without a port has that of its line in conf/masters. */
+export async function configuredTarget(
+  options: Options,
+  configuration: Configuration,
+): Promise<string | undefined> {
+  const target = targetOf(options, configuration.rest.port);
+  const given = options.parsed("to", splitHostPort) ?? options.parsedOperand(splitHostPort);
+  if (given === undefined || given.port !== undefined) return target;
+  // The command also works on a host without that file.
+  const masters = await electedMasters(configuration).catch(() => []);
+  const names = masters.filter(({ host }) => isSameName(host, given.host))
+    .flatMap(({ host, ports }) => ports.map((port) => formatHostPort({ host, port })));
+  if (names.length === 0 || names.includes(target!)) return target;
+  if (names.length === 1) return names[0];
+  throw new UsageError(`${given.host} has several masters; write ${names.join(" or ")}`);
 }
 
 function toJson(result: PlannedSwitchover, message: string): string {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag } from "../../common_options.ts";
+import { COMMON, flag, NO_VALIDATE } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const UPGRADE: Declaration = {
@@ -26,6 +26,7 @@ export const UPGRADE: Declaration = {
       "Accepts ignored keys, a failed after-stop hook, an unhealthy cluster or a single master; may lose unsaved files",
     ),
     "no-restart": flag("Only replaces the files"),
+    ...NO_VALIDATE,
     ...COMMON,
   },
   examples: [

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
+import { until } from "../../support/until.ts";
+
+const REJECTION = "echo bad password hunter2; exit 3";
+
+const write = ({ home }: TestMaster, name: string, text: string) =>
+  Deno.writeTextFile(`${home.homeDir}/${name}`, text);
+
+async function run({ home }: TestMaster, command: string, expected = 0): Promise<string> {
+  const { code, text } = await home.run(...command.split(" "));
+  assert.equal(code, expected, text);
+  return text;
+}
+
+Deno.test("masterd.jobmanager.validate", async ({ step }) => {
+  await using cluster = await twoMasters({ sessionTimeout: "20 s" });
+  const { masters: [a, b], bothQueued } = cluster;
+  for (const master of [a, b]) {
+    await master.configure(`masterd.jobmanager.command: sh -c '. ./start; exec sleep 1000'
+masterd.jobmanager.ready: "exec: sh start"
+masterd.jobmanager.restart-delay: 20 ms
+masterd.jobmanager.validate: sh conf/test`);
+    await write(master, "start", "");
+    await write(master, "conf/test", master === b ? REJECTION : "");
+  }
+  a.start();
+  await a.becomes("leader");
+  b.start();
+  await bothQueued();
+
+  await step(
+    "a failure at the start is reported without its output, and is no defect",
+    async () => {
+      const status = await until(() => b.status(), (status) => "validationProblem" in status);
+      assert.deepEqual([status.validationProblem, status.fitness?.kind], [
+        "its exit code is 3",
+        "able",
+      ]);
+      assert.doesNotMatch(JSON.stringify(status), /hunter2/);
+    },
+  );
+
+  await step("--force does not skip it, and a switchover warns of the other file", async () => {
+    const text = await run(a, "switchover --force", 1);
+    assert.match(text, /warning: \S+ has another configuration than the leader: conf\/test/);
+    assert.match(text, /its output: bad password hunter2/);
+  });
+
+  await step("--no-validate skips it, and a host has the port of conf/masters", async () => {
+    assert.match(await run(a, "switchover localhost", 64), /has several masters/);
+    await write(a, "conf/masters", `localhost:${b.port}\n`);
+    await run(a, "switchover localhost --no-validate");
+    assert.match(await run(a, "program restart --no-validate"), /the program is running/);
+  });
+
+  await step("a switchover that fails shows the output of the program", async () => {
+    await write(a, "start", "echo no license; exit 1");
+    assert.match(await run(b, "switchover", 75), /target's program: no license/);
+    await write(a, "start", "");
+    await b.becomes("leader");
+    await run(b, "program start");
+  });
+
+  await step("it refuses a failback, but no failover", async () => {
+    await write(a, "conf/test", REJECTION);
+    for (const master of [a, b]) {
+      await write(master, "conf/masters", `localhost:${a.port} priority=2\nlocalhost:${b.port}\n`);
+      await master.configure("high-availability.failback-delay: 1 s");
+      master.process.signal("SIGHUP");
+    }
+    await b.says(`localhost:${a.port}: masterd.jobmanager.validate fails`);
+    const status = await b.status();
+    assert.equal(status.role, "leader");
+    assert.doesNotMatch(JSON.stringify(status), /hunter2/);
+    await b.process.stop();
+    await a.becomes("leader");
+  });
+
+  await step("it does not refuse the restart of a program that is down", async () => {
+    await write(a, "start", "echo no disk; exit 1");
+    await run(a, "program restart --no-validate", 1);
+    assert.match(await run(a, "program restart", 1), /the program fails[^]*\| no disk/);
+  });
+});
