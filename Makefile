@@ -41,7 +41,7 @@ soak: build ## The fault tests with more rounds, and endurance tests; takes seve
 bench: build ## Compares with other ZooKeeper clients and Apache's server
 	@tools/bench.sh
 
-build: ## Builds the binary dist/masterd
+build: ## Builds the binary dist/masterd, and tests it with a failover
 	@tools/build/binary.sh
 
 launcher: ## Builds dist/package/masterd, which runs on the supported Deno like the packages

@@ -1,4 +1,4 @@
-import { findConfFile } from "./syntax/conf_file.ts";
+import { findConfFile, workersFile } from "./syntax/conf_file.ts";
 import { parseHostLines } from "./syntax/host_lines.ts";
 import type { Login } from "./values/login.ts";
 import { normalHost } from "../net/locality.ts";
@@ -12,7 +12,10 @@ export async function loadSshHosts(
 ): Promise<Map<string, SshHost>> {
   const hosts = new Map<string, SshHost>();
   for (const name of files) {
-    const found = await findConfFile(confDir, name);
+    const found = await findConfFile(
+      confDir,
+      name === "workers" ? await workersFile(confDir) : name,
+    );
     if (found === undefined) continue;
     const lines = parseHostLines(found.text, found.file, { suggestedPort: 8081 });
     for (const { port: _port, line: _line, ...host } of lines) {

@@ -3,7 +3,7 @@ import * as v from "valibot";
 import { EXIT_USAGE } from "../base/exit_codes.ts";
 import { parseJson } from "../base/json_document.ts";
 import { tryParse } from "../base/schema.ts";
-import { findConfFile } from "../config/syntax/conf_file.ts";
+import { findConfFile, workersFile } from "../config/syntax/conf_file.ts";
 import type { Configuration } from "../config/configuration.ts";
 import type { ReloadResult } from "../reload/reload_file.ts";
 import { reloadDaemons, ReloadedDaemon } from "./daemons/reload.ts";
@@ -146,7 +146,7 @@ function missing(expected: readonly Daemon[], report: HostReport | undefined): D
 
 async function checksumOf(confDir: string): Promise<string> {
   const hash = createHash("sha256");
-  for (const name of ["flink-conf.yaml", "config.yaml", "masters", "workers"]) {
+  for (const name of ["flink-conf.yaml", "config.yaml", "masters", await workersFile(confDir)]) {
     hash.update(`${(await findConfFile(confDir, name))?.text}\0`);
   }
   return hash.digest("hex");

@@ -15,11 +15,12 @@ tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/ke
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user faults dead_disks floating_ip systemd_unit alerts keepalived survivor removal unfit_hosts unit_fit logout
+  (($# > 0)) || set -- tarball deb user single_binary faults dead_disks floating_ip systemd_unit alerts keepalived survivor removal unfit_hosts unit_fit logout
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
+  [[ " $* " != *" single_binary "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" logout "* ]] || tests/packages/image.sh postgresql-15
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"

@@ -9,8 +9,7 @@ const repository = join(import.meta.dirname!, "..", "..");
 const ARCHIVE = "masterd-1.2.3-linux-x86_64.tar.gz";
 const ARM64_ARCHIVE = "masterd-1.2.3-linux-arm64.tar.gz";
 const TIME = "1700000000";
-const FACTS = "commit=1;";
-const BINARY = `#!/bin/sh\nprintf "masterd 1.2.3\\ncommit 1\\n"\n# ${FACTS}base=official denort\n`;
+const BINARY = "#!/bin/sh\necho masterd 1.2.3\n";
 /** Fails if a file `no-base` contains an exit code. */
 const DENORT = `#!/usr/bin/env bash
 [[ ! -e no-base ]] || { echo "No base of a binary for $1" >&2; exit "$(<no-base)"; }
@@ -24,7 +23,7 @@ output=dist/masterd
 cp binary "\${output}"
 `;
 
-/** A clone with the real tools/build/dist.sh, bin and conf, and a binary newer than its sources. */
+/** A clone with the real tools/build/dist.sh, bin and conf. */
 class Clone implements AsyncDisposable {
   private constructor(readonly directory: string) {}
 
@@ -52,12 +51,11 @@ class Clone implements AsyncDisposable {
     await clone.write("tools/deno.sh", '#!/bin/bash\necho "SBOM of ${*: -1}"\n', 0o755);
     await clone.write(
       "tools/build/launcher.sh",
-      '#!/bin/sh\nmkdir "$1"; echo "launcher for $2" >"$1/masterd"\n',
+      '#!/bin/sh\nmkdir "$1"; echo "launcher for $2" >"$1/masterd"; chmod +x "$1/masterd"\n',
       0o755,
     );
     await clone.write("tools/build/binary.sh", BUILD, 0o755);
     await clone.write("tools/build/denort.sh", DENORT, 0o755);
-    await clone.write("tools/build/build_facts.sh", `#!/bin/sh\necho "${FACTS}"\n`, 0o755);
     await clone.write("fake/uname", '#!/bin/sh\necho "${MACHINE-x86_64}"\n', 0o755);
     await clone.write("CHANGELOG.md", "");
     await clone.write("LICENSE", "");
@@ -181,7 +179,7 @@ Deno.test("dist.sh writes checksums of the tarball and of every file in it", asy
   const expected = files.map((name) => name.slice("masterd-1.2.3/".length));
   assert.deepEqual(["SHA256SUMS", ...summed].sort(), expected.sort());
   assert.equal(await readFile(join(directory, "VERSION"), "utf8"), "1.2.3\n");
-  assert.equal(await readFile(join(directory, "masterd"), "utf8"), BINARY);
+  assert.equal(await readFile(join(directory, "masterd"), "utf8"), "launcher for x86_64\n");
 });
 
 Deno.test("dist.sh output is reproducible in another directory, at another time, under another umask", async () => {
@@ -203,39 +201,19 @@ Deno.test("dist.sh uses SOURCE_DATE_EPOCH as the time of the commit", async () =
   assert.match(first!, / 1970-01-02 00:00 masterd-1\.2\.3\/$/);
 });
 
-Deno.test("dist.sh builds a binary only if there is none or it is older than its sources", async () => {
+Deno.test("dist.sh builds and packs the binaries with PROGRAM=binary", async () => {
   await using clone = await Clone.create();
-  await clone.pack();
-  assert.deepEqual(await clone.calls(), ["aarch64"]);
-  await clone.pack();
-  assert.deepEqual(await clone.calls(), ["aarch64"]);
-  const { mtimeMs } = await stat(clone.path("dist/masterd"));
-  await utimes(clone.path("src/a.ts"), mtimeMs / 1000 + 1, mtimeMs / 1000 + 1);
-  await utimes(clone.path("dist/masterd-aarch64"), mtimeMs / 1000 + 2, mtimeMs / 1000 + 2);
-  await clone.pack();
-  assert.deepEqual(await clone.calls(), ["aarch64", "x86_64"]);
-});
-
-Deno.test("dist.sh rebuilds a binary that was built from another commit or on another base", async () => {
-  await using clone = await Clone.create();
-  await clone.write("dist/masterd", BINARY.replace(FACTS, "commit=0;"), 0o755);
-  await clone.pack();
+  await clone.pack({ PROGRAM: "binary" });
   assert.deepEqual(await clone.calls(), ["x86_64", "aarch64"]);
-  await clone.write("dist/masterd", BINARY.replace("official denort", "denort 2.6.10"), 0o755);
-  await clone.pack();
-  assert.deepEqual(await clone.calls(), ["x86_64", "aarch64", "x86_64"]);
+  assert.equal(lines(...await clone.tar("-xOzf", ARCHIVE, "masterd-1.2.3/masterd")), BINARY);
 });
 
-Deno.test("dist.sh packs the launcher if there is no official base, or on request", async () => {
+Deno.test("dist.sh packs the launcher, even if there is an official base", async () => {
   await using clone = await Clone.create();
   const read = async (archive: string, name: string) =>
     (await clone.tar("-xOzf", archive, `masterd-1.2.3/${name}`)).join();
-  await clone.write("no-base", "69");
   assert.equal((await clone.pack()).code, 0);
   assert.equal(await read(ARM64_ARCHIVE, "masterd"), "launcher for aarch64");
-  assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
-  await rm(clone.path("no-base"));
-  await clone.pack({ PROGRAM: "launcher" });
   assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
   assert.match(await read(ARCHIVE, "third_party/sbom.cdx.json"), /^SBOM of [\d.]+$/);
 });
@@ -259,8 +237,9 @@ Deno.test("dist.sh fails and leaves nothing if the base is damaged", async () =>
   await using clone = await Clone.create();
   await clone.write("no-base", "1");
   await rm(clone.path("dist/masterd"));
-  const { code, errors } = await clone.pack();
-  assert.deepEqual({ code, errors }, { code: 1, errors: "No base of a binary for x86_64\n" });
+  const { code, errors } = await clone.pack({ PROGRAM: "binary" });
+  assert.equal(code, 1);
+  assert.match(errors, /^No base of a binary for x86_64\nPROGRAM=binary needs /);
   const left = await run("ls", ["-A", clone.path("dist")]);
   assert.deepEqual(left.lines, []);
 });

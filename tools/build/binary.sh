@@ -1,16 +1,19 @@
 #!/usr/bin/env bash
 # Builds dist/masterd, a single file with the program, its dependencies and Deno's runtime. `binary.sh aarch64` and
 # `binary.sh x86_64` cross-compile for another architecture, to dist/masterd-aarch64 or dist/masterd-x86_64.
+# A native binary is tested with a failover. TEST_BINARY=PATH builds one for other tests instead.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
-readonly tools deno="${tools}/deno.sh" bundle=dist/bundle
-readonly MAX_BYTES=100000000 EXIT_UNAVAILABLE=69
+readonly tools deno="${tools}/deno.sh"
+# The size of the base is up to Deno. The limit detects tools or caches that were embedded by mistake.
+readonly MAX_ADDED_BYTES=10000000 EXIT_UNAVAILABLE=69
 export NO_COLOR=1 RUST_BACKTRACE=0
 cd -- "${tools}/.."
 export DENO_DIR="${PWD}/.cache/deno"
 
-output=dist/masterd
+output="${TEST_BINARY:-dist/masterd}"
+readonly bundle="${output%/*}/bundle"
 target=()
 compiler=
 base=
@@ -59,28 +62,27 @@ compile() {
 }
 
 check_binary() {
-  local bytes version
+  local bytes added
   bytes="$(stat -c %s "${output}")"
-  if ((bytes >= MAX_BYTES)); then
-    echo "${output} is too large: ${bytes} bytes, the limit is ${MAX_BYTES}. Check what it embeds." >&2
+  added=$((bytes - $(stat -c %s "${DENORT_BIN}")))
+  if ((added >= MAX_ADDED_BYTES)); then
+    echo "${output} is too large: masterd adds ${added} bytes to its base, the limit is ${MAX_ADDED_BYTES}. Check what it embeds." >&2
     return 1
   fi
-  version="for ${target[1]:-}"
-  ((${#target[@]} > 0)) || version="$("${output}" --version | head -n 1)"
-  printf '%s: %s, %d.%d MB, built in %d s\n' "${output}" "${version}" \
-    $((bytes / 1000000)) $((bytes / 100000 % 10)) "${SECONDS}"
+  printf '%s: %d.%d MB, built in %d s\n' "${output}" $((bytes / 1000000)) $((bytes / 100000 % 10)) "${SECONDS}"
 }
 
 main() {
   local machine="${1:-$(uname -m)}"
   choose_machine "${machine}"
   choose_base "${machine}"
-  mkdir -p dist
+  mkdir -p "${output%/*}"
   rm -rf "${output}" "${bundle}"
-  "${deno}" check --frozen main.ts
+  [[ -n "${TEST_BINARY:-}" ]] || "${deno}" check --frozen main.ts
   "${tools}/build/bundle.sh" "${bundle}" "${compiler}" "${base}"
   compile
   check_binary
+  [[ "${output}" != dist/masterd ]] || "${deno}" run --quiet --allow-all "${tools}/build/failover_check.ts" "${output}"
 }
 
 main "$@"

@@ -1,33 +1,27 @@
 #!/usr/bin/env bash
 # Creates dist/masterd-VERSION-linux-x86_64.tar.gz and the same for arm64, with their checksums. They are reproducible,
-# and contain everything that a host needs. Their program is the binary, or the launcher with the supported Deno if
-# the official base for a binary is unavailable, or with PROGRAM=launcher.
+# and contain everything that a host needs. Their program is the launcher with the supported Deno, on which the
+# tests run, or with PROGRAM=binary the single binary.
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=tools/build/package/files.sh
 source tools/build/package/files.sh
 
-readonly SOURCES=(main.ts src types deno.json deno.lock tools) EXIT_UNAVAILABLE=69
+readonly SOURCES=(main.ts src types deno.json deno.lock tools)
 work=
 
-# Whether the binary exists, is newer than its sources, is from this commit, and has the official base.
-is_current() { # BINARY
-  [[ -x "$1" && -z "$(find "${SOURCES[@]}" -newer "$1" -print -quit)" ]] &&
-    grep -qaF -- "$(tools/build/build_facts.sh)" "$1" && grep -qaF ";base=official denort" "$1"
-}
-
 copy_files() { # DIRECTORY MACHINE
-  local binary=dist/masterd status=0
+  local binary=dist/masterd
   [[ "$2" == "$(uname -m)" ]] || binary+="-$2"
-  # Without this check, the build would fall back to a runtime that gets no security fixes.
-  [[ "${PROGRAM:-}" == launcher ]] || tools/build/denort.sh "$2" >/dev/null || status=$?
-  if [[ "${PROGRAM:-}" == launcher ]] || ((status == EXIT_UNAVAILABLE)); then
-    ((status == 0)) || echo "The official denort for $2 is unavailable: packing the launcher with the official Deno" >&2
+  if [[ "${PROGRAM:-launcher}" == launcher ]]; then
     tools/build/launcher.sh "$1" "$2"
   else
-    ((status == 0)) || exit "${status}"
-    is_current "${binary}" || tools/build/binary.sh "$2"
+    # Without this check, the build would fall back to a runtime that gets no security fixes.
+    tools/build/denort.sh "$2" >/dev/null ||
+      { echo "PROGRAM=binary needs the official denort: see docs/installation.md" >&2 && exit 1; }
+    # An existing binary may have failed its test.
+    tools/build/binary.sh "$2"
     install -D "${binary}" "$1/masterd"
   fi
   copy_shipped_files "$1"
@@ -50,7 +44,7 @@ pack() { # MACHINE
 
 main() { # [MACHINE]
   local machine
-  [[ "${PROGRAM:-binary}" == @(binary|launcher) ]] || { echo "PROGRAM must be binary or launcher" >&2 && exit 64; }
+  [[ "${PROGRAM:-launcher}" == @(binary|launcher) ]] || { echo "PROGRAM must be binary or launcher" >&2 && exit 64; }
   tools/apt.sh git=git
   mkdir -p dist
   rm -f dist/masterd-*.tar.gz dist/masterd-*.tar.gz.sha256

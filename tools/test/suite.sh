@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs all checks and tests of the product. --operations runs only those of the command line, the web page, scripts,
 # deployments and recipes. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper server.
-# --newest runs those for the newest Deno. With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
+# --newest runs those for the newest Deno, and --unit the unit tests, which need neither root nor packages.
+# With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -126,6 +127,8 @@ operation_stages() {
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
     mapfile -t cluster < <(find tests/cluster -name '*_test.ts' -not -path "${tutorial}" | sort)
+    export MASTERD_TEST_BINARY="${quick}/binary/masterd"
+    stage "single binary" env TEST_BINARY="${MASTERD_TEST_BINARY}" "${tools}/build/binary.sh"
     # Alone, because other tests would stall its hosts for longer than the default failover time tolerates.
     deno_tests "tutorial" "${tutorial}"
   else
@@ -184,13 +187,14 @@ main() {
     --quick-starts) quick_starts ;;
     --operations) deno_stage && with_servers operation_stages && summary ;;
     --campaigns) deno_stage && with_servers campaign_stages && summary ;;
+    --unit) deno_stage && unit_stage && summary ;;
     --newest) deno_stage && types_and_unit_tests && summary ;;
     --fast)
       deno_stage && source_stages &&
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && all_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--operations|--fast|--newest|--campaigns]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--operations|--fast|--unit|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 

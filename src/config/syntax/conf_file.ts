@@ -1,5 +1,6 @@
 import { posix } from "node:path";
 import { readUserFile, undecodedAsLatin1, UnfitFileError } from "../../base/text/text_file.ts";
+import { isLoopback } from "../../net/locality.ts";
 import { decodeConfText, NOT_UTF8 } from "./conf_text.ts";
 import { ConfigError, type Problem, ProblemList } from "../../base/config_error.ts";
 import { type HostLine, parseHostLines } from "./host_lines.ts";
@@ -25,12 +26,34 @@ export async function loadMasters(
   return parseHosts(found, (text) => parseMasters(text, found.file, options));
 }
 
+/** The name of the list of workers. Flink called it `slaves` before 1.11. */
+export async function workersFile(confDir: string): Promise<string> {
+  const hasOldName = !await hasConfFile(confDir, "workers") && await hasConfFile(confDir, "slaves");
+  return hasOldName ? "slaves" : "workers";
+}
+
+/** Without a list, a cluster on localhost has one worker, as in Flink's distribution, and any other has none. */
 export async function loadWorkers(
   confDir: string,
   options: { warn?: (problem: Problem) => void } = {},
 ): Promise<WorkersEntry[]> {
-  const found = await readConfFile(confDir, "workers", "one host per line");
+  const name = await workersFile(confDir);
+  // A broken link or a missing directory is an error: its file system may not be mounted.
+  if (!await hasConfFile(confDir, name) && await Deno.stat(`${confDir}/.`).catch(() => false)) {
+    return await hasOnlyLocalMasters(confDir) ? [{ host: "localhost", line: 1 }] : [];
+  }
+  const found = await readConfFile(confDir, name, "one host per line");
   return parseHosts(found, (text) => parseWorkers(text, found.file, options));
+}
+
+async function hasOnlyLocalMasters(confDir: string): Promise<boolean> {
+  // Without high availability, the only master is local and needs no list.
+  if (!await hasConfFile(confDir, "masters")) return true;
+  // Those who need the masters report an invalid list.
+  return await loadMasters(confDir).then(
+    (all) => all.every(({ host }) => isLoopback(host)),
+    () => false,
+  );
 }
 
 /** Reads conf/witnesses, an optional list of the hosts that run only a ZooKeeper server. */

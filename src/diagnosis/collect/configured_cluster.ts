@@ -3,6 +3,7 @@ import {
   loadMasters,
   loadWitnesses,
   loadWorkers,
+  workersFile,
 } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { hostKey } from "../../net/locality.ts";
@@ -48,7 +49,7 @@ export async function loadConfiguredCluster(
 
 /**
  * For a master, which needs neither file: at its start, one that cannot be read lists nothing. With the `previous`
- * lists, this rejects if a file is invalid or has disappeared.
+ * lists, this rejects if a file is invalid, or if that of the masters has disappeared.
  */
 export async function reloadConfiguredCluster(
   configuration: Configuration,
@@ -62,7 +63,12 @@ export async function reloadConfiguredCluster(
   const masters = mode.kind === "none"
     ? []
     : await electedMasters(configuration).catch(orNothing("masters", previous?.masters));
-  const workers = await loadWorkers(confDir).catch(orNothing("workers", previous?.workerHosts));
+  const file = await workersFile(confDir);
+  // Without both lists, the other masters may be anywhere, so no local worker is assumed.
+  const isKnown = mode.kind === "none" || masters.length > 0 || await hasConfFile(confDir, file);
+  const workers = isKnown
+    ? await loadWorkers(confDir).catch(orNothing(file, previous?.workerHosts))
+    : [];
   return await withWitnesses(
     { clusterId, masters, workerHosts: workers.map(({ host }) => host) },
     confDir,

@@ -35,7 +35,7 @@ import {
 } from "./serial.ts";
 import { reportRejectedFiles } from "./rejected_files.ts";
 
-const CONF_FILES = "flink-conf.yaml config.yaml masters workers zoo.cfg";
+const CONF_FILES = "flink-conf.yaml config.yaml masters workers slaves zoo.cfg";
 
 export interface DeployOptions {
   /** Refuses a version that would start the program. */

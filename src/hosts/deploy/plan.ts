@@ -42,7 +42,7 @@ export function planVersion(
     );
   if (isUpToDate) return undefined;
   if (
-    drop.length > 0 && !layout.entries.has("masterd") && !files.has("bin/config.sh") &&
+    drop.length > 0 && !sums.has("masterd") && !files.has("bin/config.sh") &&
     deployed.size === 0
   ) {
     throw new OperationError(

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { findConfFile, loadWitnesses } from "../../config/syntax/conf_file.ts";
+import { findConfFile, loadWitnesses, workersFile } from "../../config/syntax/conf_file.ts";
 import { parseHostLines } from "../../config/syntax/host_lines.ts";
 import { normalHost } from "../../net/locality.ts";
 import { ifExists, writeDraft } from "../../os/files.ts";
@@ -23,7 +23,9 @@ export async function unlistHost(
     const line = hostLine({ ...host, host: server.host.name });
     edits.set("witnesses", (body = WITNESSES_NOTE) => `${body.trimEnd()}\n${line}\n`);
   }
-  for (const [name, edit] of edits.set("workers", without).set("masters", without)) {
+  for (
+    const [name, edit] of edits.set(await workersFile(confDir), without).set("masters", without)
+  ) {
     const old = (await findConfFile(confDir, name))?.text;
     const text = editedText(old, edit);
     if (text !== old) rewrite(join(confDir, name), text, { isDryRun });

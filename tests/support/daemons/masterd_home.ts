@@ -35,7 +35,7 @@ export class MasterdHome implements AsyncDisposable {
   static async create(files: Readonly<Record<string, string>>): Promise<MasterdHome> {
     const homeDir = await Deno.makeTempDir({ prefix: "masterd_daemon_" });
     await Deno.mkdir(`${homeDir}/conf`);
-    for (const [name, text] of Object.entries(files)) {
+    for (const [name, text] of Object.entries({ "conf/workers": "", ...files })) {
       await Deno.writeTextFile(`${homeDir}/${name}`, text);
     }
     return new MasterdHome(homeDir);

@@ -46,10 +46,9 @@ Deno.test("workers treats its own user on localhost as local", async () => {
   assert.deepEqual(out, [`localhost\tlocal\t${me}\t-`]);
 });
 
-Deno.test("workers reports a missing file", async () => {
-  const { code, errors } = await runWith({}, ["workers"]);
-  assert.equal(code, 78);
-  assert.match(errors[0]!, /^conf\/workers: no such file/);
+Deno.test("workers prints the local host if there is no list", async () => {
+  const { out } = await runWith({}, ["workers"]);
+  assert.deepEqual(out, ["localhost\tlocal\t-\t-"]);
 });
 
 Deno.test("quorum-servers prints id, host, place, and the login of masters or workers", async () => {

@@ -18,8 +18,23 @@ Deno.test("loadMasters() reports the directory and the line of an invalid file",
   });
 });
 
+Deno.test("loadWorkers() falls back to conf/slaves, and then to one worker if all masters are on localhost", async () => {
+  const cases: [Record<string, string>, string[]][] = [
+    [{ masters: "localhost:8081\n127.0.0.1:8082\n" }, ["localhost"]],
+    [{ masters: "localhost:8081\nb:8081\n" }, []],
+    [{ masters: "localhost:8081\n", slaves: "a\nb\n" }, ["a", "b"]],
+    [{ masters: "localhost:8081\n", slaves: "a\n", workers: "" }, []],
+  ];
+  for (const [files, hosts] of cases) {
+    await withConfDir(files, async (confDir) => {
+      assert.deepEqual((await loadWorkers(confDir)).map(({ host }) => host), hosts);
+    });
+  }
+});
+
 Deno.test("loadWorkers() and loadMasters() explain what a missing file should contain", async () => {
   await withConfDir({}, async (confDir) => {
+    await Deno.symlink("unmounted/workers", join(confDir, "workers"));
     await assert.rejects(loadWorkers(confDir), {
       message: `conf/workers: no such file in ${confDir}; create it with one host per line`,
     });

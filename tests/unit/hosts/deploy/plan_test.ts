@@ -101,3 +101,10 @@ Deno.test("unusedVersions() omits linked and running versions, and all if a daem
   );
   assert.deepEqual(unusedVersions(layout, [{ ...daemon, executable: "" }]), []);
 });
+
+Deno.test("planVersion() refuses to replace a bin that does not belong to masterd", () => {
+  assert.throws(
+    () => planFor([{ ...MASTERS, path: "bin/own" }]),
+    /would remove \/opt\/m\/bin\/own/,
+  );
+});

@@ -50,10 +50,26 @@ const DEFECTS = [
   ],
   ["has a changed file", "echo 2 >masterd; pack", /is damaged: masterd /],
   ["lacks a file", "rm bin/a; pack", /is damaged: bin\/a /],
+  [
+    "is a binary for another architecture",
+    "printf '\\177ELF' >../a.tar.gz",
+    /but this host has the architecture /,
+  ],
+  ["is another binary", "cp /bin/true ../a.tar.gz", /is not a tarball or binary of masterd/],
+  [
+    "is a truncated binary",
+    "head -c 999 /bin/true >../a.tar.gz",
+    /must be a complete, executable binary/,
+  ],
+  [
+    "is a binary with a wrong checksum",
+    "cp /bin/true ../a.tar.gz; sha256sum masterd >../a.tar.gz.sha256",
+    /is damaged/,
+  ],
 ] as const;
 
 for (const [defect, script, message] of DEFECTS) {
-  Deno.test(`unpackRelease() rejects a tarball that ${defect}`, async () => {
+  Deno.test(`unpackRelease() rejects a file that ${defect}`, async () => {
     await assert.rejects(unpack(script), message);
   });
 }

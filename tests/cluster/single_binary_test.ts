@@ -1,0 +1,79 @@
+/** Clusters from nothing but the binary. tests/packages/single_binary.sh adds systemd and /usr/local/bin. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { cp } from "node:fs/promises";
+import type { Host } from "../support/hosts/host.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
+
+/** tools/test/suite.sh builds it. */
+const BINARY = Deno.env.get("MASTERD_TEST_BINARY") ?? `${import.meta.dirname}/../../dist/masterd`;
+
+async function succeed(host: Host, script: string): Promise<string[]> {
+  const outcome = await host.run(`set -e; mkdir -p ~/m; cd ~/m; ${script}`, { limitS: 180 });
+  assert.equal(outcome.code, 0, JSON.stringify(outcome));
+  return outcome.lines;
+}
+
+function test(name: string, hosts: number, fn: (network: Network) => Promise<void>): void {
+  Deno.test(name + whyNot, { ignore: !rights }, async () => {
+    assert.ok(existsSync(BINARY), `${BINARY} is missing: run make build`);
+    await using network = await Network.start({ hosts });
+    await cp(BINARY, network.host(1).path("/opt/download"));
+    await succeed(network.host(1), "cp /opt/download masterd");
+    await fn(network);
+  });
+}
+
+test(
+  "Flink's example of two masters runs from the binary and its three files",
+  1,
+  async (network) => {
+    const run = async (script: string) =>
+      (await succeed(network.host(1), script)).map((line) => line.replace(/pid: \d+/, "pid: N"));
+    await run(`mkdir conf
+    echo "high-availability: zookeeper
+high-availability.zookeeper.quorum: localhost:2181
+high-availability.zookeeper.path.root: /flink
+high-availability.cluster-id: /cluster_one # one for each cluster
+high-availability.storageDir: file://$PWD/recovery" >conf/flink-conf.yaml
+    printf 'localhost:%s\\n' 8081 8082 >conf/masters
+    echo server.0=localhost:2888:3888 >conf/zoo.cfg
+    ./masterd start-zookeeper-quorum; ./masterd stop-zookeeper-quorum`);
+    assert.deepEqual(await run("bin/start-zookeeper-quorum.sh"), [
+      "Starting zookeeper daemon on host localhost.",
+    ]);
+    assert.deepEqual(await run("bin/start-cluster.sh"), [
+      "Starting HA cluster with 2 masters and 1 peers in ZooKeeper quorum.",
+      "Starting standalonesession daemon on host localhost.",
+      "Starting standalonesession daemon on host localhost.",
+      "Starting taskexecutor daemon on host localhost.",
+    ]);
+    await run("./masterd status --wait=120");
+    assert.deepEqual(await run("bin/stop-cluster.sh"), [
+      "Stopping taskexecutor daemon (pid: N) on host localhost.",
+      "Stopping standalonesession daemon (pid: N) on host localhost.",
+      "Stopping standalonesession daemon (pid: N) on host localhost.",
+    ]);
+    assert.deepEqual(await run("bin/stop-zookeeper-quorum.sh"), [
+      "Stopping zookeeper daemon (pid: N) on host localhost.",
+    ]);
+    assert.deepEqual(await run("ls -A conf"), ["flink-conf.yaml", "masters", "zoo.cfg"]);
+  },
+);
+
+test(
+  "one binary starts two hosts, and an upgrade to a binary keeps the operator's files",
+  2,
+  async (network) => {
+    const run = (script: string) => succeed(network.host(1), script);
+    await run(`./masterd init host1 host2 --no-workers --failover-time 20s --command 'sleep 600' \
+    -D masterd.zookeeper.server=embedded; ./masterd start-cluster --wait=120`);
+    const lines = await run(`echo '# mine' | tee bin/own >>bin/zookeeper.sh
+    LC_ALL=C sed 's/# Copies masterd/# COPIES masterd/' masterd >../new
+    ./masterd upgrade --no-restart ../new`);
+    assert.match(lines.join("\n"), /The upgrade replaces your bin\/zookeeper\.sh/);
+    await run("grep mine bin/own; grep mine replaced/bin/zookeeper.sh; cmp masterd ../new");
+    await succeed(network.host(2), "grep COPIES bin/deploy-cluster.sh; ./masterd leader");
+  },
+);

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import type { CommandContext } from "../../../src/cli/command_context.ts";
+import { COMMON } from "../../../src/cli/common_options.ts";
+import { parseOptions } from "../../../src/cli/options.ts";
+import { completeInstallation } from "../../../src/cli/single_binary.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+
+const FILES = { "usr/bin/masterd": "1", "web/conf/masters": "" };
+
+/** Runs as usr/bin/masterd, and returns the messages. */
+async function complete(root: TestDirectory, confDir: string): Promise<string> {
+  const lines: string[] = [];
+  await completeInstallation({
+    isSingleBinary: true,
+    programFile: root.path("usr/bin/masterd"),
+    workingDirectory: root.path(),
+    options: parseOptions(["-c", confDir], COMMON),
+    environment: { HOME: root.path("home") },
+    printError: (line: string): void => void lines.push(line),
+  } as unknown as CommandContext);
+  return lines.join("\n");
+}
+
+Deno.test("completeInstallation() copies a binary out of a shared directory, but replaces none", async () => {
+  await using root = await TestDirectory.create(FILES);
+  assert.match(await complete(root, "web/conf"), /^Unpacked bin/);
+  assert.deepEqual(await root.names("usr/bin"), ["masterd"]);
+  assert.equal(await complete(root, "web/conf"), "");
+  await root.write("usr/bin/masterd", "2");
+  assert.match(await complete(root, "web/conf"), /differs from this binary.* upgrade /);
+  assert.equal(await root.read("web/masterd"), "1");
+});
+
+Deno.test("completeInstallation() writes nothing into directories with other purposes", async () => {
+  await using root = await TestDirectory.create({ ...FILES, "home/bin/own": "" });
+  for (const confDir of ["usr/conf", "usr/bin/conf", "home/conf", "etc/web"]) {
+    await root.write(`${confDir}/masters`, "");
+    await assert.rejects(complete(root, confDir), /needs a directory of its own/);
+  }
+  await complete(root, "conf");
+  assert.deepEqual(await root.names(), ["etc", "home", "usr", "web"]);
+});

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { BUNDLED_FILES } from "../../../src/hosts/bundled_file_list.ts";
+import { writeBundledFiles } from "../../../src/hosts/bundled_files.ts";
+import { bundledFileList, LIST_FILE } from "../../../tools/build/bundled_file_list.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+
+Deno.test("the binary contains all files of the repository that an installation has", () => {
+  assert.ok(Deno.readTextFileSync(LIST_FILE) === bundledFileList(), "Run make manual");
+});
+
+Deno.test("writeBundledFiles() makes the same files executable as the repository", async () => {
+  await using home = await TestDirectory.create();
+  const isExecutable = (path: string) => (Deno.statSync(path).mode! & 0o100) !== 0;
+  writeBundledFiles(BUNDLED_FILES, home.path());
+  for (const path of Object.keys(BUNDLED_FILES)) {
+    const source = `${import.meta.dirname}/../../../${path.replace("conf.example", "conf")}`;
+    assert.equal(isExecutable(home.path(path)), isExecutable(source), path);
+  }
+});
+
+Deno.test("writeBundledFiles() replaces the files of another version, but never the operator's", async () => {
+  await using home = await TestDirectory.create({ foreign: "mine" });
+  const write = (text: string) =>
+    writeBundledFiles({ "bin/plain": text, edited: text, foreign: text }, home.path());
+  assert.deepEqual(write("1"), { written: ["bin/plain", "edited"], kept: ["foreign"] });
+  await home.write("edited", "mine");
+  assert.deepEqual(write("1"), { written: [], kept: ["foreign"] });
+  assert.deepEqual(write("2"), { written: ["bin/plain"], kept: ["edited", "foreign"] });
+  assert.deepEqual([await home.read("bin/plain"), await home.read("edited")], ["2", "mine"]);
+});
