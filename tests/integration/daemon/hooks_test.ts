@@ -166,7 +166,7 @@ Deno.test("a command does not start if before-start fails, which after-stop undo
   const [a] = cluster.masters;
   await Deno.writeTextFile(`${a.home.homeDir}/before-fails`, "");
   a.start();
-  await a.says("no standby is better");
+  await a.says("no standby could serve");
   await cluster.expect("after0");
   assert.match((await a.home.run("doctor")).text, /before-start hook failed: its exit code is 1/);
 });
@@ -186,9 +186,11 @@ Deno.test("a hot standby gets its hooks with its activation", async () => {
 for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
   Deno.test(`each restart of a ${kind} command keeps what after-stop could not release`, async () => {
     await using cluster = await clusterWithHooks({ ...options, sessionTimeout: "60 s" });
-    const { masters: [a], expect } = cluster;
+    const { masters: [a, b], expect } = cluster;
     a.start();
     await expect("before0 run0");
+    b.start();
+    await b.becomes("standby");
     const { leader, command } = await a.becomes("leader");
     await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
     assert.ok(command?.kind === "running");
