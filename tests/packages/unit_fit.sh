@@ -15,6 +15,7 @@ run() { on "${host}" "set -e; cd /opt/masterd; PATH=/opt/masterd:\$PATH; $*"; }
 reports() { grep -E -- "$1" <<<"$(run masterd status 2>&1 || true)"; }
 is_well() { run runuser -u masterd masterd doctor &>/dev/null; }
 
+# The row of the finding unit-mismatch in the table of advice.
 follow_advice() {
   # shellcheck disable=SC2016
   run "$(grep -oP -m 1 '`\Kmasterd install-units[^`]*' <<<"$(run masterd doctor || true)")"

@@ -71,7 +71,7 @@ export function commandFailure(
 }
 
 export const RAISE_READY_TIMEOUT = "If the command needs longer to start, raise " +
-  "masterd.jobmanager.ready-timeout on all hosts (`masterd deploy-cluster`) and run `masterd reload`, " +
+  "masterd.jobmanager.ready-timeout on all hosts, and run `masterd reload`, " +
   "which also extends a start in progress";
 
 /** What to do about a command that fails. Never to start it: a master may do so at any moment, on the same data. */

@@ -56,7 +56,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   {
     finding: ["masters-missing", "remarks"],
     cause: async (service) => {
-      await service.sh("echo localhost >conf/workers; masterd reload");
+      await service.sh("echo localhost >conf/workers");
       await stop(service, "standby");
     },
     follow: [START],
@@ -83,7 +83,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   {
     finding: "no-leader",
     cause: electSlowly,
-    follow: ["masterd deploy-cluster", "masterd reload", (service) => service.sh("rm slow")],
+    follow: ["masterd reload", (service) => service.sh("rm slow")],
   },
   {
     finding: "rivals",
@@ -109,7 +109,11 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "repeated-moves",
-    cause: (service) => recordMoves(service, { moves: 3 }),
+    cause: async (service) => {
+      await recordMoves(service, { moves: 3 });
+      // A leader reads the record when it is elected.
+      await service.sh("masterd switchover");
+    },
     follow: ["masterd program start"],
   },
   {

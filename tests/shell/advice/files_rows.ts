@@ -12,6 +12,7 @@ export async function openHosts(): Promise<Hosts> {
   const cluster = await filesCluster(() =>
     `masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.files: data/, more/
+high-availability.cluster-id: /advice
 high-availability.zookeeper.client.session-timeout: 20 s`
   );
   const { a, b } = cluster;

@@ -50,10 +50,10 @@ async function jobManager(site: Site, role: string): Promise<JobManagerSnapshot>
   return jobManagers.find((one) => one.role === role)!;
 }
 
-async function control(site: Site, verb: string, options = ""): Promise<void> {
+async function restartStandby(site: Site, options = ""): Promise<void> {
   const { port } = await jobManager(site, "standby");
   await sh(
-    `masterd flink-daemon ${verb} jobmanager --host localhost --instance ${port} ${options}`,
+    `masterd flink-daemon restart jobmanager --host localhost --instance ${port} ${options}`,
   )(site);
 }
 
@@ -61,12 +61,21 @@ const repairReplies = sh("rm replies.json");
 
 export const FLINK_ROWS: readonly Row<Site>[] = [
   { finding: "flink-stopped", cause: sh("masterd stop-cluster"), follow: [START] },
-  { finding: "jobmanagers-unreachable", cause: (site) => control(site, "stop"), follow: [START] },
+  {
+    finding: "jobmanagers-unreachable",
+    cause: async (site) => {
+      const { port } = await jobManager(site, "standby");
+      await sh(
+        `masterd flink-daemon stop-all jobmanager; masterd flink-daemon start jobmanager --instance ${port}`,
+      )(site);
+    },
+    follow: [START],
+  },
   {
     finding: "jobmanagers-outside-election",
     cause: async (site) => {
       await sh("touch outside")(site);
-      await control(site, "restart");
+      await restartStandby(site);
     },
     follow: [sh("rm outside")],
   },
@@ -98,9 +107,8 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   {
     finding: "status-port-closed",
     cause: (site) =>
-      control(
+      restartStandby(
         site,
-        "restart",
         `-D masterd.flink.status-port=${freePort()} -D masterd.token-file=missing`,
       ),
     follow: ["masterd rolling-restart"],

@@ -24,7 +24,6 @@ function slowStart(finding: string, timeout: string): Row<Service> {
     },
     follow: [
       (service) => service.revert(),
-      "masterd deploy-cluster",
       "masterd reload",
       (service) => service.sh("rm slow"),
     ],
@@ -108,7 +107,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
       await service.revert(`sed -i /:${standby}/d conf/masters`);
     },
     follow: ["masterd rolling-restart"],
-    afterwards: (service) => service.revert("masterd reload; masterd start-cluster"),
+    afterwards: (service) => service.revert("masterd start-cluster; masterd reload"),
   },
   {
     finding: "doubtful-configuration",
@@ -126,9 +125,9 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "storage-failing",
-    cause: (service) => service.sh("cd storage/*/state-*; mv marker ..; ln -s marker marker"),
+    cause: (service) => service.sh("cd storage/*/state-*; mv marker ..; mkdir marker"),
     follow: [
-      (service) => service.sh("cd storage/*/state-*; rm marker; mv ../marker ."),
+      (service) => service.sh("cd storage/*/state-*; rmdir marker; mv ../marker ."),
       "masterd state fsck",
     ],
   },

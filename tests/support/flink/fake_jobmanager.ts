@@ -59,8 +59,10 @@ while (
 ) await sleep(100);
 appendFileSync("roles", `${port} leads\n`);
 if (existsSync(`unrecoverable-${port}`)) {
-  console.log(
-    "Caused by: org.apache.flink.util.FlinkRuntimeException: Could not recover job with job id 1.",
+  const { FLINK_LOG_DIR, FLINK_IDENT_STRING } = Deno.env.toObject();
+  appendFileSync(
+    `${FLINK_LOG_DIR}/flink-${FLINK_IDENT_STRING}-standalonesession-0-${Deno.hostname()}.log`,
+    "2026-01-02 03:04:05,678 ERROR Entrypoint [] - Fatal error: Could not recover job 1\n",
   );
   Deno.exit(2);
 }
