@@ -1,7 +1,9 @@
+import { awaitsNewCommand } from "../api/configuration_report.ts";
 import { delay } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { type ClusterCollector, hasLostQuorum } from "./collect/cluster_collector.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
+import { withoutMaintenance } from "./rules/maintenance_rules.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";
 
 /** A snapshot and what is wrong with the cluster. */
@@ -35,8 +37,9 @@ export async function collectStatus(
 /** Collects the status until there is no obstacle or `waitMs` has passed; returns the last status. */
 export async function waitUntilHealthy(
   cluster: SnapshotSource,
-  { waitMs, onStatus, signal }: {
+  { waitMs, judge = statusOf, onStatus, signal }: {
     waitMs: number;
+    judge?: (snapshot: ClusterSnapshot) => ClusterStatus;
     /** Called with each status that has obstacles. */
     onStatus: (status: ClusterStatus) => void;
     signal: AbortSignal;
@@ -47,7 +50,7 @@ export async function waitUntilHealthy(
   let looksAgain = true;
   while (true) {
     const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));
-    const status = statusOf(await cluster.collect({ limitMs, signal }));
+    const status = judge(await cluster.collect({ limitMs, signal }));
     if (leftMs() <= 0) return status;
     if (status.obstacles.length > 0) onStatus(status);
     // A cluster that has just started would show a warning that is about to disappear.
@@ -55,6 +58,20 @@ export async function waitUntilHealthy(
     else return status;
     await delay(Math.min(INTERVAL_MS, leftMs()), { signal });
   }
+}
+
+/**
+ * For a rolling restart, a standby that cannot run its old command is no obstacle if it gets a new one. Standbys are
+ * restarted first, so one that still cannot lead afterwards ends the operation before the leader is touched.
+ */
+export function statusForRestart(snapshot: ClusterSnapshot): ClusterStatus {
+  const status = statusOf(snapshot);
+  const isCured = withoutMaintenance(snapshot).masters.every(({ answer, configuration }) =>
+    answer.kind !== "master" || answer.status.cannotLead === undefined ||
+    awaitsNewCommand(configuration)
+  );
+  const obstacles = status.obstacles.filter(({ name }) => !isCured || name !== "cannot-lead");
+  return { ...status, obstacles };
 }
 
 export function statusOf(snapshot: ClusterSnapshot): ClusterStatus {

@@ -1,4 +1,4 @@
-import { collectStatus, waitUntilHealthy } from "../diagnosis/cluster_status.ts";
+import { collectStatus, statusForRestart, waitUntilHealthy } from "../diagnosis/cluster_status.ts";
 import { ClusterCollector } from "../diagnosis/collect/cluster_collector.ts";
 import { stateName } from "../diagnosis/ensemble/server_state.ts";
 import { surveyQuorum } from "../diagnosis/ensemble/survey.ts";
@@ -10,6 +10,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { localHostTest } from "../config/local_host.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import { suspendFailback } from "../coordination/command_session.ts";
+import { openOperation } from "../coordination/planned_operation.ts";
 import { planAndSwitchOver } from "../switchover/planned_switchover.ts";
 import { switchoverText } from "../switchover/switchover_text.ts";
 import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
@@ -31,6 +32,8 @@ export interface ClusterMonitor {
   maintenance(): Promise<readonly Maintenance[]>;
   /** Prevents failbacks until the result is disposed of, unless ZooKeeper is unavailable. */
   suspendFailback(): Promise<AsyncDisposable | undefined>;
+  /** Keeps notifications from warning about restarts until the result is disposed of. */
+  markOperation(): Promise<AsyncDisposable | undefined>;
   ensemble(): Promise<EnsembleState>;
   /** Moves leadership to the next standby. */
   switchOver(
@@ -76,9 +79,10 @@ export async function monitorCluster(
     roles: async () => (await leadership()).roles,
     async problems(waitMs) {
       const { obstacles } = waitMs === undefined
-        ? await collectStatus(collector, { signal })
+        ? statusForRestart((await collectStatus(collector, { signal })).snapshot)
         : await waitUntilHealthy(collector, {
           waitMs,
+          judge: statusForRestart,
           onStatus: ({ obstacles }) => output.progress(`waiting: ${obstacles[0]!.sentence}`),
           signal,
         });
@@ -110,6 +114,7 @@ export async function monitorCluster(
         }
         return undefined;
       }),
+    markOperation: () => openOperation(configuration, { signal }),
     async ensemble() {
       const zooCfg = await loadZooCfg(installation.confDir, installation);
       const servers = await surveyQuorum(zooCfg, {

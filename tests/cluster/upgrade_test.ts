@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../src/base/version.ts";
+import type { NotifyEvent } from "../../src/master/notify/event.ts";
 import { until } from "../support/until.ts";
 import { Cluster } from "./cluster.ts";
 import type { Host, Outcome } from "../support/hosts/host.ts";
@@ -44,6 +45,7 @@ async function startOldCluster(network: Network): Promise<Cluster> {
     sessionTimeoutMs: 10_000,
     command: ["perl", COUNTER],
     conf: 'masterd.jobmanager.ready: "7000"\nmasterd.zookeeper.server: embedded\n' +
+      "masterd.notify: tee -a /home/events\n" +
       (HAS_TOKEN ? "masterd.token-file: conf/token\n" : ""),
   });
   await unpack(operator, cluster.home, FROM);
@@ -148,6 +150,19 @@ done`,
   await run(cluster, operator, "bin/start-cluster.sh --wait=120");
 }
 
+/** Makes each master stay away for longer than notifications wait. */
+const SLOW_START = "sed -i '1a [[ $1 != start ]] || sleep 8' bin/jobmanager.sh";
+
+/** The notifications of all hosts since this time. */
+async function eventsSince(cluster: Cluster, since: Date): Promise<NotifyEvent[]> {
+  const lines = await Promise.all(
+    cluster.network.hosts.map((host) => run(cluster, host, "touch /home/events; cat /home/events")),
+  );
+  return lines.flat().map((line): NotifyEvent => JSON.parse(line)).filter(({ at }) =>
+    new Date(at) >= since
+  );
+}
+
 const RESTART = ["Restarting master", "Handing", "Restarting master", "Restarting worker"];
 
 Deno.test({
@@ -200,14 +215,30 @@ Deno.test({
       fn: () => mixVersions(cluster),
     });
 
+    let since = new Date();
     await test.step("upgrades all hosts, and keeps the configuration of each", async () => {
-      const outcome = await underLoad(cluster, () => upgrade(cluster, "touch bin/new README.md"));
+      const outcome = await underLoad(
+        cluster,
+        () => upgrade(cluster, `touch bin/new README.md; ${SLOW_START}`),
+      );
       assert.equal(outcome.code, 0, outcome.errors);
       assert.deepEqual(steps(outcome), RESTART);
       assert.deepEqual(await filesIn(cluster, "conf"), conf);
       for (const host of network.hosts) await run(cluster, host, "ls bin/new previous/masterd");
       await run(cluster, network.host(1), "ls README.md");
       if (FROM) await run(cluster, network.host(1), switchOverWith("."));
+    });
+
+    await test.step("neither that nor a rolling restart sends a warning", async () => {
+      // A leader of 0.2.0 does not know of operations.
+      if (FROM) since = new Date();
+      await run(cluster, network.host(1), "MASTERD_RESTART_TIMEOUT=120 ./masterd rolling-restart");
+      const events = await eventsSince(cluster, since);
+      assert.ok(events.some(({ event }) => event === "leader"));
+      assert.deepEqual(
+        events.filter(({ severity }) => severity !== "info" && severity !== "ok"),
+        [],
+      );
     });
   },
 });

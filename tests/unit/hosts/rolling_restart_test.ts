@@ -45,6 +45,10 @@ class FakeHosts implements ClusterMonitor, Restarter {
     );
   }
 
+  markOperation(): Promise<undefined> {
+    return Promise.resolve(undefined);
+  }
+
   suspendFailback(): Promise<AsyncDisposable> {
     const stack = new AsyncDisposableStack();
     this.isFailbackSuspended = true;

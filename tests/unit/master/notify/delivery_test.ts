@@ -140,7 +140,7 @@ Deno.test("the stored record keeps its format, and invalid data is replaced", ()
     .replace("[]}", '[],"isPlanned":true},"outage":{"events":9,"causes":["no-leader"]}');
   assert.equal(rewrite(current), current);
   const service = '{"state":"up","master":"a:1","addresses":["::9"],"since":null,"sentence":"s"}';
-  const withService = stored.replace('"finding"', `"service":${service},"finding"`);
+  const withService = current.replace('"finding"', `"service":${service},"finding"`);
   assert.equal(new TextDecoder().decode(encodeRecord(decode(withService))), withService);
   assert.deepEqual(decode("[").pending, []);
   assert.throws(() => decode('{"format":2}'), /another version/);

@@ -1,0 +1,44 @@
+import assert from "node:assert/strict";
+import * as v from "valibot";
+import { ConfigurationReport } from "../../../src/api/configuration_report.ts";
+import { statusForRestart } from "../../../src/diagnosis/cluster_status.ts";
+import { cluster, withStandby } from "../../support/examples/snapshots.ts";
+
+/** The status with these replies of the leader and the standby. */
+function statusWith(replies: object[], standby: Parameters<typeof withStandby>[0] = {}) {
+  const masters = withStandby(standby).masters!.map((master, index) => ({
+    ...master,
+    configuration: v.parse(ConfigurationReport, {
+      digests: null,
+      ignored: [],
+      unapplied: [],
+      ...replies[index],
+    }),
+  }));
+  return statusForRestart(cluster({ masters }));
+}
+
+Deno.test("a restart is blocked by an unusable file, but not by what it cures", () => {
+  const obstacles = (...args: Parameters<typeof statusWith>) =>
+    statusWith(...args).obstacles.map(({ name }) => name);
+  const unfit = { cannotLead: "it cannot run /opt/old" };
+  const unapplied = [{ name: "masterd.jobmanager.command", needs: "restart" }];
+  assert.deepEqual(obstacles([{ unusable: ["a"] }]), ["restart-would-fail"]);
+  assert.deepEqual(obstacles([{ expiring: ["a"] }, { unapplied }], unfit), []);
+  assert.deepEqual(obstacles([{ unapplied }], unfit), ["cannot-lead"]);
+});
+
+Deno.test("masters of 0.2.0, and those without the same key, are not compared", () => {
+  const items = [{ name: "masterd.failsafe", digest: "6bc04a" }];
+  const others = [
+    { digests: items },
+    {},
+    ...["2", "1"].map((keyId) => ({ keyedDigests: { keyId, items } })),
+  ];
+  assert.deepEqual(
+    others.map((other) =>
+      statusWith([{ keyedDigests: { keyId: "1", items: [] } }, other]).findings[0]!.name
+    ),
+    ["well", "well", "well", "configuration-differs"],
+  );
+});
