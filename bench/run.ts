@@ -87,7 +87,7 @@ async function main(): Promise<void> {
   if (Deno.args[0] === "footprint") return await printFootprint();
   if (Deno.args[0] === "workers") return await printWorkers(Deno.env.get("MASTERD_BIN") ?? BINARY);
   if (Deno.args.includes("state")) return await printOnlyState();
-  if (Deno.args.includes("storage")) return await printStorage();
+  if (Deno.args.includes("storage")) return await printStorage(Deno.args.slice(1));
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);
   if (Deno.args.includes("status")) return await printOnlyStatus();
   if (Deno.args.includes("failover")) return await printPhases({ masterd: BINARY });

@@ -1,4 +1,4 @@
-/** Measures what saved files lose in a failover, and servers whose storage `zookeeper:` is at its limits. */
+/** Measures large saved files, what saved files lose in a failover, and servers whose storage `zookeeper:` is at its limits. */
 import assert from "node:assert/strict";
 import { randomBytes, randomInt } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -17,20 +17,28 @@ const MIB = 1024 * 1024;
 const SERVER = { tickTimeMs: 2000, jvmOptions: memoryOptions({ ZK_HEAP: "256" }) };
 const CHANGE_EVERY_MS = 20;
 const REWRITES = 50;
+/** A changed file is read by two saves. */
+const SETTLING_MS = 6000;
 
-export async function printStorage(): Promise<void> {
+/** With the argument `large`, only large files. */
+export async function printStorage([only]: readonly string[] = []): Promise<void> {
+  for (const sizeMiB of [6, 60]) await printLargeFile(sizeMiB);
+  if (only === "large") return;
   for (const count of [1, 100, 10_000]) await printLosses(count);
   for (const kind of ["apache", "embedded"] as const) await printLimits(kind);
 }
 
-/** A master on an empty host. */
-async function startMaster(server: ZooKeeperServer) {
+/** A master on a host that is empty, or has an `outdated` file. */
+async function startMaster(
+  server: ZooKeeperServer,
+  { storage = "zookeeper:", outdated }: { storage?: string; outdated?: Uint8Array } = {},
+) {
   const port = freePort();
   const home = await MasterdHome.create({
     "conf/flink-conf.yaml": `high-availability: zookeeper
 high-availability.zookeeper.quorum: ${server.address}
 high-availability.zookeeper.client.session-timeout: 10 s
-high-availability.storageDir: zookeeper:
+high-availability.storageDir: ${storage}
 masterd.jobmanager.command: sleep infinity
 masterd.jobmanager.files: data
 masterd.token-file: token
@@ -39,6 +47,7 @@ masterd.token-file: token
     "token": TOKEN,
   });
   await Deno.chmod(`${home.homeDir}/token`, 0o600);
+  if (outdated) await Deno.writeFile(`${home.homeDir}/data`, outdated);
   const process = home.start("jobmanager", "--host", "localhost", "--webui-port", String(port));
   await process.waitForLine((line) => line.includes("leadership acquired"));
   const electedAt = performance.now();
@@ -51,6 +60,40 @@ masterd.token-file: token
       (await fetch(`http://localhost:${port}/api/v1/status`)).json(),
     [Symbol.asyncDispose]: () => home[Symbol.asyncDispose](),
   };
+}
+
+/** Saves one file to a directory, and restores it over an older one. Growth is the peak above an idle leader. */
+async function printLargeFile(sizeMiB: number): Promise<void> {
+  await using server = await ZooKeeperServer.start(SERVER);
+  await using shared = await MasterdHome.create({});
+  const storage = shared.homeDir;
+  await using first = await startMaster(server, { storage });
+  await sleep(SETTLING_MS);
+  const idle = await residentMegabytes(first.process.pid);
+  const growthMiB = async ({ pid }: { pid: number }): Promise<string> => {
+    await sleep(SETTLING_MS);
+    return (((await residentMegabytes(pid)).peakMegabytes - idle.nowMegabytes) * 1e6 / MIB)
+      .toFixed();
+  };
+  const content = randomBytes(sizeMiB * MIB);
+  await Deno.writeFile(`${first.data}.next`, content);
+  await Deno.rename(`${first.data}.next`, first.data);
+  // The age of a save counts from its start.
+  const { state } = await until(
+    first.status,
+    ({ state }) => state?.files?.bytes === content.length,
+  );
+  console.log(
+    `${sizeMiB} MiB: saved in ${state!.files!.saveAgeMs} ms, growth ${await growthMiB(
+      first.process,
+    )} MiB`,
+  );
+  await first.process.stop();
+  await using next = await startMaster(server, { storage, outdated: randomBytes(content.length) });
+  assert.ok(content.equals(await Deno.readFile(next.data)));
+  console.log(
+    `  restored in ${next.restoreMs.toFixed()} ms, growth ${await growthMiB(next.process)} MiB`,
+  );
 }
 
 /** Replaces a file with 100 bytes that contain the current time, and returns that time. */

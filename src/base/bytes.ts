@@ -13,3 +13,8 @@ export function concatenate(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuff
   }
   return all;
 }
+
+/** Frees bytes that nothing else uses, without waiting for a garbage collection. Does nothing for a part of a buffer. */
+export function discard({ buffer, length }: Uint8Array): void {
+  if (length > 0 && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
+}

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { inParallel } from "../../base/async/in_parallel.ts";
+import { discard } from "../../base/bytes.ts";
 import type { Entry } from "../entry.ts";
 import { isStateError, StateError } from "../errors.ts";
 import type { StateReader } from "../state_reader.ts";
@@ -65,10 +66,12 @@ export async function readSavedFiles(
     parts.set(name, await collect((await reader.get(name, { signal })).content, budget));
   });
   const joined = (names: readonly string[]) => Buffer.concat(names.map((name) => parts.get(name)!));
-  return new Map([...paths].map(([path, archives]) => [
+  const files = new Map([...paths].map(([path, archives]) => [
     path,
     decodeArchives(archives.map(joined)).filter(({ name }) => !isOfHost(name)),
   ]));
+  parts.forEach(discard);
+  return files;
 }
 
 /** For `catch`: rethrows all errors but those of damaged and missing entries. */

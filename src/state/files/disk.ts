@@ -6,7 +6,14 @@ import { type DiskCall, DiskProgram, type DiskReply, type DiskRequest } from "./
 
 const URL_OF_PROGRAM = `data:text/javascript,${
   encodeURIComponent(
-    `const program = new (${DiskProgram})(); onmessage = ({ data }) => postMessage(program.answer(data));`,
+    `const program = new (${DiskProgram})();
+    const largeBuffers = ${largeBuffers};
+    onmessage = ({ data }) => {
+      const reply = program.answer(data);
+      // An idle thread collects no garbage.
+      for (const buffer of largeBuffers(data.batch.flat())) buffer.transfer(0);
+      postMessage(reply, largeBuffers(reply.values ?? []));
+    };`,
   )
 }`;
 
@@ -109,7 +116,7 @@ export class Disk implements Disposable {
     signal.addEventListener("abort", cancel);
     this.#running = { request, reply, position: 0, progressAt: monotonicNow() };
     try {
-      (this.#worker ??= this.#start()).postMessage(request);
+      (this.#worker ??= this.#start()).postMessage(request, largeBuffers(request.batch.flat()));
       return await reply.promise;
     } finally {
       signal.removeEventListener("abort", cancel);
@@ -159,6 +166,19 @@ export class Disks implements Disposable {
     this.data[Symbol.dispose]();
     this.backup[Symbol.dispose]();
   }
+}
+
+/**
+ * The file contents among arguments or results that move to the other thread, because a message would copy them twice.
+ * So each `content` needs a buffer of its own, which its sender loses. The thread receives the text of this function.
+ */
+function largeBuffers(values: readonly unknown[]): ArrayBuffer[] {
+  return values.flatMap((value) => {
+    const bytes = (value as { content?: unknown } | undefined)?.content ?? value;
+    return bytes instanceof Uint8Array && bytes.length > 16_384
+      ? [bytes.buffer as ArrayBuffer]
+      : [];
+  });
 }
 
 function sharedNumber(): Int32Array {

@@ -33,6 +33,8 @@ export type DiskReply =
  * The thread receives the source text of this class, so the class must not use anything else from this module.
  */
 export class DiskProgram {
+  readonly #block = new Uint8Array(65_536);
+
   answer({ call, batch, control }: DiskRequest): DiskReply {
     const method = this[call] as (...args: unknown[]) => unknown;
     try {
@@ -91,11 +93,10 @@ export class DiskProgram {
       const stat = this.#statOf(file.statSync());
       if (uid !== undefined && stat.uid !== uid || stat.size > maxBytes) return { stat };
       // Timestamps are too coarse to show a write during the read.
-      const content = this.#readStart(file, stat.size);
-      const again = this.#readStart(file, stat.size);
-      if (content === undefined || again === undefined) return { stat };
-      for (let at = 0; at < content.length; at++) if (content[at] !== again[at]) return { stat };
-      return { stat, content };
+      const content = new Uint8Array(stat.size);
+      return this.#fill(file, content) && this.#startsWith(file, content)
+        ? { stat, content }
+        : { stat };
     } finally {
       file.close();
     }
@@ -160,16 +161,24 @@ export class DiskProgram {
     if ((stat.mode! ^ mode) & 0o1777) Deno.chmodSync(path, mode & 0o1777);
   }
 
-  /** Undefined if the file is shorter. */
-  #readStart(file: Deno.FsFile, size: number): Uint8Array | undefined {
-    const buffer = new Uint8Array(size);
-    file.seekSync(0, Deno.SeekMode.Start);
-    for (let length = 0; length < size;) {
+  /** Returns false if the file ends first. */
+  #fill(file: Deno.FsFile, buffer: Uint8Array): boolean {
+    for (let length = 0; length < buffer.length;) {
       const count = file.readSync(buffer.subarray(length));
-      if (count === null) return undefined;
+      if (count === null) return false;
       length += count;
     }
-    return buffer;
+    return true;
+  }
+
+  #startsWith(file: Deno.FsFile, content: Uint8Array): boolean {
+    file.seekSync(0, Deno.SeekMode.Start);
+    for (let start = 0; start < content.length; start += this.#block.length) {
+      const block = this.#block.subarray(0, content.length - start);
+      if (!this.#fill(file, block)) return false;
+      for (let at = 0; at < block.length; at++) if (block[at] !== content[start + at]) return false;
+    }
+    return true;
   }
 
   #statOf(info: Deno.FileInfo): FileStat {

@@ -1,4 +1,5 @@
 import { FILE_PART_BYTES } from "./options.ts";
+import { discard } from "../../base/bytes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import {
   encodeArchive,
@@ -135,7 +136,9 @@ export class Packer {
     contents: Map<string, Uint8Array>,
     options: FileOptions,
   ): Promise<Omit<Archive, "isSettled">> {
-    const archive = encodeArchive(await readFiles(files, options));
+    const read = await readFiles(files, options);
+    const archive = encodeArchive(read);
+    for (const { content } of read) if (content) discard(content);
     const cuts = this.#growing.get(files[0]!.path)?.cuts ?? [];
     const parts: string[] = [];
     for (let start = 0; start < archive.length;) {

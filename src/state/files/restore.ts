@@ -1,6 +1,7 @@
 import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { abandonAfter } from "../../base/async/abortable.ts";
+import { discard } from "../../base/bytes.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { DISK_LIMIT_MS } from "../../os/file_updates.ts";
 import type { SavedFile } from "./archive.ts";
@@ -109,6 +110,7 @@ export async function equalNames(
   const files = sameSize.filter(({ name }, index) =>
     Buffer.compare(contents[index]!, wanted.get(name)!) === 0
   );
+  contents.forEach(discard);
   return new Set([...directories, ...files].map(({ name }) => name));
 }
 

@@ -33,8 +33,13 @@ export class FileWorker implements Disposable {
     this.#lastId += 1;
     const pending = Promise.withResolvers<unknown>();
     this.#pending.set(this.#lastId, pending);
-    const request: FileRequest = { id: this.#lastId, call, args };
-    this.#worker.postMessage(request);
+    // A message would contain the whole buffer of which the bytes are a part.
+    const copies = args.map((arg) => arg instanceof Uint8Array ? new Uint8Array(arg) : arg);
+    const request: FileRequest = { id: this.#lastId, call, args: copies };
+    this.#worker.postMessage(
+      request,
+      copies.flatMap((arg) => arg instanceof Uint8Array ? [arg.buffer] : []),
+    );
     return pending.promise as ReturnType<FileCalls[K]>;
   }
 
