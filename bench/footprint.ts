@@ -3,25 +3,34 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Host } from "../tests/support/hosts/host.ts";
 import { rights } from "../tests/support/hosts/namespaces.ts";
 import { Network } from "../tests/support/hosts/network.ts";
-import { isInstalled, type Product, PRODUCTS } from "./lost_host/products.ts";
+import { isInstalled, type Product, PRODUCTS, startMasterd } from "./lost_host/products.ts";
 import { formatTable } from "./table.ts";
 
 /** Heaps grow for about so long. */
-const SETTLING_MS = 300_000;
+const SETTLING_MS = 1000 * Number(Deno.env.get("SETTLING_S") ?? 300);
 const WINDOW_MS = 30_000;
 const TICK_MS = 10;
 
 interface Usage {
   megabytes: number;
+  /** The processes lock the same pages, so this is the most that one of them has locked. */
+  lockedMegabytes: number;
   cpuMs: number;
 }
 
-/** The products run side by side, each on its own hosts. */
-export async function printFootprint(): Promise<void> {
+/** The products run side by side, each on its own hosts. Given `programs`, compares those builds of masterd instead. */
+export async function printFootprint(programs: readonly string[]): Promise<void> {
   if (rights?.user !== "root") return console.log("skipped: footprint: it needs root");
-  const products = Object.entries(PRODUCTS).filter(([, product]) => isInstalled(product));
+  const builds = programs.map((program): [string, Product] => [program, {
+    start: (network, options) => startMasterd(network, options, program),
+  }]);
+  const products = builds.length > 0
+    ? builds
+    : Object.entries(PRODUCTS).filter(([, product]) => isInstalled(product));
   const rows = await Promise.all(products.map(([name, product]) => measure(name, product)));
-  console.log(formatTable([["", "private memory, MB", "% of a core"], ...rows.flat()]));
+  console.log(
+    formatTable([["", "private memory, MB", "locked, MB", "% of a core"], ...rows.flat()]),
+  );
 }
 
 async function measure(name: string, product: Product): Promise<string[][]> {
@@ -32,10 +41,11 @@ async function measure(name: string, product: Product): Promise<string[][]> {
   return await Promise.all(network.hosts.map(async (host) => {
     const before = usageOf(host);
     await sleep(WINDOW_MS);
-    const { megabytes, cpuMs } = usageOf(host);
+    const { megabytes, lockedMegabytes, cpuMs } = usageOf(host);
     return [
       `${name}: ${host === leader ? "leader" : "standby"}`,
       megabytes.toFixed(1),
+      lockedMegabytes.toFixed(1),
       (100 * (cpuMs - before.cpuMs) / WINDOW_MS).toFixed(1),
     ];
   }));
@@ -43,13 +53,15 @@ async function measure(name: string, product: Product): Promise<string[][]> {
 
 /** Of all processes except the served program. */
 function usageOf(host: Host): Usage {
-  const usage = { megabytes: 0, cpuMs: 0 };
+  const usage = { megabytes: 0, lockedMegabytes: 0, cpuMs: 0 };
   for (const [pid, words] of host.processes()) {
     if (words.startsWith("perl ")) continue;
     try {
       const memory = Deno.readTextFileSync(`/proc/${pid}/smaps_rollup`);
       const fields = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
       usage.megabytes += Number(/^Pss_Anon: *(\d+)/m.exec(memory)?.[1] ?? 0) / 1024;
+      const locked = /^VmLck:\s*(\d+)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))?.[1];
+      usage.lockedMegabytes = Math.max(usage.lockedMegabytes, Number(locked ?? 0) / 1024);
       for (const ticks of fields.slice(11, 15)) usage.cpuMs += Number(ticks) * TICK_MS;
     } catch {
       // It has exited, and its time counts for its parent.

@@ -36,8 +36,13 @@ export function isInstalled({ needs }: Product): boolean {
   return needs === undefined || existsSync(needs);
 }
 
-async function startMasterd(network: Network, options: readonly string[]): Promise<ChooseHost> {
+export async function startMasterd(
+  network: Network,
+  options: readonly string[],
+  program?: string,
+): Promise<ChooseHost> {
   const cluster = await InitCluster.start(network, {
+    program,
     command: SERVER,
     initOptions: ["--no-workers", "--virtual-ip", `${ADDRESS}/24`, ...options],
   });

@@ -818,6 +818,21 @@ components:
         cannotLeadAdvice:
           type: string
           description: What to do about cannotLead; absent if this master does not know
+        isUnlocked:
+          type: boolean
+          description: Set if this master could not lock its program in memory
+        unsavedFiles:
+          type: object
+          description: Identifies, for other masters, a leadership that has lost its lease with unsaved files
+          required: [writer, epoch]
+          properties:
+            base: { type: string }
+            writer: { type: string }
+            epoch: { type: string }
+        filesLeftBehind:
+          type: array
+          items: { type: string }
+          description: The paths on this host that have changes without which another master has led
         hasOutdatedUnit:
           type: boolean
           description: Set if the watchdog of its systemd unit would leave the command running

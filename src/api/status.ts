@@ -6,14 +6,14 @@ import type { Fitness } from "../election/fitness.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";
-import type { StateAccess, StateStatus } from "../state/status.ts";
+import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.ts";
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
 import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
 /** The answer of a master at `/api/v1/status`. */
-export interface NodeStatus {
+export interface NodeStatus extends UnsavedChanges {
   node: {
     host: string;
     webuiPort: number;
@@ -56,6 +56,8 @@ export interface NodeStatus {
   startsAtBoot?: boolean;
   /** Set if the watchdog of its systemd unit would leave the command running. */
   hasOutdatedUnit?: boolean;
+  /** Set if this master could not lock its program in memory. */
+  isUnlocked?: boolean;
   unitMismatch?: UnitMismatch;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;

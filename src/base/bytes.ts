@@ -14,7 +14,10 @@ export function concatenate(pieces: readonly Uint8Array[]): Uint8Array<ArrayBuff
   return all;
 }
 
-/** Frees bytes that nothing else uses, without waiting for a garbage collection. Does nothing for a part of a buffer. */
-export function discard({ buffer, length }: Uint8Array): void {
-  if (length > 0 && length === buffer.byteLength) (buffer as ArrayBuffer).transfer(0);
+/** Small buffers can be a pool that others use, too. */
+const MAX_POOL_BYTES = 65_536;
+
+/** Frees the whole buffer of these bytes without waiting for a garbage collection. Nothing may use it afterwards. */
+export function discard({ buffer }: Uint8Array): void {
+  if (buffer.byteLength > MAX_POOL_BYTES) (buffer as ArrayBuffer).transfer(0);
 }

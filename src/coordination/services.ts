@@ -61,6 +61,7 @@ export interface OpenOptions {
   master?: { member: FailsafeMember; masterCount: LatestValue<number> };
   /** Lets a master follow its priority and maintenance. */
   eligibility?: CampaignOptions["eligibility"];
+  findFormerLeader?: CampaignOptions["findFormerLeader"];
   /** Whether this master follows `masterd program`; its registration says so. */
   controlsProgram?: boolean;
   /** For its registration, where it tells a host from a copy. */

@@ -125,6 +125,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       member: this.#member,
       memberId: this.#member?.memberId,
       eligibility: this.#options.eligibility,
+      findFormerLeader: this.#options.findFormerLeader,
       stopMs: this.#options.stopMs,
       continued,
       version: VERSION,

@@ -26,7 +26,7 @@ import {
   waitForSwitchover,
 } from "./switchover/candidate.ts";
 import { SwitchoverReader } from "./switchover/state_reader.ts";
-import { waitForTakeover, YieldError } from "./takeover.ts";
+import { type TakeoverOptions, waitForTakeover, YieldError } from "./takeover.ts";
 import { RANKS } from "./fitness.ts";
 
 export interface CampaignOptions extends Pick<SwitchoverCandidateOptions, "onPlannedMove"> {
@@ -48,6 +48,7 @@ export interface CampaignOptions extends Pick<SwitchoverCandidateOptions, "onPla
   member?: FailsafeMember;
   /** Without it, this candidate ignores priorities and maintenance. */
   eligibility?: Eligibility;
+  findFormerLeader?: TakeoverOptions["findFormerLeader"];
   /** A leadership that has outlasted its latch node. The campaign wins it a new one, or ends with it. */
   continued?: Leadership;
   /** Called whenever this candidate has joined the queue. */

@@ -16,6 +16,8 @@ export interface TakeoverOptions extends LatchOptions {
   participant: string;
   member?: FailsafeMember;
   eligibility?: Eligibility;
+  /** Names a former leader that has unsaved files, and goes first for a limited time. */
+  findFormerLeader?: (signal: AbortSignal) => Promise<Obstacle | undefined>;
   logger: Logger;
 }
 
@@ -31,7 +33,7 @@ interface Restrictions {
 }
 
 /**
- * Waits until the node is first, and neither a pause nor failsafe mode keeps it from leading.
+ * Waits until the node is first, and no pause, failsafe mode or former leader keeps it from leading.
  * @throws {YieldError | MaintenanceError | LatchNodeGoneError}
  */
 export async function waitForTakeover(
@@ -78,9 +80,15 @@ async function readRestrictions(
 
 async function obstacleOf(
   { pause, record, masters }: Restrictions,
-  { participant, member, signal }: TakeoverOptions,
+  { participant, member, findFormerLeader, signal }: TakeoverOptions,
 ): Promise<Obstacle | undefined> {
-  if (pause === undefined) return await member?.elect(record, { masters, signal });
+  if (pause === undefined) {
+    const [bond, former] = await Promise.all([
+      member?.elect(record, { masters, signal }),
+      findFormerLeader?.(signal),
+    ]);
+    return bond ?? former;
+  }
   if (pause.leader === participant) {
     const obstacle = await member?.elect(record, { masters, signal });
     // The others would yield to this master again, except for a former host with its address.

@@ -4,6 +4,7 @@ import { runTogether } from "../base/async/run_together.ts";
 import { followLeader } from "../coordination/leader_follower.ts";
 import { announce } from "../os/lifetime.ts";
 import { reportToServiceManager } from "../os/systemd/service_manager.ts";
+import { isProgramUnlocked } from "../os/locked_program.ts";
 import { hidesProcesses } from "../os/processes.ts";
 import { ServiceWitness } from "./service_witness.ts";
 import { Standing } from "./standing.ts";
@@ -136,6 +137,8 @@ export class BoundMaster {
       commandMemory: this.#reporters?.commandMemory.of(command?.state.value),
       state: state?.status ?? null,
       stateAccess: state?.access,
+      unsavedChanges: state?.unsavedChanges,
+      isUnlocked: isProgramUnlocked(),
       virtualIpProblem: this.#components?.virtualIps?.problem,
       virtualIpConflicts: this.#components?.virtualIps?.conflicts,
       missingVirtualIps: this.#components?.virtualIps?.missing,

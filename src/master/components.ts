@@ -1,4 +1,7 @@
 import { bootId } from "../os/boot_id.ts";
+import type { WebClient } from "../api/client/web_client.ts";
+import { readHostPort } from "../config/values/host_port.ts";
+import { requestStatus } from "../diagnosis/collect/master_status.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import type { OpenServices } from "../coordination/open.ts";
 import type { HighAvailabilityServices, SessionSource } from "../coordination/services.ts";
@@ -59,6 +62,7 @@ interface ComponentParts {
     standing: Standing;
     leader: LatestValue<LeaderInformation | undefined>;
   };
+  web: WebClient;
   metrics: MasterMetrics;
   watch: ClusterWatch;
   stack: AsyncDisposableStack;
@@ -86,6 +90,7 @@ export async function openComponents(
       observer: metrics,
       master: member && { member, masterCount },
       eligibility: master.standing,
+      findFormerLeader: async (signal) => await state?.formerLeader?.obstacle(signal),
       controlsProgram: true,
       bootId: bootId(),
       stopMs: reserveMs(stopNeedsOf(configuration)),
@@ -141,12 +146,17 @@ export async function openComponents(
     await openWatchdog(options, { address: master.address, services, recorder, command }),
   );
   const { zookeeper } = services;
-  const state = zookeeper && await openStateService({
+  const state: StateService | undefined = zookeeper && await openStateService({
     configuration,
     zookeeper,
     commandPort,
     commandUser: confinement.user,
     leader: () => master.leader.value,
+    peers: member && {
+      others: () => member.peers.configured().filter((name) => name !== member.participant),
+      ask: async (name, signal) =>
+        (await requestStatus(readHostPort(name), { web: parts.web, maxWorkers: 0, signal })).status,
+    },
     logger: logger.named("state"),
     onStorageFailure: () => metrics.storageFailed(),
     onChange: (status) => watch.stateChanged(status),

@@ -150,6 +150,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     confinement,
     commandPort,
     master,
+    web: webClient,
     metrics,
     watch,
     stack,

@@ -9,7 +9,7 @@ import {
   serviceOf,
 } from "../election/leadership.ts";
 import type { LeaderStatus, NodeStatus, WorkerStatus } from "../api/status.ts";
-import type { StateAccess, StateStatus } from "../state/status.ts";
+import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { CLOCK_WARNING_MS } from "../diagnosis/rules/clock_rules.ts";
@@ -35,6 +35,8 @@ export interface NodeFacts extends LeaderAddress {
   /** Whether this standby can read the state. */
   stateAccess?: StateAccess;
   unitMismatch?: NodeStatus["unitMismatch"];
+  unsavedChanges?: UnsavedChanges;
+  isUnlocked?: boolean;
   hasOutdatedUnit?: boolean;
   startsAtBoot?: boolean;
   rejectedWorkers?: number;
@@ -112,6 +114,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
     ...(isStandbyStarting ? { isStandbyStarting } : {}),
     ...(facts.role.kind === "elected" && isHeld(facts.role.term.leadership) && { isElected: true }),
+    ...(facts.isUnlocked && { isUnlocked: true }),
+    ...facts.unsavedChanges,
     ...facts.standing,
   };
 }

@@ -16,6 +16,14 @@ export interface StandbyFiles {
   problem: string;
 }
 
+/** Changes of the saved files that only this host has. */
+export interface UnsavedChanges {
+  /** The leadership that has lost its lease with such changes: the save with which it began, and its writer. */
+  unsavedFiles?: { base?: string; writer: string; epoch: string };
+  /** The paths on this host that have changes without which another master has led. */
+  filesLeftBehind?: string[];
+}
+
 /** The state in storageDir; degraded: an operator should check it. */
 export interface StateStatus {
   kind: "recovering" | "healthy" | "degraded";

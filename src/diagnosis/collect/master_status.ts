@@ -211,6 +211,9 @@ const Status = v.object({
   unconfirmedLeader: orAbsent(
     v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),
   ),
+  isUnlocked: orAbsent(v.boolean()),
+  unsavedFiles: orAbsent(v.object({ base: orAbsent(Printable), writer: Printable, epoch: Digits })),
+  filesLeftBehind: orAbsent(validItems(Problem, MAX_DETAILS)),
   hasOutdatedUnit: orAbsent(v.boolean()),
   unitMismatch: orAbsent(
     v.object({ problems: validItems(Problem, MAX_DETAILS), isUserUnit: Flag }),

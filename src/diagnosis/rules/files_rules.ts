@@ -1,7 +1,8 @@
+import { listed } from "../../base/text/phrases.ts";
 import type { StandbyFiles } from "../../state/status.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
 import { answering, type ClusterSnapshot, reportedLeaders } from "../snapshot.ts";
-import { type Rule, rule } from "./finding.ts";
+import { type Rule, rule, some } from "./finding.ts";
 
 type Master = { name: string; status: MasterStatus };
 
@@ -31,6 +32,25 @@ function standbyRule(kind: StandbyFiles["kind"], advice: string): Rule {
   });
 }
 
+export const FILES_LEFT_BEHIND: Rule = rule({
+  name: "files-left-behind",
+  severity: "warning",
+  isTolerated: true,
+  when: (snapshot) =>
+    some(
+      answering(snapshot).flatMap(({ name, status }) =>
+        status.filesLeftBehind?.map((path) => `${path} on ${name}`) ?? []
+      ),
+    ),
+  sentence: (places) =>
+    `The service has continued without unsaved changes of its files, which are in ${
+      listed(places)
+    }`,
+  advice: () =>
+    "Copy what you need from there, and then move these files away. Run doctor again just before that: " +
+    "when that master takes over, it puts them into a backup, and the service uses their former place",
+});
+
 /** Rules for the files that follow the leader. Failed saves are part of `state-degraded`. */
 export const FILES_RULES: readonly Rule[] = [
   rule({
@@ -47,6 +67,7 @@ export const FILES_RULES: readonly Rule[] = [
       "the last save. Stop the masters before `masterd state restore last`, and start them afterwards",
     explains: ["no-leader", "cannot-lead", "remarks"],
   }),
+  FILES_LEFT_BEHIND,
   standbyRule(
     "originals",
     "Move these files away. Only to replace the saved files with them, stop the masters and run `masterd state save` on that host",

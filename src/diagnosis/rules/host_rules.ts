@@ -153,9 +153,22 @@ export const LAST_RULES: readonly Rule[] = [
       const fact = `All is well: ${withEpoch(leader)} leads${command}, and ${others}`;
       return [fact, ...maintenanceLines(snapshot)].join("; ");
     },
-    advice: (snapshot) => runsNoCommand(snapshot) ? ADD_COMMAND : sharingNote(snapshot),
+    advice: (snapshot) =>
+      runsNoCommand(snapshot)
+        ? ADD_COMMAND
+        : [sharingNote(snapshot), lockingNote(snapshot)].filter(Boolean).join(". ") || undefined,
   }),
 ];
+
+/** Only a note, because an ordinary user cannot raise the limit. */
+function lockingNote(snapshot: ClusterSnapshot): string | undefined {
+  const masters = some(answering(snapshot).filter(({ status }) => status.isUnlocked));
+  return masters &&
+    `${
+        listed(masters.map(({ name }) => name))
+      } cannot lock masterd in memory, so a stalled disk can cause a ` +
+      "failover; raise the limit of locked memory (ulimit -l, LimitMEMLOCK=) to 128 MiB before the next start";
+}
 
 /** While another master leads, a master that cannot start is as severe as any missing one. */
 function hasLeader(_: unknown, snapshot: ClusterSnapshot): boolean {

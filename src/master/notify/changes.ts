@@ -10,6 +10,7 @@ import { PlannedWork } from "./planned_work.ts";
 import { CERTIFICATE_EXPIRING } from "../../diagnosis/rules/restart_rules.ts";
 import type { ServiceStatus } from "../../api/cluster_document.ts";
 import { withConsequences } from "../../diagnosis/rules/finding.ts";
+import { FILES_LEFT_BEHIND } from "../../diagnosis/rules/files_rules.ts";
 import { isDrift } from "../../diagnosis/rules/drift_rules.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
@@ -76,10 +77,9 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
   // The workers of a lost host are missed later than its master.
   const problems = findings
     .filter((one, index) =>
-      index === 0
-        ? one.severity !== "ok"
-        : isDrift(one) || one.name === CERTIFICATE_EXPIRING.name ||
-          obstacles.includes(one) && one.name !== "remarks"
+      index === 0 ? one.severity !== "ok" : isDrift(one) || one.name === FILES_LEFT_BEHIND.name ||
+        one.name === CERTIFICATE_EXPIRING.name ||
+        obstacles.includes(one) && one.name !== "remarks"
     )
     .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])
     .flatMap(({ name, sentence }) => {

@@ -1,6 +1,7 @@
 import { aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { runTogether } from "../../base/async/run_together.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import type { LeaderAddress, LeaderInformation, Leadership } from "../../election/leadership.ts";
@@ -8,7 +9,7 @@ import type { SessionSource } from "../../coordination/services.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import { rpcOrigin } from "../../api/client/call.ts";
 import type { LeaderPlace, StateCalls } from "../../api/state_calls.ts";
-import type { StandbyFiles, StateAccess, StateStatus } from "../../state/status.ts";
+import type { StandbyFiles, StateAccess, StateStatus, UnsavedChanges } from "../../state/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { CommandUser } from "../../supervisor/launch/command_user.ts";
 import { StateError } from "../../state/errors.ts";
@@ -17,10 +18,16 @@ import { StateStore } from "../../state/state_store.ts";
 import { fencedStorage } from "../../state/zookeeper_storage.ts";
 import type { Storage } from "../../state/storage/storage.ts";
 import { isFilesEntry } from "../../state/files/archive.ts";
+import { readManifest } from "../../state/files/archive_reader.ts";
 import { Disks } from "../../state/files/disk.ts";
 import { Handover } from "../../state/files/handover.ts";
 import { LeaderFiles } from "../../state/files/leader_files.ts";
-import { type LocalPath, localPaths, writeRecords } from "../../state/files/local_path.ts";
+import {
+  isLatest,
+  type LocalPath,
+  localPaths,
+  writeRecords,
+} from "../../state/files/local_path.ts";
 import { watchStandbyFiles } from "../../state/files/standby_files.ts";
 import { UNSAVED_MESSAGES } from "../../state/files/unsaved_messages.ts";
 import {
@@ -29,6 +36,7 @@ import {
   type RecoveryOutcome,
   type StateAccessors,
 } from "../../state/service/leader_state.ts";
+import { FormerLeader, type FormerLeaderOptions } from "./former_leader.ts";
 import { LeadershipToken } from "./leadership_token.ts";
 import { HOUSEKEEPING_TIMES, type HousekeepingTimes } from "../../state/service/housekeeping.ts";
 import { watchAsStandby } from "../../state/service/standby_watch.ts";
@@ -50,6 +58,8 @@ export interface StateServiceOptions {
   hostId?: string;
   /** The published leader. */
   leader: () => LeaderInformation | undefined;
+  /** Without them, this master lets no former leader go first. */
+  peers?: Pick<FormerLeaderOptions, "others" | "ask">;
   logger: Logger;
   times?: HousekeepingTimes;
   /** Called at each failure of the storage while this master leads; must not throw. */
@@ -88,8 +98,13 @@ export type StateRecovery =
   | { kind: "interrupted" }
   | { kind: "refused"; defect: Defect };
 
+/** For the saved files, an outage ends when a published leader has not restarted its command for so long. */
+const STABLE_AFTER_MS = 60_000;
+
 /** The state on one master: always readable, writable while it leads. */
 export class StateService implements AsyncDisposable {
+  /** Undefined without saved files. */
+  readonly formerLeader: FormerLeader | undefined;
   readonly #options: StateServiceOptions;
   readonly #api: StateApi;
   readonly #stopping = new AbortController();
@@ -102,12 +117,23 @@ export class StateService implements AsyncDisposable {
   #token: LeadershipToken | undefined;
   #nextToken: LeadershipToken;
   #isUnavailable = false;
+  /** The latest run of the command in this leadership. */
+  #run = { startedAt: 0, isRestart: false };
+  #hasLostLease = false;
 
   constructor(options: StateServiceOptions) {
     const { configuration: { state: { files } }, commandUser: owner, hostId, logger } = options;
     this.#paths = files ? localPaths(files, { owner, hostId, disks: this.#disks, logger }) : [];
     this.#options = options;
     this.#nextToken = new LeadershipToken(options.tokenPath);
+    this.formerLeader = files && options.peers && new FormerLeader({
+      ...options.peers,
+      isLatest: async (lineage, signal) =>
+        isLatest(lineage, await readManifest(await this.#openReader(signal), { signal })),
+      isPublished: () => options.leader() !== undefined,
+      isLeading: () => this.#leaderState !== undefined,
+      sessionTimeoutMs: options.configuration.zookeeper.sessionTimeoutMs,
+    });
     this.#api = new StateApi({
       leaderState: () => this.#leaderState,
       openReader: (signal) => this.#openReader(signal),
@@ -131,6 +157,16 @@ export class StateService implements AsyncDisposable {
     if (this.#leaderState !== undefined) return undefined;
     const files = this.#standbyFiles;
     return files ? { kind: "readable", isNeeded: true, ...this.#access, files } : this.#access;
+  }
+
+  get unsavedChanges(): UnsavedChanges {
+    const { base, writer, epoch } = this.#paths.find((path) => path.hasUnsavedChanges)?.record ??
+      {};
+    const filesLeftBehind = [...new Set(this.#paths.flatMap((path) => path.leftBehindIn))];
+    return {
+      ...this.#hasLostLease && writer && epoch && { unsavedFiles: { base, writer, epoch } },
+      ...filesLeftBehind.length > 0 && { filesLeftBehind },
+    };
   }
 
   /** Why a takeover would fail. Without required entries or files, a leader runs its command with a degraded state. */
@@ -173,6 +209,7 @@ export class StateService implements AsyncDisposable {
     const leaderState = this.#openLeaderState(leadership);
     let files = this.#files = this.#openFiles(leaderState, leadership, leadership.note);
     let round = 0;
+    this.#run = { startedAt: monotonicNow(), isRestart: false };
     const token = this.#nextToken;
     this.#token = undefined;
     this.#leaderState = leaderState;
@@ -203,6 +240,7 @@ export class StateService implements AsyncDisposable {
         return { kind: "recovered", environment };
       },
       refresh: async ({ address, restoresFiles, signal }) => {
+        this.#run = { startedAt: monotonicNow(), isRestart: true };
         await this.#writeToken(token);
         if (files === undefined || !restoresFiles) return;
         await files[Symbol.asyncDispose]();
@@ -216,6 +254,7 @@ export class StateService implements AsyncDisposable {
         await checked;
         await token[Symbol.asyncDispose]();
         await files?.[Symbol.asyncDispose]();
+        this.#hasLostLease = leadership.lost.aborted || leaderState.unconfirmed?.aborted === true;
         await leaderState[Symbol.asyncDispose]();
         this.#files = undefined;
         this.#leaderState = undefined;
@@ -251,6 +290,7 @@ export class StateService implements AsyncDisposable {
       logger,
     };
     await runTogether([
+      (signal) => this.#watchLeader(signal),
       (signal) =>
         watchAsStandby({
           ...standby,
@@ -277,6 +317,22 @@ export class StateService implements AsyncDisposable {
     if (this.#nextToken.isPrepared) await this.#nextToken[Symbol.asyncDispose]();
     await writeRecords(this.#paths);
     this.#disks[Symbol.dispose]();
+  }
+
+  async #watchLeader(signal: AbortSignal): Promise<void> {
+    const { formerLeader } = this;
+    if (formerLeader === undefined) return await aborted(signal);
+    const { heartbeatListeners } = this.#options.zookeeper;
+    heartbeatListeners?.add(formerLeader.onHeartbeat);
+    await formerLeader.watch(signal).finally(() =>
+      heartbeatListeners?.delete(formerLeader.onHeartbeat)
+    );
+  }
+
+  #healthOf({ leaderSessionId }: Leadership): "failed" | "stable" | undefined {
+    const isPublished = this.#options.leader()?.leaderSessionId === leaderSessionId;
+    if (isPublished && monotonicNow() - this.#run.startedAt >= STABLE_AFTER_MS) return "stable";
+    return this.#run.isRestart ? "failed" : undefined;
   }
 
   #rpcUrl(address: LeaderAddress): string {
@@ -350,6 +406,7 @@ export class StateService implements AsyncDisposable {
         configuration,
         state,
         epoch,
+        health: () => this.#healthOf(leadership),
         maxTotalBytes,
         logger,
         onChange,

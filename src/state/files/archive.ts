@@ -34,6 +34,11 @@ const Details = v.object({
   /** Number and size of the regular files. */
   count: orAbsent(Integer),
   bytes: orAbsent(Integer),
+  /**
+   * Set from a failure of the service until it is stable again, whichever master leads. `begun`: these are the files of
+   * that failure. `changed`: later starts of the command have changed them.
+   */
+  outage: orAbsent(v.picklist(["begun", "changed"])),
   /** Of a generation: the end of its time as the last save, on a clock that runs while a master leads. */
   replacedAtMs: orAbsent(Integer),
   /** Of a generation: the next save had lost most of the data, or an operator replaced it. */

@@ -61,16 +61,24 @@ export async function readSavedFiles(
 ): Promise<Map<string, SavedFile[]>> {
   const budget = { bytes: MAX_ARCHIVE_BYTES };
   const parts = new Map<string, Uint8Array>();
+  // Unlike many small buffers, this one gives its memory back to the system.
+  const all = new ArrayBuffer(0, { maxByteLength: MAX_ARCHIVE_BYTES });
   // Includes repeated parts, which use memory each time.
   await inParallel([...paths.values()].flat(2), PARALLEL_PARTS, async (name) => {
-    parts.set(name, await collect((await reader.get(name, { signal })).content, budget));
+    const part = await collect((await reader.get(name, { signal })).content, budget);
+    const start = all.byteLength;
+    all.resize(start + part.length);
+    const place = new Uint8Array(all, start, part.length);
+    place.set(part);
+    parts.set(name, place);
+    discard(part);
   });
   const joined = (names: readonly string[]) => Buffer.concat(names.map((name) => parts.get(name)!));
   const files = new Map([...paths].map(([path, archives]) => [
     path,
     decodeArchives(archives.map(joined)).filter(({ name }) => !isOfHost(name)),
   ]));
-  parts.forEach(discard);
+  all.resize(0);
   return files;
 }
 

@@ -16,7 +16,7 @@ import {
   partsOf,
 } from "./archive.ts";
 import { PARALLEL_PARTS, readGenerations } from "./archive_reader.ts";
-import { asGeneration, type Generation, leastUseful, MAX_GENERATIONS } from "./generations.ts";
+import { asGeneration, type Generation, leastUseful, surplus } from "./generations.ts";
 
 export type Entries = Pick<LeaderState, "reader" | "put" | "delete">;
 
@@ -56,19 +56,28 @@ export class ArchiveStore {
 
   /**
    * Replaces the last save. `parts` must contain those that are not stored, or `damaged`.
-   * `isManual`: an operator replaces it, and may want it back.
+   * `isManual`: an operator replaces it, and may want it back. `isInOutage`: see `outage` of a manifest.
    */
   async commit(
-    next: Manifest,
+    packed: Manifest,
     parts: ReadonlyMap<string, Uint8Array>,
-    options: { damaged?: ReadonlySet<string>; isManual?: boolean; signal: AbortSignal },
+    options: {
+      damaged?: ReadonlySet<string>;
+      isManual?: boolean;
+      isInOutage?: boolean;
+      signal: AbortSignal;
+    },
   ): Promise<void> {
     await this.#list(options);
     const { damaged = new Set() } = options;
     this.#intact = this.#intact.difference(damaged);
-    const missing = partsOf(next).difference(this.#intact);
-    const isSame = isDeepStrictEqual(next.paths, this.#manifest?.paths ?? new Map());
-    const isCurrent = isSame && (next.paths.size === 0 || next.writer === this.#manifest?.writer);
+    const last = this.#manifest;
+    const missing = partsOf(packed).difference(this.#intact);
+    const isSame = isDeepStrictEqual(packed.paths, last?.paths ?? new Map());
+    const outage = last?.outage === undefined ? "begun" : isSame ? last.outage : "changed";
+    const next: Manifest = { ...packed, outage: options.isInOutage ? outage : undefined };
+    const isCurrent = isSame &&
+      (next.paths.size === 0 || next.writer === last?.writer && next.outage === last?.outage);
     if (isCurrent && missing.size + damaged.size + this.#uncertain.length === 0) return;
 
     const encoded = encodeManifest(next);
@@ -101,15 +110,16 @@ export class ArchiveStore {
       partsOf(generation).add(generationEntry(generation)).isDisjointFrom(lost)
     );
     await this.#deleteUnused(options);
-    while (this.#generations.length > 1 && await this.#exceedsLimit(options)) {
-      this.#dropGeneration();
+    while (this.#generations.length > 1) {
+      const dropped = this.#surplus({ isShortOfSpace: await this.#isShortOfSpace(options) });
+      if (dropped === undefined) return;
+      this.#dropGeneration(dropped);
       await this.#deleteUnused(options);
     }
   }
 
-  async #exceedsLimit(options: { signal: AbortSignal }): Promise<boolean> {
-    return this.#generations.length > MAX_GENERATIONS ||
-      partsOf(...this.#generations).difference(partsOf(this.#manifest)).size >
+  async #isShortOfSpace(options: { signal: AbortSignal }): Promise<boolean> {
+    return partsOf(...this.#generations).difference(partsOf(this.#manifest)).size >
         MAX_GENERATION_PARTS ||
       await this.#freeBytes(options) < FREE_SHARE * this.#maxTotalBytes;
   }
@@ -146,8 +156,16 @@ export class ArchiveStore {
     generations.push(generation);
   }
 
-  #dropGeneration(): void {
-    const dropped = leastUseful(this.#generations, this.#nowMs);
+  #surplus({ isShortOfSpace }: { isShortOfSpace: boolean }): Generation | undefined {
+    const isInOutage = this.#manifest?.outage !== undefined;
+    return surplus(this.#generations, { nowMs: this.#nowMs, isInOutage, isShortOfSpace });
+  }
+
+  /** By default, makes room for a save, which goes before any generation. */
+  #dropGeneration(
+    dropped = this.#surplus({ isShortOfSpace: true }) ??
+      leastUseful(this.#generations, this.#nowMs),
+  ): void {
     this.#generations = this.#generations.filter((generation) => generation !== dropped);
   }
 

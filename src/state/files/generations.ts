@@ -9,6 +9,8 @@ export type Generation = Manifest & { replacedAtMs: number };
 type Size = Pick<Manifest, "count" | "bytes">;
 
 export const MAX_GENERATIONS = 24;
+/** During an outage, this many of its own generations may exceed that limit. */
+const OUTAGE_GENERATIONS = 4;
 const MIN_DISTANCE_MS = 10_000;
 const PROTECTION_MS = 3_600_000;
 /** A directory that is emptied again and again must not fill all places with protected generations. */
@@ -33,11 +35,34 @@ export function asGeneration(
   const ageOf = (generation?: Generation) => nowMs - (generation?.replacedAtMs ?? -Infinity);
   const isLoss = hasShrunk(replaced, next) ||
     replaced.paths.keys().some((path) => !next.paths.has(path));
-  const isDue = ageOf(generations.at(-1)) >= MIN_DISTANCE_MS || replaced.writer !== next.writer;
+  const isDue = ageOf(generations.at(-1)) >= MIN_DISTANCE_MS || replaced.writer !== next.writer ||
+    next.outage !== undefined && next.outage !== replaced.outage;
   if (!isDue && !isLoss) return undefined;
   const isProtected = isLoss &&
     ageOf(generations.findLast(({ isProtected }) => isProtected)) >= PROTECTION_DISTANCE_MS;
   return { ...replaced, replacedAtMs: nowMs, isProtected };
+}
+
+/**
+ * The generation to delete next, if there are too many or `isShortOfSpace`. Failing starts can change the files for
+ * days, so their generations go first, and no others are deleted while the outage lasts.
+ */
+export function surplus(
+  generations: readonly Generation[],
+  { nowMs, isInOutage, isShortOfSpace }: {
+    nowMs: number;
+    isInOutage: boolean;
+    isShortOfSpace: boolean;
+  },
+): Generation | undefined {
+  if (!isShortOfSpace && generations.length <= MAX_GENERATIONS) return undefined;
+  const changed = generations.filter(({ outage }) => outage === "changed");
+  if (isInOutage) {
+    return changed.length > (isShortOfSpace ? 0 : OUTAGE_GENERATIONS)
+      ? leastUseful(changed, nowMs)
+      : undefined;
+  }
+  return changed.find(({ isProtected }) => !isProtected) ?? leastUseful(generations, nowMs);
 }
 
 /** The generation that leaves the smallest gap in relation to its age, so that distances grow with age. */

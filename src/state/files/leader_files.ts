@@ -6,6 +6,7 @@ import { LatestValue } from "../../base/async/latest_value.ts";
 import type { FilesConfiguration } from "./options.ts";
 import type { FilesStatus } from "../status.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
+import { discard } from "../../base/bytes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { StateError } from "../errors.ts";
 import type { LeaderState, RecoveryOutcome } from "../service/leader_state.ts";
@@ -31,6 +32,8 @@ export interface LeaderFilesOptions
   maxTotalBytes?: number;
   /** For how long saves may be late before a failover loses more than usual. */
   backlogAfterMs?: number;
+  /** Whether the service has failed recently, or runs stably. Undefined while this leadership does not know. */
+  health?: () => "failed" | "stable" | undefined;
   logger: Logger;
   /** Called when saving starts to fail, and when it works again; must not throw. */
   onChange?: () => void;
@@ -279,8 +282,10 @@ export class LeaderFiles implements AsyncDisposable {
   }
 
   async #saveRegularly(started: Started): Promise<void> {
-    const { configuration: { intervalMs }, state: { ended }, logger } = this.#options;
+    const { configuration: { intervalMs }, state: { ended } } = this.#options;
     const { signal } = this.#stopping;
+    // Failing starts may end before any regular save, and each of them leaves a generation.
+    if (started.last?.outage) await this.#thinOut(started, ended);
     // The first save tells former leaders that their files are outdated. The start of the command has priority.
     let pauseMs = Math.min(intervalMs, 1000);
     while (true) {
@@ -295,9 +300,7 @@ export class LeaderFiles implements AsyncDisposable {
       this.#attemptedAt.set(startedAt);
       const backoffMs = error instanceof StateError ? Math.min(2 * pauseMs, MAX_RETRY_PAUSE_MS) : 0;
       pauseMs = Math.max(intervalMs, backoffMs);
-      await started.store.thinOut({ damaged: this.#damaged(started), signal }).catch((error) => {
-        logger.debug("deletion of old files postponed to the next save", { error });
-      });
+      await this.#thinOut(started, signal);
     }
   }
 
@@ -309,6 +312,18 @@ export class LeaderFiles implements AsyncDisposable {
     if (problem === undefined) logger.info("files are saved again");
     else logger.error("cannot save the files", { problem });
     onChange?.();
+  }
+
+  #isInOutage({ store, stopRequested }: Started): boolean {
+    if (stopRequested.reason instanceof GiveUpError) return true;
+    const health = this.#options.health?.();
+    return health === undefined ? store.manifest?.outage !== undefined : health === "failed";
+  }
+
+  async #thinOut(started: Started, signal: AbortSignal): Promise<void> {
+    await started.store.thinOut({ damaged: this.#damaged(started), signal }).catch((error) => {
+      this.#options.logger.debug("deletion of old files postponed to the next save", { error });
+    });
   }
 
   #damaged({ damaged }: Started): Set<string> {
@@ -323,14 +338,20 @@ export class LeaderFiles implements AsyncDisposable {
     if (isUsed) this.#packer.stored(undefined);
     const { packed, names } = await this.#read(started, signal);
     const { manifest, parts } = packed;
+    const isInOutage = this.#isInOutage(started);
     const isFirst = store.manifest === undefined;
     await store.commit(manifest, parts, {
       damaged: damaged.intersection(partsOf(manifest).add(MANIFEST_ENTRY)),
+      isInOutage,
       signal,
     });
     this.#packer.stored(packed);
+    parts.forEach(discard);
     started.damaged.clear();
-    for (const path of this.#options.paths) path.setBacklog(undefined);
+    for (const path of this.#options.paths) {
+      path.setBacklog(undefined);
+      if (!isInOutage && path.record.restoredIn) path.remember({ restoredIn: undefined });
+    }
     this.#watchBacklog();
     if (isFirst && store.manifest !== undefined) {
       const { stateId } = await this.#options.state.reader.identity({ signal }) ?? {};
@@ -366,6 +387,7 @@ export class LeaderFiles implements AsyncDisposable {
         await delay(SHRINK_PAUSE_MS, { signal });
       } else if (attempt === READ_ATTEMPTS || monotonicNow() > deadline) return result;
       else if (!await hasOtherNames(all, { disk, signal })) return result;
+      packed.parts.forEach(discard);
     }
   }
 

@@ -76,6 +76,8 @@ export class LocalPath {
   readonly #ids: PathIds;
   /** The last leadership of this process has left unsaved changes, which are lost if another master leads next. */
   #isExposed = false;
+  /** Another master has led without the unsaved changes, which are still in this path. */
+  #isLeftBehind = false;
   /** The path as the command had it last. */
   #seen: { directory?: string; count: number; bytes: number; isLost?: boolean } | undefined;
 
@@ -122,7 +124,8 @@ export class LocalPath {
     const options = this.#fileOptions(signal);
     const mountPoint = await mountPointOf(this.path, options);
     const directory = directoryId(await options.disk.call("stat", [this.path], options));
-    this.remember({ ...record, mountPoint, atStop: undefined });
+    this.remember({ ...record, mountPoint, atStop: undefined, unsavedEpoch: undefined });
+    this.#isLeftBehind = false;
     this.#seen = { ...size, directory };
   }
 
@@ -155,12 +158,39 @@ export class LocalPath {
   }
 
   setBacklog(backlog: PathRecord["backlog"]): void {
-    if (backlog === undefined) this.#isExposed = false;
+    if (backlog === undefined) this.setExposed(false);
     if (this.record.backlog !== backlog) this.remember({ backlog });
   }
 
   setExposed(isExposed: boolean): void {
     this.#isExposed = isExposed;
+    this.#isLeftBehind &&= isExposed;
+    const unsavedEpoch = isExposed ? this.record.epoch : undefined;
+    if (this.record.unsavedEpoch !== unsavedEpoch) this.remember({ unsavedEpoch });
+  }
+
+  /** Whether the last leadership on this host has left changes that are lost if another master leads. */
+  get hasUnsavedChanges(): boolean {
+    const { epoch, unsavedEpoch } = this.record;
+    return epoch !== undefined && epoch === unsavedEpoch;
+  }
+
+  /** Where the changes are without which the service has continued. */
+  get leftBehindIn(): string[] {
+    return [this.#isLeftBehind ? this.path : [], this.record.leftBehindIn ?? []].flat();
+  }
+
+  noticeLeftBehind(): void {
+    this.#isLeftBehind = this.hasUnsavedChanges;
+  }
+
+  /** Forgets the backup of such changes once an operator has deleted it. */
+  async checkBackup(options: { signal: AbortSignal }): Promise<void> {
+    const { leftBehindIn } = this.record;
+    if (!leftBehindIn || await this.#options.disks.backup.call("stat", [leftBehindIn], options)) {
+      return;
+    }
+    if (this.record.leftBehindIn === leftBehindIn) this.remember({ leftBehindIn: undefined });
   }
 
   /** If another master has led, the changes were lost in a failover, and no longer by a stop of this master. */

@@ -33,6 +33,12 @@ export interface PathRecord extends Lineage {
   saveAtStop?: string;
   /** Present while there are unsaved changes whose loss an operator must learn of. */
   backlog?: "unsaved";
+  /** Equals `epoch` if that leadership has ended with unsaved changes, for which the other masters do not wait. */
+  unsavedEpoch?: string;
+  /** The backup into which a restore has moved such changes, until an operator deletes it. */
+  leftBehindIn?: string;
+  /** Present if the files were restored during an outage, and have not been used by a stable service since. */
+  restoredIn?: "outage";
 }
 
 /** The two IDs of a path on this host. */

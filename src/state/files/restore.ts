@@ -115,6 +115,12 @@ export async function equalNames(
 }
 
 /**
+ * Ends the name of a backup: its files were never saved, have changes that were left behind, or were only used during an
+ * outage. A backup replaces only older ones of its own kind.
+ */
+export type BackupKind = "originals" | "unsaved" | "outage";
+
+/**
  * Keeps the local files that one restore replaces or deletes: they may contain changes that were never
  * saved. A failure, such as a full or hung disk, is logged and does not prevent the failover, except for
  * originals, of which no other copy exists. Their backup is never deleted.
@@ -123,16 +129,30 @@ export class Backup {
   readonly #directory: string;
   readonly #disk: Disk;
   readonly #hasOriginals: boolean;
+  readonly #suffix: string;
+  readonly #isInOutage: boolean;
   #count = 0;
   #error: Error | undefined;
 
   constructor(
     parent: string,
-    { disk, epoch, hasOriginals = false }: { disk: Disk; epoch: bigint; hasOriginals?: boolean },
+    { disk, epoch, kind, isInOutage = false }: {
+      disk: Disk;
+      epoch: bigint;
+      kind?: BackupKind;
+      isInOutage?: boolean;
+    },
   ) {
-    this.#directory = join(parent, hasOriginals ? `${epoch}-originals` : String(epoch));
+    this.#suffix = kind ? `-${kind}` : "";
+    this.#directory = join(parent, epoch + this.#suffix);
     this.#disk = disk;
-    this.#hasOriginals = hasOriginals;
+    this.#hasOriginals = kind === "originals";
+    this.#isInOutage = isInOutage;
+  }
+
+  /** Undefined if the restore has replaced no file. */
+  get directory(): string | undefined {
+    return this.#count > 0 ? this.#directory : undefined;
   }
 
   /** Copies files into the backup. A rename would fail between mounts, such as the writable directories of a systemd unit. */
@@ -166,11 +186,15 @@ export class Backup {
     const options = { stallMs: DISK_LIMIT_MS };
     try {
       const older = (await this.#disk.call("list", [parent], options))
-        .filter((name) => /^\d+$/.test(name) && join(parent, name) !== this.#directory)
-        .sort((one, other) => Number(one) - Number(other));
+        .filter((name) =>
+          /^\d+(.*)$/.exec(name)?.[1] === this.#suffix && join(parent, name) !== this.#directory
+        )
+        .sort((one, other) => parseInt(one) - parseInt(other));
+      // An outage adds one ordinary backup, with the files from before it.
+      const kept = this.#hasOriginals ? Infinity : this.#isInOutage && !this.#suffix ? 2 : 1;
       await this.#disk.each(
         "remove",
-        older.slice(1, -1).map((name) => [join(parent, name)]),
+        older.slice(1, -kept).map((name) => [join(parent, name)]),
         options,
       );
     } catch (error) {

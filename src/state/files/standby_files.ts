@@ -10,7 +10,13 @@ import type { Manifest } from "./archive.ts";
 import { readManifest, readSavedFiles } from "./archive_reader.ts";
 import type { Disk } from "./disk.ts";
 import { type DiskOptions, fingerprint, type LocalFile, measure } from "./local_files.ts";
-import { type LocalPath, nearestDirectory, readRecords, wouldLoseContent } from "./local_path.ts";
+import {
+  isLatest,
+  type LocalPath,
+  nearestDirectory,
+  readRecords,
+  wouldLoseContent,
+} from "./local_path.ts";
 import { originalsText } from "./takeover.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import firstDenied from "./first_denied.sh" with { type: "text" };
@@ -61,7 +67,11 @@ export async function watchStandbyFiles(
       logger.warn("the files of this standby need attention", { ...result });
     }
     onResult(result);
-    await delay(last && !result ? INTERVAL_MS : SHORT_INTERVAL_MS, { signal });
+    // The log disk has its own check.
+    for (const path of paths) await path.checkBackup({ signal }).catch(() => {});
+    const isSettled = last && !result &&
+      !paths.some((path) => path.hasUnsavedChanges || path.leftBehindIn.length > 0);
+    await delay(isSettled ? INTERVAL_MS : SHORT_INTERVAL_MS, { signal });
   }
 }
 
@@ -82,18 +92,22 @@ async function findProblem(
   if (missingBytes > 0) await checkSpace(restored.map(([{ path }]) => path), missingBytes, signal);
 
   for (const [path, files] of restored) {
-    if (!path.isUnrelatedTo(last) || measure(files).bytes === 0) continue;
-    const isOriginal = originals.get(path) === fingerprint(files) ||
+    const isUnrelated = path.isUnrelatedTo(last) && measure(files).bytes > 0;
+    if (!isUnrelated && (!path.hasUnsavedChanges || isLatest(path.record, last))) continue;
+    const wouldLose = originals.get(path) === fingerprint(files) ||
       await wouldLoseContent(
         files,
         (await readSavedFiles(reader, last, { signal })).get(path.name)!,
         { disk, signal },
       );
-    if (isOriginal) {
+    if (wouldLose) {
       originals.set(path, fingerprint(files));
-      return { kind: "originals", problem: originalsText(path) };
+      if (isUnrelated) return { kind: "originals", problem: originalsText(path) };
+      path.noticeLeftBehind();
+    } else {
+      path.remember({ origin: last.origins.get(path.name) });
+      path.setBacklog(undefined);
     }
-    path.remember({ origin: last.origins.get(path.name), backlog: undefined });
   }
   const unlisted = last.paths.keys().find((saved) => !paths.some(({ name }) => name === saved));
   if (unlisted === undefined) return undefined;

@@ -1,3 +1,4 @@
+import { discard } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { StateReader } from "../state_reader.ts";
 import { idOf, type Manifest, partsOf, type SavedFile } from "./archive.ts";
@@ -14,7 +15,7 @@ import {
 } from "./local_path.ts";
 import { originOf } from "./packer.ts";
 import type { Lineage } from "./path_record.ts";
-import { Backup, restorePath } from "./restore.ts";
+import { Backup, type BackupKind, restorePath } from "./restore.ts";
 
 export interface TakeoverOptions extends Pick<FileOptions, "owner"> {
   paths: readonly LocalPath[];
@@ -109,6 +110,7 @@ export async function takeOver(options: TakeoverOptions, signal: AbortSignal): P
   }
   await writeRecords(paths, signal);
   const size = saved && sizeOf([...saved.values()].flat());
+  for (const { content } of [...saved?.values() ?? []].flat()) if (content) discard(content);
   if (keeps) logger.info("files kept: no other master has led since");
   else logger.info("files restored", size);
   for (const path of last?.paths.keys() ?? []) {
@@ -181,7 +183,9 @@ async function restore(
   const { last, paths, disks, owner, handover, backupDir, epoch, logger, signal } = options;
   const fileOptions = { disk: disks.data, owner, signal };
   const restored = [...local].filter(([{ name }]) => saved.has(name));
-  let hasOriginals = false;
+  const hasUnsaved = restored.some(([path]) => path.hasUnsavedChanges);
+  const isOfOutage = restored.every(([{ record }]) => record.restoredIn === "outage");
+  let kind: BackupKind | undefined = hasUnsaved ? "unsaved" : isOfOutage ? "outage" : undefined;
   for (const [path, files] of restored) {
     if (
       !path.isUnrelatedTo(last) ||
@@ -190,14 +194,25 @@ async function restore(
     const switchover = await handover.switchover(options);
     if (switchover && !switchover.isForced) throw new NewerFilesError(originalsText(path));
     logger.warn("replacing files that were never saved", { path: path.path, backupDir });
-    hasOriginals = true;
+    kind = "originals";
   }
-  const backup = new Backup(backupDir, { disk: disks.backup, epoch, hasOriginals });
+  const isInOutage = last?.outage !== undefined;
+  const backup = new Backup(backupDir, { disk: disks.backup, epoch, kind, isInOutage });
   // The result of an interrupted restore must not be kept.
   for (const [path] of restored) path.remember({ writer: undefined });
   await writeRecords(paths, signal);
-  for (const [{ name, path }] of restored) {
-    await restorePath(path, saved.get(name)!, { ...fileOptions, backup });
+  try {
+    for (const [{ name, path }] of restored) {
+      await restorePath(path, saved.get(name)!, { ...fileOptions, backup });
+    }
+  } finally {
+    const leftBehindIn = hasUnsaved && backup.directory;
+    for (const [path] of restored) {
+      path.remember({
+        restoredIn: isInOutage ? "outage" : undefined,
+        ...leftBehindIn && { leftBehindIn },
+      });
+    }
   }
   return backup;
 }

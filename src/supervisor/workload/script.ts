@@ -2,6 +2,7 @@
  * Runs the short programs of the operator: checks, hooks and notify commands.
  * @module
  */
+import { resolve } from "node:path";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { mayBeNewer, setLockLimit, trySignal } from "../../os/processes.ts";
@@ -42,7 +43,7 @@ export interface ScriptOptions {
  */
 const LAUNCHER = "exec 2>&1; unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT " +
   "MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE; " +
-  '[ -z "$1" ] || cd -- "$1" || exit; shift; exec "$@"';
+  'cd -- "$1" || exit; shift; exec "$@"';
 /** A process that hangs in a system call survives SIGKILL, and must not hold up the caller. */
 const EXIT_LIMIT_MS = 1000;
 const OUTPUT_LIMITS_MS = { unused: 5, needed: 200 };
@@ -78,7 +79,8 @@ export async function runScript(
 
 function spawn({ argv, environment, cwd = "", input }: Script, id: string): Deno.ChildProcess {
   const child = new Deno.Command("sh", {
-    args: ["-c", LAUNCHER, "masterd-script", cwd, ...argv],
+    args: ["-c", LAUNCHER, "masterd-script", resolve(cwd), ...argv],
+    cwd: "/",
     env: { ...environment, MASTERD_WORKLOAD_ID: id },
     detached: true,
     stdin: input === undefined ? "null" : "piped",

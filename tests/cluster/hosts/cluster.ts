@@ -17,6 +17,8 @@ const VIRTUAL_IP = "10.77.0.100";
 const POLL = { intervalMs: 300 };
 
 export interface ClusterOptions {
+  /** The binary or launcher; by default, the built one. */
+  program?: string;
   hasVirtualIp?: boolean;
   failoverTime?: string;
   /** A Perl program instead of the recorder, which `observe` needs. */
@@ -46,8 +48,9 @@ export class InitCluster {
     const cluster = new InitCluster(network, await RecorderClock.calibrate());
     const { hosts } = cluster;
     await install(hosts[0]!, HOME, { conf: {} });
-    await cp(BUILT_PROGRAM[0]!, hosts[0]!.path(`${HOME}/masterd`));
-    const runtime = `${dirname(BUILT_PROGRAM[0]!)}/bin/lib/runtime`;
+    const { program = BUILT_PROGRAM[0]! } = options;
+    await cp(program, hosts[0]!.path(`${HOME}/masterd`));
+    const runtime = `${dirname(program)}/bin/lib/runtime`;
     if (existsSync(runtime)) {
       await cp(runtime, hosts[0]!.path(`${HOME}/bin/lib/runtime`), { recursive: true });
     }

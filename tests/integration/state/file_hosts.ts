@@ -45,11 +45,12 @@ export async function createHosts(
     reader: store.reader,
     status: { broken: [] },
     ended: master.lost.signal,
-    put: (name, content) => store.put(name, content, options),
-    delete: (name) => store.delete(name, options),
+    put: (name, content) => store.put(name, content, start()),
+    delete: (name) => store.delete(name, start()),
   };
   const disks = new Disks({ stallMs });
   let epoch = 0n;
+  const service: { health?: "failed" | "stable" } = {};
   const configurationOf = (host: string, intervalMs = NEVER_MS) => (
     {
       paths: new Map([["data", `${root}/${host}/data`]]),
@@ -73,6 +74,7 @@ export async function createHosts(
       epoch: ++epoch,
       maxTotalBytes,
       backlogAfterMs,
+      health: () => service.health,
       logger,
     });
   };
@@ -83,6 +85,7 @@ export async function createHosts(
     return new TextDecoder().decode(output.stdout).trim();
   };
   return {
+    service,
     root,
     disks,
     state,
@@ -101,7 +104,7 @@ export async function createHosts(
       await writeRecords(paths);
       return done.signal.reason.result;
     },
-    entries: async () => (await store.reader.list(options)).entries.map(({ name }) => name),
+    entries: async () => (await store.reader.list(start())).entries.map(({ name }) => name),
     /** One leadership with this command. If it `isLost`, there is no last save. */
     lead: async (host: string, script: string, { isLost = false, master = "host:8081" } = {}) => {
       await using files = open(host, NEVER_MS, isLost ? AbortSignal.abort() : undefined);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createLogger } from "../../../src/base/log/logger.ts";
-import { shortHash } from "../../../src/state/files/archive.ts";
+import { decodeManifest, shortHash } from "../../../src/state/files/archive.ts";
 import { Disks } from "../../../src/state/files/disk.ts";
 import { Handover } from "../../../src/state/files/handover.ts";
 import { LocalPath } from "../../../src/state/files/local_path.ts";
@@ -19,6 +19,11 @@ const PATH = "/srv/data";
 const OWNER = "b41a153dc395";
 const OWNED_RECORD = RECORD.replace("}", `,"owner":"${OWNER}"}`);
 const PLACED_RECORD = OWNED_RECORD.replace("}", ',"host":"a","epoch":"7","saveAtStop":"6f"}');
+const LEFT_BEHIND_RECORD = PLACED_RECORD.replace(
+  "}",
+  ',"unsavedEpoch":"7","leftBehindIn":"/log/5-unsaved","restoredIn":"outage"}',
+);
+const OUTAGE_MANIFEST = '{"format":1,"paths":{},"origins":{},"writer":"2b","outage":"changed"}';
 /** The only name that releases without identities know. */
 const NAMED_FILE = `path-${shortHash(`${Deno.hostname()}:${PATH}`)}.json`;
 
@@ -38,11 +43,24 @@ function namedRecord({ homeDir }: MasterdHome): unknown {
 }
 
 Deno.test("a stored record of a path is read completely", async () => {
-  for (const record of [RECORD, OWNED_RECORD, PLACED_RECORD]) {
+  for (const record of [RECORD, OWNED_RECORD, PLACED_RECORD, LEFT_BEHIND_RECORD]) {
     await using home = await MasterdHome.create({ [NAMED_FILE]: record });
     using disks = new Disks();
     assert.deepEqual((await open(home, disks)).record, JSON.parse(record));
   }
+});
+
+Deno.test("unsaved changes are forgotten if an earlier release has led since", async () => {
+  for (const [epoch, isUnsaved] of [["7", true], ["9", false]]) {
+    const record = LEFT_BEHIND_RECORD.replace('"epoch":"7"', `"epoch":"${epoch}"`);
+    await using home = await MasterdHome.create({ [NAMED_FILE]: record });
+    using disks = new Disks();
+    assert.equal((await open(home, disks)).hasUnsavedChanges, isUnsaved);
+  }
+});
+
+Deno.test("a stored manifest tells of an outage", () => {
+  assert.equal(decodeManifest(new TextEncoder().encode(OUTAGE_MANIFEST)).outage, "changed");
 });
 
 Deno.test("a record without an owner is claimed, and stays where its release finds it", async () => {

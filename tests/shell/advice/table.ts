@@ -40,7 +40,8 @@ export const TABLE: Table = {
   withoutCommand: `
     clock-jump clocks-apart command-not-stopped command-untracked resources-kept
     disk-full duplicate-identity
-    failsafe-active files-near-limit files-unrestorable foreign-candidates foreign-leader
+    failsafe-active files-left-behind files-near-limit files-unrestorable
+    foreign-candidates foreign-leader
     host-check-failing host-down host-trouble leader-unreadable maintenance-ignored masters-busy
     masters-disconnected masters-unreachable missing-protection name-service no-lines
     port-range-full program-starting run-directory servers-alone state-unreadable

@@ -41,6 +41,7 @@ export interface Reported {
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
   unitMismatch?: { problems: string[]; isUserUnit: boolean };
+  filesLeftBehind?: string[];
   hasOutdatedUnit?: boolean;
   notifyProblem?: string;
   validationProblem?: string;
@@ -104,6 +105,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
     ...(more.unitMismatch && { unitMismatch: more.unitMismatch }),
+    ...(more.filesLeftBehind && { filesLeftBehind: more.filesLeftBehind }),
     ...(more.hasOutdatedUnit && { hasOutdatedUnit: true }),
     ...(more.validationProblem && { validationProblem: more.validationProblem }),
     ...(more.notifyProblem && { notifyProblem: more.notifyProblem }),

@@ -68,6 +68,11 @@ export const SITUATIONS: readonly [
   ["files-unrestorable", withFilesProblem("unrestorable"), /^b:8081: why$/],
   ["files-unlisted", withFilesProblem("unlisted"), /^b:8081: why$/],
   [
+    "files-left-behind",
+    withStandby({ filesLeftBehind: ["/srv/data"] }),
+    /^The service has continued without unsaved changes .* \/srv\/data on b:8081$/,
+  ],
+  [
     "files-near-limit",
     {
       masters: [
