@@ -49,7 +49,7 @@ export const KEYS = {
   jobmanagerReadyTimeout: defineKey("masterd.jobmanager.ready-timeout", parsePositiveDuration, {
     default: "60 s",
     description:
-      "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership, if another master can lead.",
+      "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership, if another master could serve.",
   }),
   jobmanagerHealthInterval: defineKey("masterd.jobmanager.health-interval", parsePositiveDuration, {
     default: "5 s",
@@ -62,7 +62,7 @@ export const KEYS = {
   jobmanagerHealthFailures: defineKey("masterd.jobmanager.health-failures", integerIn(1, 10_000), {
     default: "3",
     description:
-      "Number of consecutive failed health checks after which a leader gives up leadership, if another master can lead.",
+      "Number of consecutive failed health checks after which a leader gives up leadership, if another master could serve.",
   }),
   jobmanagerStopGrace: defineKey("masterd.jobmanager.stop-grace", parseDelay, {
     description:
@@ -139,7 +139,7 @@ export const KEYS = {
     {
       default: "3",
       description:
-        "Number of consecutive failures of its command after which a leader gives up leadership, if another master can lead.",
+        "Number of consecutive failures of its command after which a leader gives up leadership, if another master could serve.",
     },
   ),
   jobmanagerStableAfter: defineKey("masterd.jobmanager.stable-after", parsePositiveDuration, {
@@ -150,7 +150,7 @@ export const KEYS = {
   jobmanagerCoolDown: defineKey("masterd.jobmanager.cool-down", parsePositiveDuration, {
     default: "1 min",
     description:
-      "Time during which a master that gave up leadership because of its command lets the others go first. Doubles each time, up to ten times this value. Ends early if no other master can lead.",
+      "Time during which a master that gave up leadership because of its command lets the others go first. Lasts at least until a leader has served for stable-after. If all masters fail, they take turns.",
   }),
   jobmanagerZookeeperPort: defineKey(
     "masterd.jobmanager.zookeeper-port",

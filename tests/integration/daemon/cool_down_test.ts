@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
-const KEEPING = "no standby is better";
+const KEEPING = "no standby could serve";
 
 /** The command of a master fails its checks while the master is sick. No cool-down ends by itself. */
-async function cluster() {
+async function cluster({ readyTimeout = "1 s" } = {}) {
   const cluster = await twoMasters();
   for (const master of cluster.masters) {
     await master.configure(`masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.ready: "exec: test ! -e sick"
-masterd.jobmanager.ready-timeout: 1 s
+masterd.jobmanager.ready-timeout: ${readyTimeout}
 masterd.jobmanager.health-interval: 50 ms
 masterd.jobmanager.restart-delay: 20 ms
 masterd.jobmanager.restart-delay-max: 200 ms
@@ -46,18 +46,19 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
     await until(() => a.status(), ({ fitness }) => fitness?.kind === "able");
   });
 
-  await test.step("the command stays on one host while it fails on all", async () => {
+  await test.step("the masters take turns while the command fails on all", async () => {
     b.start();
     await bothQueued();
     await sicken(a);
     await b.becomes("leader");
     await sicken(b);
     await until(() => b.status(), ({ command }) => Number(command?.restarts) >= 2);
-    const { code, text } = await b.home.run("doctor");
-    assert.notEqual(code, 0);
-    assert.match(text, /command fails on \S+ \(restarted \d+ times: it was not ready within/);
+    const cause = /command fails on .*\(restarted \d+ times: it was not ready within/;
+    await until(() => b.home.run("doctor"), ({ code, text }) => code !== 0 && cause.test(text));
+    await b.says("gave up leadership");
+    await heal(b);
+    await b.becomes("leader");
     assert.equal((await a.status()).command?.kind, "cooling-down");
-    assert.doesNotMatch(b.process.text, /gave up/);
   });
 
   await test.step("the last master does not wait for the end of its cool-down", async () => {
@@ -66,4 +67,24 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
     await a.becomes("leader");
     await a.says("no better master can lead");
   });
+});
+
+Deno.test("an operator sees a master whose start hangs, and can leave it", async () => {
+  await using running = await cluster({ readyTimeout: "1 h" });
+  const { masters: [a, b], bothQueued } = running;
+  const elected = () =>
+    until(() => a.home.run("status"), ({ text }) => /:\d+ +elected /.test(text));
+  await sicken(a);
+  a.start();
+  await elected();
+  const { node } = await a.status();
+  for (const command of [["switchover"], ["maintenance", "on", `${node.host}:${node.webuiPort}`]]) {
+    b.start();
+    await bothQueued();
+    const { code, text } = await a.home.run(...command);
+    assert.equal(code, 0, text);
+    await b.becomes("leader");
+    await b.process.stop();
+    if (command[0] === "switchover") await elected();
+  }
 });

@@ -36,11 +36,16 @@ Deno.test("planSwitchover() reports that the target already leads", () => {
   assert.deepEqual(plan(["A", "B"], "A"), { kind: "leads-already", leader: LEADER });
 });
 
+Deno.test("planSwitchover() leaves a master that is not published yet", () => {
+  const queue = queueOf("A", "B");
+  assert.deepEqual(planSwitchover({ queue, to: undefined }), {
+    kind: "plan",
+    plan: { from: queue[0], target: queue[1], leader: undefined },
+  });
+});
+
 Deno.test("planSwitchover() refuses without a leader", () => {
-  assert.deepEqual(
-    planSwitchover({ queue: queueOf("A"), leader: undefined, to: undefined }),
-    refusal("no-leader"),
-  );
+  assert.deepEqual(planSwitchover({ queue: queueOf("A", "B"), to: "A" }), refusal("no-leader"));
   assert.deepEqual(plan([]), refusal("no-leader"));
 });
 
