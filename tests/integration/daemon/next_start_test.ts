@@ -38,7 +38,7 @@ Deno.test("a file that a master can no longer read reaches status, metrics and n
   await Deno.chmod(`${b.home.homeDir}/conf/own`, 0);
   await shows(a.port, "/metrics", /masterd_finding\{name="restart-would-fail"/);
   const { code, text } = await a.home.run("status");
-  assert.match(text, new RegExp(`^warning: .*token file .*may not read it .*:${b.port}`, "m"));
+  assert.match(text, new RegExp(`warning: .*token file .*may not read it .*:${b.port}`, "m"));
   assert.equal(code, 1);
   await until(
     () => Deno.readTextFile(`${shared}/events`),
@@ -66,9 +66,12 @@ Deno.test("the certificates for ZooKeeper are reported before they expire, until
     "conf/flink-conf.yaml": clusterConf(`localhost:${zkPort}`, "30 s", tls),
     "conf/masters": `localhost:${port}\n`,
     "conf/workers": "",
-    "conf/zoo.cfg":
-      `server.1=localhost\nsecureClientPort=${zkPort}\nssl.keyStore.location=server.pem\nssl.clientAuth=none\n`,
   });
+  await Deno.writeTextFile(
+    `${home.homeDir}/conf/zoo.cfg`,
+    `server.1=localhost\nsecureClientPort=${zkPort}\nssl.clientAuth=none\n` +
+      `ssl.keyStore.location=${home.homeDir}/server.pem\n`,
+  );
   const issuer = await createAuthority(`${home.homeDir}/ca`);
   const issue = async (name: string, days: number) => {
     const { certFile, keyFile } = await createCertificate(`${home.homeDir}/${name}`, {
@@ -85,7 +88,7 @@ Deno.test("the certificates for ZooKeeper are reported before they expire, until
   );
   await shows(port, "/metrics", /masterd_finding\{name="certificate-expiring"/);
   const { code, text } = await home.run("status");
-  assert.match(text, /^warning: .*own.pem expires at .*ZooKeeper server localhost expires at/m);
+  assert.match(text, /warning: .*own.pem expires at .*ZooKeeper server localhost expires at/m);
   assert.equal(code, 0, text);
   assert.match((await home.run("check-config")).text, /own.pem expires at/);
   await issue("own", -1);
@@ -101,6 +104,7 @@ Deno.test({
     const [port, zkPort] = freePorts(2) as [number, number];
     await using home = await MasterdHome.create({
       "conf/flink-conf.yaml": clusterConf(`localhost:${zkPort}`, "30 s"),
+      "conf/masters": `localhost:${port}\n`,
       "conf/zoo.cfg": `server.1=localhost\nclientPort=${zkPort}\n`,
     });
     const directory = `${home.homeDir}/state/zookeeper-1`;

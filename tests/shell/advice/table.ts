@@ -38,6 +38,7 @@ export const TABLE: Table = {
     ],
   },
   withoutCommand: `
+    certificate-expiring restart-would-fail
     clock-jump clocks-apart command-not-stopped command-untracked resources-kept
     disk-full duplicate-identity
     failsafe-active files-left-behind files-near-limit files-unrestorable

@@ -725,6 +725,16 @@ export const SITUATIONS: readonly [
     /the unit of b:8081 lacks CAP_NET_ADMIN$/,
   ],
   [
+    "restart-would-fail",
+    configured({ unusable: ["cannot read a.pem"] }),
+    /^The next start or connection would fail: cannot read a\.pem \(on b:8081\)$/,
+  ],
+  [
+    "certificate-expiring",
+    configured({ expiring: ["a.pem expires"] }),
+    /^New connections will soon fail: a\.pem expires \(on b:8081\)$/,
+  ],
+  [
     "unit-outdated",
     withStandby({ hasOutdatedUnit: true }),
     /^The systemd unit of b:8081 has outdated/,
