@@ -190,6 +190,7 @@ rest.bind-address: localhost
 # The signal that stops the command, and the time until SIGKILL in a planned stop.
 # masterd.jobmanager.stop-signal: SIGTERM
 # masterd.jobmanager.stop-timeout: 90 s
+# masterd.jobmanager.unreachable-stop-timeout: 10 s
 
 # The signal of `masterd program reload`.
 # masterd.jobmanager.reload-signal: SIGHUP
