@@ -62,7 +62,10 @@ export class Cluster implements Situation {
     const prefix = `cd /opt/masterd || exit; ${
       hostsUp(this).length < 3 ? "export MASTERD_SSH_TIMEOUT=20;" : ""
     }`;
-    const { code, output } = await this.machines.ssh(`${prefix} ${command}`, { host, user });
+    const typed = this.setup.form === "system binary"
+      ? command.replace("./masterd ", "masterd ")
+      : command;
+    const { code, output } = await this.machines.ssh(`${prefix} ${typed}`, { host, user });
     const to = Date.now();
     if (code === 0) {
       await within(
@@ -111,8 +114,25 @@ export class Cluster implements Situation {
     );
   }
 
+  /** Follows the advice of the warnings that outlast their fault. */
+  async clearWarnings(): Promise<void> {
+    if (this.record.last("status")?.severity === "ok") return;
+    for (const host of this.setup.hasFiles ? this.setup.masters : []) {
+      const { output } = await this.machines.ssh(`curl -s host${host}:8081/api/v1/status`, {
+        host,
+        user: this.user,
+      });
+      const paths: string[] = output.startsWith("{") && JSON.parse(output).filesLeftBehind || [];
+      if (paths.length > 0) await this.run(`rm -r ${paths.join(" ")}`, { host });
+    }
+    if (await this.run("./masterd status --json | grep -o repeated-moves")) {
+      await this.run(`./masterd switchover ${this.timeoutOption}`, { effect: {} });
+    }
+  }
+
   async awaitAllClear(): Promise<void> {
     const { record, setup } = this;
+    await this.clearWarnings();
     if (!setup.hasNotifications) return;
     await this.expect("a last notification that agrees with the client", ALL_CLEAR_MS, () => {
       const verdict = record.all("notification").findLast(({ event }) => event === "verdict");

@@ -30,6 +30,7 @@ export async function expectService(cluster: Cluster): Promise<void> {
 /** If status has no finding although it had time to notice the last step, a switchover must work. */
 export async function tryPromise(cluster: Cluster, changedAt: number): Promise<void> {
   const { record, limits, setup } = cluster;
+  if (cluster.conditions.length === 0) await cluster.clearWarnings();
   const leader = record.last("answer")?.host ?? 0;
   const seemsWell = (): boolean =>
     record.all("status").findLast(({ host }) => host === leader)?.severity === "ok";

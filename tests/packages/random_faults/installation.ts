@@ -1,12 +1,16 @@
 /** Installs the drawn setup with the commands of the manual. */
 import type { Cluster } from "./cluster.ts";
 import { RECEIVER, VIRTUAL_IP } from "./observers.ts";
+import { has } from "./situation.ts";
 
 export async function install(cluster: Cluster): Promise<void> {
   const { setup } = cluster;
   for (const host of [1, 2, 3]) await addMachine(cluster, host);
   const upgrade = await upgradeCommand(cluster, "current");
-  await cluster.insist(`cp -a /var/tmp/${setup.hasEarlierRelease ? "earlier" : "current"}/. .`);
+  const directory = setup.form === "system binary" ? "/usr/local/bin" : ".";
+  await cluster.insist(
+    `cp -a /var/tmp/${setup.hasEarlierRelease ? "earlier" : "current"}/. ${directory}`,
+  );
   await cluster.insist("mkdir -p conf && echo 1 >conf/app.conf");
   await cluster.insist(`./masterd init ${initArguments(cluster).join(" ")}`);
   await cluster.insist("./masterd install-units");
@@ -29,13 +33,18 @@ export async function upgradeCommand(
   cluster: Cluster,
   release: "earlier" | "current",
 ): Promise<string> {
+  const isTarball = (name: string): boolean =>
+    name === "earlier" || cluster.setup.form === "tarball";
+  const fileOf = (name: string): string =>
+    `/observed/${isTarball(name) ? `${name}.tar.gz` : "masterd"}`;
   for (const name of ["earlier", "current"]) {
-    await cluster.insist(
-      `cd /var/tmp; ! mkdir ${name} || tar -xzf /observed/${name}.tar.gz -C ${name} --strip-components=1`,
-      { host: 1 },
-    );
+    const unpack = isTarball(name)
+      ? `tar -xzf ${fileOf(name)} -C ${name} --strip-components=1`
+      : `cp ${fileOf(name)} ${name}`;
+    await cluster.insist(`cd /var/tmp; ! mkdir ${name} || ${unpack}`, { host: 1 });
   }
-  return `/var/tmp/current/masterd upgrade /observed/${release}.tar.gz`;
+  const program = has(cluster, ["downgrade"]) && release === "current" ? "/var/tmp/current" : ".";
+  return `${program}/masterd upgrade ${fileOf(release)}`;
 }
 
 function initArguments({ setup, limits }: Cluster): string[] {

@@ -1,19 +1,30 @@
 /**
  * Compares what masterd did and said with what the client got. A pure function of the record.
  *
- * - There are never two commands, or two hosts with the address. Exempt is the case of guarantees.md
- *   in which the guard must remove the address and cannot run, until the kernel's lifetime ends.
- * - Acknowledged state is never lost, and only a fault loses the last changes of saved files.
- * - The service returns within 60 s after a quorum, or six failover times if that is longer. That is
- *   not required while ZooKeeper's leader has a slow link or a stalled disk.
- * - Exit code 0 means that the operation took effect, unless a fault struck at about that time.
- * - After a status without findings, a switchover works and serves the same version. Exempt is what
- *   status cannot know: a failing hook, a slow link, and a missing volume that a hook might mount.
- * - Status and the last notification agree with the client, once masters had time to notice a change.
- * - History shortens no outage by more than one check interval.
+ * Each exemption is a line with ">", which quotes docs/guarantees.md. A test looks the quotations up.
  *
- * While the earlier release runs, the faults that it is known not to survive are not drawn, and
- * history and notifications are not judged.
+ * - There are never two commands, or two hosts with the address.
+ * - There are never two hosts with the mount. An exempt one is reported, and ends when its hook works again.
+ *   > `after-stop` fails or is late after a fault, a stop or `--force`
+ * - A stalled disk does not stop the service. Only the setups with an address run as root, and can lock memory.
+ *   > For the disk of masterd itself, this needs [locked memory]
+ * - Acknowledged state and saved files are never lost.
+ *   > A fault can lose the changes of [saved files](files.md) since the last save.
+ * - The service returns within 60 s after a quorum, or six failover times if that is longer. faults.ts has shorter
+ *   limits for repeated faults. ZooKeeper's leader must have neither a slow link nor a stalled disk.
+ *   > ZooKeeper acknowledges writes within
+ *   > If the leader's command runs and only its host check fails, [damping]
+ *   > no master leads until you run `masterd reset-failsafe`
+ * - Exit code 0 means that the operation took effect. In a healthy cluster it succeeds, and a failure leaves the service up.
+ *   > A fault during an operation can undo its effect
+ * - After a status without findings, a switchover works and serves the same version.
+ *   > Status cannot predict whether a hook or the command will work, or how a congested link will behave.
+ * - Status and the last notification agree with the client, once masters had time to notice a change.
+ * - An undisturbed upgrade or rolling restart sends no warning.
+ * - History lists each time of service and each outage, and shortens none by more than one check interval.
+ *   > The history lacks network outages that the leader does not notice, and entries that a daemon could not write
+ * - The earlier release gets no faults that it is known not to survive. Its history and notifications are not judged.
+ *   > While masters of an earlier release run, only the guarantees of that release hold.
  */
 import type { Effect, Entry, RunRecord } from "./record.ts";
 import { BARS, FAULTS, OUTAGES, STALLS } from "./situation.ts";
@@ -89,6 +100,12 @@ function* secondMounts(record: RunRecord, timeline: Timeline): Breaches {
   for (const [index, { at, hosts }] of mounts.entries()) {
     const until = mounts[index + 1]?.at ?? record.last("status")?.at ?? at;
     for (const host of hosts.slice(0, -1)) {
+      const well = record.between("status", at + noticeMs, until).find(({ severity }) =>
+        severity === "ok"
+      );
+      if (well) {
+        yield [well.at, `host${host} has a second mount, but status says: ${well.sentence}`];
+      }
       const cannotUnmount = (time: number): boolean =>
         timeline.had(["failing_hook", ...STALLS], [time - noticeMs, time], host);
       const mountedAt = mounts.findLast((each) => each.at < at && !each.hosts.includes(host))?.at;

@@ -232,3 +232,10 @@ Deno.test("judge() accepts no warning from an undisturbed rolling restart", () =
   assertBreaks(sent("warning"), "quiet operation");
   assertBreaks(sent("warning", suffer(move(), "crash")));
 });
+
+Deno.test("each exemption quotes the guarantees", () => {
+  const read = (path: string): string => Deno.readTextFileSync(new URL(path, import.meta.url));
+  const guarantees = read("../../../docs/guarantees.md").replace(/\s+/g, " ");
+  const quotations = read("judgment.ts").match(/(?<=^ \* +> ).*/gm)!;
+  assert.deepEqual(quotations.filter((text) => !guarantees.includes(text)), []);
+});

@@ -36,7 +36,7 @@ create_machine() { # MACHINE USER
   touch "${root}/var/lib/systemd/linger/$2"
   rm -f "${root}"/etc/systemd/system/*.wants/haproxy.service
   attach_disks "$1"
-  chroot "${root}" chown -R "$2:" /opt/masterd /volume
+  chroot "${root}" chown -R "$2:" /opt/masterd /volume /usr/local/bin
 }
 
 # Without the ZooKeeper server, because two servers with one ID corrupt the data.

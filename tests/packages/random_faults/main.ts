@@ -20,6 +20,12 @@ console.log(
 );
 
 await Deno.copyFile(tarball, `${directory}/observed/current.tar.gz`);
+if (setup.form !== "tarball") {
+  await Deno.copyFile(
+    Deno.env.get("MASTERD_BIN") ?? "dist/masterd",
+    `${directory}/observed/masterd`,
+  );
+}
 await Deno.copyFile(earlier, `${directory}/observed/earlier.tar.gz`);
 const record = new RunRecord(`${results}/record.jsonl`);
 record.add("run", { seed, setup, limits, hasOtherRelease: earlier !== tarball });

@@ -123,6 +123,8 @@ async function restartAll(cluster: Cluster, host: number): Promise<void> {
   if (isQuiet) {
     await cluster.awaitHealth();
     await cluster.awaitAllClear();
+    // Only in an upgrade to the same release do all events come from masters of this one.
+    if (host === 1) return await upgrade(cluster, "current");
   }
   await cluster.run("./masterd rolling-restart", {
     host,

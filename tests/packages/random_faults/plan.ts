@@ -93,7 +93,7 @@ export function describeStep({ name, host, isRepair }: Condition & { isRepair: b
 function drawSetup(random: RandomSource): Setup {
   const chance = (percent: number): boolean => random.below(100) < percent;
   const hasCommand = chance(85);
-  return {
+  const setup = {
     masters: chance(35) ? [1, 2] : [1, 2, 3],
     hasCommand,
     hasHooks: hasCommand && chance(60),
@@ -102,8 +102,9 @@ function drawSetup(random: RandomSource): Setup {
     hasCheck: !hasCommand || chance(60),
     hasNotifications: chance(75),
     hasEarlierRelease: chance(30),
-    form: pick(FORMS, random),
   };
+  // The earlier release cannot be installed in /usr/local/bin.
+  return { ...setup, form: pick(setup.hasEarlierRelease ? FORMS.slice(0, 2) : FORMS, random) };
 }
 
 /** Draws the kinds like cards, so that a short run has many of them. */
