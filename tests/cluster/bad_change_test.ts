@@ -41,7 +41,7 @@ Deno.test({
     await install(operator, HOME, { conf: {} });
     await cp(EXAMPLES, operator.path(`${HOME}/examples`), { recursive: true });
     await run(
-      `./masterd init host1 host2 host3 --no-workers --skip-checks --failover-time 20 --virtual-ip ${ADDRESS}/24
+      `./masterd init host1 host2 host3 --no-workers --skip-checks --failover-time 20s --virtual-ip ${ADDRESS}/24
       sed 's/listen 8080/listen ${ADDRESS}:8080/' examples/nginx/nginx.conf >conf/nginx.conf
       cat examples/nginx/settings.yaml >>conf/flink-conf.yaml
       ./masterd start-cluster --wait 100`,

@@ -57,7 +57,7 @@ export async function checkFiles(
   const isReported = ({ key, value }: Problem) =>
     problems.flat().some((problem) => problem.key === key && problem.value === value);
   const warnings = hasMaster
-    ? [...await missingFiles(loaded, place), ...await missingNotify(loaded, place)]
+    ? [...await missingFiles(loaded, place), ...await missingScripts(loaded, place)]
     : [];
   return { problems: problems.flat(), warnings: warnings.filter((one) => !isReported(one)) };
 }
@@ -75,13 +75,21 @@ async function missingFiles(loaded: Loaded, { homeDir, signal }: ProgramPlace): 
   });
 }
 
-/** Only a warning, because the service must be able to start without notifications. */
-async function missingNotify(loaded: Loaded, place: ProgramPlace): Promise<Problem[]> {
-  const { notify } = loaded.configuration;
-  if (notify === undefined) return [];
-  const { key, value, problem } = programNeed(KEYS.notify, notify.argv, place);
-  const message = await problem;
-  return message === undefined ? [] : [problemAt(loaded, key, { value, message })];
+/** Only warnings, because the service must be able to start without notifications and validation. */
+async function missingScripts(loaded: Loaded, place: ProgramPlace): Promise<Problem[]> {
+  const { notify, jobmanager: { command } } = loaded.configuration;
+  const { validate, user: userName } = command ?? {};
+  const needs = [
+    ...notify ? [programNeed(KEYS.notify, notify.argv, place)] : [],
+    ...validate
+      ? [programNeed(KEYS.jobmanagerValidate, validate.argv, { ...place, userName })]
+      : [],
+  ];
+  const warnings = await Promise.all(needs.map(async ({ key, value, problem }) => {
+    const message = await problem;
+    return message === undefined ? [] : [problemAt(loaded, key, { value, message })];
+  }));
+  return warnings.flat();
 }
 
 function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] {

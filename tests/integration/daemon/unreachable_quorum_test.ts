@@ -3,6 +3,10 @@ import { call } from "../../../src/api/client/call.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { delay } from "../../../src/base/async/delay.ts";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { ClusterCollector } from "../../../src/diagnosis/collect/cluster_collector.ts";
+import { twoMasters } from "../../support/daemons/two_masters.ts";
 
 const signal = new AbortController().signal;
 
@@ -46,4 +50,22 @@ Deno.test("`masterd leader` reports an unreachable quorum, exit code 1", async (
   const { code, text } = await home.run("leader");
   assert.equal(code, 1);
   assert.match(text, /^masterd: No leader is known: ZooKeeper cannot be reached \(/);
+});
+
+Deno.test("the status waits for a ZooKeeper that is only slow", async () => {
+  await using cluster = await twoMasters();
+  const [{ link, home: { homeDir } }] = cluster.masters;
+  const { configuration } = await loadConfiguration({
+    homeDir,
+    confDir: `${homeDir}/conf`,
+    environment: {},
+    dynamicProperties: [],
+  });
+  await link.setMode("hold-replies");
+  await using collector = await ClusterCollector.open(configuration, { signal });
+  const collected = collector.collect({ limitMs: 60_000, signal });
+  // Longer than the collector needs to notice a lost quorum.
+  await delay(3500, { signal });
+  await link.setMode("pass");
+  assert.equal((await collected).election.kind, "seen");
 });

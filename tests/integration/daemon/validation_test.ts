@@ -20,6 +20,9 @@ Deno.test("masterd.jobmanager.validate", async ({ step }) => {
     await master.configure(`masterd.jobmanager.command: sh -c '. ./start; exec sleep 1000'
 masterd.jobmanager.ready: "exec: sh start"
 masterd.jobmanager.restart-delay: 20 ms
+masterd.jobmanager.check: "exec: test ! -e sick"
+masterd.jobmanager.check-timeout: 1 min
+masterd.jobmanager.validate-timeout: 10 min
 masterd.jobmanager.validate: sh conf/test`);
     await write(master, "start", "");
     await write(master, "conf/test", master === b ? REJECTION : "");
@@ -62,7 +65,7 @@ masterd.jobmanager.validate: sh conf/test`);
     await run(b, "program start");
   });
 
-  await step("it refuses a failback, but no failover", async () => {
+  await step("it refuses a failback", async () => {
     await write(a, "conf/test", REJECTION);
     for (const master of [a, b]) {
       await write(master, "conf/masters", `localhost:${a.port} priority=2\nlocalhost:${b.port}\n`);
@@ -73,9 +76,19 @@ masterd.jobmanager.validate: sh conf/test`);
     const status = await b.status();
     assert.equal(status.role, "leader");
     assert.doesNotMatch(JSON.stringify(status), /hunter2/);
-    await b.process.stop();
-    await a.becomes("leader");
   });
+
+  await step(
+    "one that hangs before a failback does not delay the move of a sick leader",
+    async () => {
+      await write(a, "conf/test", "sleep 1000");
+      const requests = () => cluster.zk.getChildren("/flink/test/masterd/program/requests");
+      await until(requests, ({ children }) => children.length > 0);
+      await write(b, "sick", "");
+      await a.becomes("leader");
+      await b.process.stop();
+    },
+  );
 
   await step("it does not refuse the restart of a program that is down", async () => {
     await write(a, "start", "echo no disk; exit 1");

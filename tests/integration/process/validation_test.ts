@@ -8,6 +8,7 @@ import type { CommandState } from "../../../src/supervisor/command_state.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
+import { findUser } from "../../../src/supervisor/launch/command_user.ts";
 
 function open(
   script: string,
@@ -41,6 +42,11 @@ Deno.test("Validation confines the script, and keeps its last lines printable", 
     "50000",
     "?[]",
   ]);
+});
+
+Deno.test("Validation runs as the user of the command", { ignore: Deno.uid() !== 0 }, async () => {
+  const validation = open("id -un; false", { confinement: { user: await findUser("nobody") } });
+  assert.deepEqual((await validation.test(testTimeout()))!.output, ["nobody"]);
 });
 
 Deno.test("Validation fails after its timeout", async () => {

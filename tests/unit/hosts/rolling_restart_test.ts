@@ -139,6 +139,15 @@ Deno.test("RollingRestart leaves hosts in maintenance alone, and suspends failba
   await assert.rejects(cluster.restartAll(), /only one master that is not in maintenance/);
 });
 
+Deno.test("RollingRestart needs --no-validate, not --force, after a failed validation", async () => {
+  const cluster = new FakeHosts();
+  cluster.validate = () => Promise.resolve(["m2:8081: invalid"]);
+  await assert.rejects(cluster.restartAll({ isForced: true }), /--no-validate/);
+  assert.equal(cluster.steps.length, 0);
+  await cluster.restartAll({ skipsValidation: true });
+  assert.equal(cluster.output.lines.at(-1), "Restarted: 4 daemons.");
+});
+
 Deno.test("RollingRestart follows a failover that happens meanwhile", async () => {
   const cluster = new FakeHosts();
   cluster.onRestart = (name) => {
