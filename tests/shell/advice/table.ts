@@ -31,6 +31,7 @@ export const FLINK_TABLE: Table = {
 export const TABLE: Table = {
   rows: [...PROGRAM_ROWS, ...ELECTION_ROWS, ...FILES_ROWS],
   elsewhere: {
+    "packages/unit_fit.sh": ["unit-mismatch"],
     "packages/advice.sh": [
       ...["configuration-differs", "connections-exhausted", "failsafe-forced", "merged-clusters"],
       ...["removed-master", "servers-missing", "unlisted-masters", "virtual-ip-unusable"],
