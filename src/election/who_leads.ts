@@ -68,9 +68,10 @@ export const MAX_FAILBACKS = 3;
 const RETRY_MS = 2000;
 /** Standbys sort themselves within this time, except for those of earlier releases. */
 const SORTING_MS = 5000;
-/** An outage is over when a leader has served for this time, unless `stable-after` is configured. */
-export const STABLE_AFTER_MS = 60_000;
-/** How long a master that gave up is a suspect, unless `cool-down` is configured. */
+/**
+ * How long a master that gave up is a suspect, unless `cool-down` is configured. An outage is over when a leader has
+ * served for this time, or for a shorter `cool-down`.
+ */
 export const COOL_DOWN_MS = 60_000;
 /** How long a master that had to refuse a takeover is barred. Only another takeover shows whether it still must. */
 export const BARRED_MS = 5000;

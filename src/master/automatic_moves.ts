@@ -14,13 +14,13 @@ import { type MoveRecord, NO_MOVES, readMoves, writeMoves } from "../election/mo
 import {
   afterCancelledFailback,
   type ClusterFacts,
+  COOL_DOWN_MS,
   DAMPING_MS,
   decide,
   type Decision,
   type Facts,
   impairmentOf,
   PROBATION_MS,
-  STABLE_AFTER_MS,
 } from "../election/who_leads.ts";
 import type { MasterRole, Term } from "./role.ts";
 import type { Standing } from "./standing.ts";
@@ -34,7 +34,7 @@ export interface AutomaticMovesOptions {
   role: Pick<MasterRole, "phase" | "term">;
   standing: Pick<Standing, "defects" | "review" | "onTried">;
   /** As last loaded. */
-  settings: () => { priority: number; failbackDelayMs?: number; stableAfterMs?: number };
+  settings: () => { priority: number; failbackDelayMs?: number; coolDownMs?: number };
   /** Absent without a command. */
   isCommandReady?: () => boolean;
   /** Saves the files, if any are configured. Returns why that has failed. */
@@ -175,8 +175,8 @@ export class AutomaticMoves {
   }
 
   #isStable({ servingSince }: Observed): boolean {
-    const { stableAfterMs = STABLE_AFTER_MS } = this.#options.settings();
-    return monotonicNow() - servingSince >= stableAfterMs;
+    const { coolDownMs = COOL_DOWN_MS } = this.#options.settings();
+    return monotonicNow() - servingSince >= Math.min(coolDownMs, COOL_DOWN_MS);
   }
 
   async #decide(observed: Observed): Promise<void> {

@@ -61,7 +61,6 @@ export function moveSettings(
   return {
     priority: line?.priority ?? 0,
     failbackDelayMs: highAvailability.failbackDelayMs,
-    stableAfterMs: command?.restart.stableAfterMs,
     coolDownMs: command?.coolDownMs,
   };
 }

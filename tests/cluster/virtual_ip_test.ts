@@ -253,7 +253,7 @@ Deno.test({
       assert.doesNotMatch(master.text, /gave up/);
       await one.root("ip", "link", "set", "back", "down");
       await logs(master, "The link of front is down");
-      await logs(master, "no standby is better");
+      await logs(master, "no standby could serve");
       await one.root("sh", "-c", "ip address add 10.78.0.99/24 dev front && ip link set back up");
       await until(() => ip(one, "address"), (text) => !text.includes("10.78.0.99/32"));
       assert.match(await ip(one, "address"), /fd78::99/);

@@ -150,7 +150,7 @@ export const KEYS = {
   jobmanagerCoolDown: defineKey("masterd.jobmanager.cool-down", parsePositiveDuration, {
     default: "1 min",
     description:
-      "Time during which a master that gave up leadership because of its command lets the others go first. Lasts at least until a leader has served for stable-after. If all masters fail, they take turns.",
+      "Time during which a master that gave up leadership because of its command lets the others go first. It does not end during an outage, in which the masters take turns.",
   }),
   jobmanagerZookeeperPort: defineKey(
     "masterd.jobmanager.zookeeper-port",

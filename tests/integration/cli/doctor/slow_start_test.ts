@@ -19,7 +19,7 @@ masterd.jobmanager.ready-timeout: 40 s
   const first = cluster.master(ports[0], "-D", "masterd.jobmanager.ready-timeout=1 s");
   await first.waitForLine((line) => /not ready in time.*its output: still recovering/.test(line));
   // While it is alone, it keeps trying.
-  await first.waitForLine("no standby is better");
+  await first.waitForLine("no standby could serve");
   const second = cluster.master(ports[1]);
   await first.waitForLine("gave up leadership");
   const { verdict: failing } = await doctorFinds(cluster, "command-failing");
