@@ -5,6 +5,9 @@ import type { Host } from "../support/hosts/host.ts";
 import { install } from "../support/hosts/installation.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["nginx", "curl", "java"]);
 
 const PROJECT = new URL("../..", import.meta.url).pathname;
 const STAGE = "/home/masterd-0.3.0";

@@ -54,7 +54,7 @@ uninstall() {
   masterd stop-zookeeper-quorum
   masterd remove-units
   on_all "rm -rf ${home} /etc/masterd /usr/local/bin/masterd /tmp/nginx*"
-  on_all "! pgrep -a 'masterd|nginx|java' && ! ip address | grep 10.77.0.100"
+  on_all "! ps -e -o comm | grep -E 'masterd|nginx|java' && ! ip address | grep 10.77.0.100"
   on_all "! find /etc/systemd/system /usr/local | grep -E 'masterd|/usr/local/bin/'"
 }
 

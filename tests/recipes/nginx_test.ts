@@ -1,5 +1,8 @@
 import { delay } from "../../src/base/async/delay.ts";
 import { type Load, runFaults, USERS } from "./recipe_faults.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["nginx"]);
 
 function load(port: number): Load {
   const stop = new AbortController();

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { TestProcess } from "../support/process.ts";
 import { IS_ROOT, type Recipe, runFaults, succeeds, USERS } from "./recipe_faults.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["/usr/lib/postgresql"]);
 
 const BIN = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgresql")][0]!.name}/bin`;
 

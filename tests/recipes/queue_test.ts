@@ -5,6 +5,9 @@ import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { MasterdHome } from "../support/daemons/masterd_home.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["node"]);
 
 const EXAMPLE = resolve(import.meta.dirname!, "../../examples/queue");
 

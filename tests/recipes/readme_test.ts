@@ -7,6 +7,9 @@ import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
 import { shortOrFull } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["nginx", "redis-server", "node", "curl", "/usr/lib/postgresql"]);
 
 const EXAMPLES = new URL("../../examples", import.meta.url).pathname;
 const HOME = "/opt/masterd";

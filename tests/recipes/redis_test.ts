@@ -4,6 +4,9 @@ import { freePort } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { filesCluster } from "../support/daemons/files_cluster.ts";
 import { shortOrFull } from "../support/full_run.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["redis-server"]);
 
 const OPERATIONS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(6, 20));
 

@@ -5,6 +5,9 @@ import { join } from "node:path";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { Installation } from "../support/command_line.ts";
 import { TestProcess } from "../support/process.ts";
+import { requirePrograms } from "../support/programs.ts";
+
+requirePrograms(["zsh", "fish"]);
 
 const MASTERD = `#!/bin/sh
 [ "$1" != masters ] || printf 'one\\t8081\\tlocal\\ntwo\\t8082\\tremote\\n::1\\t8083\\tlocal\\n'

@@ -1,3 +1,4 @@
+import { requirePrograms } from "./programs.ts";
 import { until } from "./until.ts";
 
 /** How strace manipulates system calls. */
@@ -15,6 +16,7 @@ export const canTrace = mayTrace();
 
 /** Command prefix that lets some system calls of a process fail. */
 export function traced(fault: InjectedFault): string[] {
+  requirePrograms(["strace"]);
   return ["strace", "--seccomp-bpf", ...injection(fault)];
 }
 
@@ -23,6 +25,7 @@ export function traced(fault: InjectedFault): string[] {
  * filter, which would remain and let the calls fail after the tracing ends.
  */
 export function held(fault: Omit<InjectedFault, "effect">): string[] {
+  requirePrograms(["strace"]);
   return ["strace", ...injection({ ...fault, effect: "delay_enter=3600s" })];
 }
 

@@ -1,4 +1,5 @@
 import { TEST_TIMEOUT_MS } from "./test_timeout.ts";
+import { requirePrograms } from "./programs.ts";
 import { TextLineStream } from "./text_line_stream.ts";
 
 const KEPT_LINES = 5000;
@@ -33,6 +34,10 @@ export class TestProcess implements AsyncDisposable {
   readonly #ended: Promise<Deno.CommandStatus>;
 
   static start(program: string, options: TestProcessOptions = {}): TestProcess {
+    requirePrograms(
+      [program],
+      `${options.cwd ?? "."}:${options.env?.PATH}:${Deno.env.get("PATH")}`,
+    );
     return new TestProcess(program, options);
   }
 

@@ -1,4 +1,5 @@
 import { TestProcess } from "../process.ts";
+import { requirePrograms } from "../programs.ts";
 import { Host } from "./host.ts";
 import { makeIdentities } from "./identities.ts";
 import { enter, unshare } from "./namespaces.ts";
@@ -25,6 +26,7 @@ export class Network implements AsyncDisposable {
 
   /** Starts all hosts and waits until each accepts SSH. */
   static async start(options: NetworkOptions): Promise<Network> {
+    requirePrograms(["ip", "ssh", "sshd"]);
     const directory = await Deno.makeTempDir({ prefix: "masterd_cluster_" });
     // This process must survive its parent, if only to clean up.
     const args = ["--pdeathsig", "clear", ...unshare("--net"), "sh", "-c", SWITCH, directory];

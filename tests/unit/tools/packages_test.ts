@@ -38,3 +38,11 @@ Deno.test("formatNotices() prints equal terms once, and all copyright lines", ()
   );
   assert.ok(text.endsWith("======== [1]\n\nSame terms.\n\n======== [2]\n\nOther terms.\n"));
 });
+
+Deno.test("deno.lock omits bintrees, on which a plain deno compile overflows its stack", async () => {
+  const lock = await Deno.readTextFile(new URL("../../../deno.lock", import.meta.url));
+  assert.ok(
+    !lock.includes("bintrees"),
+    "Remove tdigest and bintrees again: see docs/development.md",
+  );
+});

@@ -147,6 +147,11 @@ export async function init(context: CommandContext): Promise<number> {
 function protectPackage(confDir: string, context: CommandContext): void {
   const isNamed = context.options.flag("config-dir") || context.environment.MASTERD_CONF_DIR;
   if (context.package?.kind === "system" || isNamed || confDir !== SYSTEM.confDir) return;
+  if (existsSync(join(SYSTEM.homeDir, "masterd"))) {
+    throw new UsageError(
+      `${confDir} already configures a service; add --config-dir ${confDir} to change it, or --config-dir conf for another one`,
+    );
+  }
   if (!existsSync("/usr/lib/masterd/PACKAGE")) return;
   throw new UsageError(
     `${confDir} belongs to the installed package; for a service in this directory, add --config-dir conf`,
