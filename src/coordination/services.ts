@@ -60,7 +60,7 @@ export interface OpenOptions {
   /** What a master needs for failsafe mode. */
   master?: { member: FailsafeMember; masterCount: LatestValue<number> };
   /** Lets a master follow its priority and maintenance. */
-  eligibility?: CampaignOptions["eligibility"];
+  fitness?: CampaignOptions["fitness"];
   findFormerLeader?: CampaignOptions["findFormerLeader"];
   /** Whether this master follows `masterd program`; its registration says so. */
   controlsProgram?: boolean;

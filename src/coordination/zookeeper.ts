@@ -124,7 +124,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       onPlannedMove: options.onPlannedMove,
       member: this.#member,
       memberId: this.#member?.memberId,
-      eligibility: this.#options.eligibility,
+      fitness: this.#options.fitness,
       findFormerLeader: this.#options.findFormerLeader,
       stopMs: this.#options.stopMs,
       continued,

@@ -18,7 +18,7 @@ import { LatchLeadership } from "./latch_leadership.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { Leadership } from "./leadership.ts";
 import { MaintenanceError, waitForEndOfMaintenance } from "./maintenance.ts";
-import type { Eligibility } from "./queue_place.ts";
+import type { FitnessSource } from "./queue_place.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import {
   SwitchoverCandidate,
@@ -47,7 +47,7 @@ export interface CampaignOptions extends Pick<SwitchoverCandidateOptions, "onPla
   /** The promises that this candidate has to keep. */
   member?: FailsafeMember;
   /** Without it, this candidate ignores priorities and maintenance. */
-  eligibility?: Eligibility;
+  fitness?: FitnessSource;
   findFormerLeader?: TakeoverOptions["findFormerLeader"];
   /** A leadership that has outlasted its latch node. The campaign wins it a new one, or ends with it. */
   continued?: Leadership;
@@ -72,20 +72,20 @@ const BARRED_PAUSE_MS = 500;
  * with another one
  */
 export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise<LatchLeadership> {
-  const { participant, eligibility, continued } = options;
+  const { participant, fitness, continued } = options;
   const latchOptions = toLatchOptions(options);
   const reader = new SwitchoverReader(zk, options);
   let yieldedAt = -Infinity;
   while (true) {
     continued?.lost.throwIfAborted();
-    if (eligibility && !continued) {
-      await waitForEndOfMaintenance(zk, { ...options, ...eligibility });
-      if (eligibility.rank() === RANKS.barred) {
+    if (fitness && !continued) {
+      await waitForEndOfMaintenance(zk, { ...options, ...fitness });
+      if (fitness.rank() === RANKS.barred) {
         await delay(BARRED_PAUSE_MS, options);
         continue;
       }
     }
-    const node = await joinLatch(zk, participant, { ...latchOptions, rank: eligibility?.rank() });
+    const node = await joinLatch(zk, participant, { ...latchOptions, rank: fitness?.rank() });
     options.onQueued?.();
     const switchover = new SwitchoverCandidate(zk, {
       ...options,

@@ -1,5 +1,5 @@
 /**
- * How fit a master is to lead. Its parts only report defects; `who_leads.ts` decides what follows from them.
+ * How fit a master is to lead. Its parts only report defects; `master/policy` decides what follows from them.
  * @module
  */
 

@@ -36,6 +36,8 @@ interface Place {
 const FORMAT = 1;
 const MAX_NAMES = 300;
 
+/** A master that is in `attempts` this often gets no more failbacks. */
+export const MAX_FAILBACKS = 3;
 export const NO_MOVES: MoveRecord = { moves: 0, tried: [], attempts: [] };
 
 const Names = v.fallback(validItems(v.string(), MAX_NAMES), () => []);

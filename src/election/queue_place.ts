@@ -10,7 +10,7 @@ import { readMoves } from "./move_record.ts";
 import { keepWatching, type Round } from "./watch_loop.ts";
 
 /** What decides whether and where a master stands in the queue. */
-export interface Eligibility {
+export interface FitnessSource {
   /** Its current priority, or a lower rank of fitness.ts. */
   rank: () => number;
   /** Called before it joins the queue, and while it stays out. */
@@ -25,7 +25,7 @@ export interface PlaceOptions {
   layout: ElectionLayout;
   node: LatchNode;
   participant: string;
-  eligibility: Eligibility;
+  fitness: FitnessSource;
   /** May be called repeatedly, and when the candidate has been elected meanwhile. */
   onLeave: (reason: LeaveReason) => void;
 }
@@ -43,11 +43,11 @@ export async function watchPlace(
   options: PlaceOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const { eligibility, layout, node, participant, onLeave } = options;
+  const { fitness, layout, node, participant, onLeave } = options;
   let wake = (): void => {};
   let rank = rankOf(node.name);
   const compareRanks = (): void => {
-    if (rank !== eligibility.rank()) wake();
+    if (rank !== fitness.rank()) wake();
     timer = setTimeout(compareRanks, untilTickMs(RANK_INTERVAL_MS));
   };
   let timer = setTimeout(compareRanks, untilTickMs(RANK_INTERVAL_MS));
@@ -56,9 +56,9 @@ export async function watchPlace(
     wake = round.watch;
     if (rankOf(node.name) < 0) {
       const { record } = await readMoves(zk, { layout, ...round });
-      eligibility.onTried(record.tried.includes(participant));
-    } else eligibility.onTried(false);
-    rank = eligibility.rank();
+      fitness.onTried(record.tried.includes(participant));
+    } else fitness.onTried(false);
+    rank = fitness.rank();
     const reason = await reasonToLeave(zk, { ...options, rank }, round);
     if (reason !== undefined) onLeave(reason);
   }, {

@@ -7,7 +7,7 @@ import { type LatchNode, LatchNodeGoneError, type LatchOptions, waitForTurn } fr
 import type { ElectionLayout } from "./layout.ts";
 import { findMaintenance, MaintenanceError, readMaintenance } from "./maintenance.ts";
 import { readPausedLeader } from "./pause.ts";
-import type { Eligibility } from "./queue_place.ts";
+import type { FitnessSource } from "./queue_place.ts";
 import { readRegistrations, type RegisteredMaster } from "./registration.ts";
 import { watchUntil } from "./watch_loop.ts";
 
@@ -15,7 +15,7 @@ export interface TakeoverOptions extends LatchOptions {
   layout: ElectionLayout;
   participant: string;
   member?: FailsafeMember;
-  eligibility?: Eligibility;
+  fitness?: FitnessSource;
   /** Names a former leader that has unsaved files, and goes first for a limited time. */
   findFormerLeader?: (signal: AbortSignal) => Promise<Obstacle | undefined>;
   logger: Logger;
@@ -65,14 +65,14 @@ export async function waitForTakeover(
 
 async function readRestrictions(
   zk: ZooKeeper,
-  { layout, participant, member, eligibility, watch, signal }: TakeoverOptions & {
+  { layout, participant, member, fitness, watch, signal }: TakeoverOptions & {
     watch?: Watcher;
   },
 ): Promise<Restrictions> {
   const [pause, failsafe, maintenance] = await Promise.all([
     readPausedLeader(zk, layout.pause, { watch, signal }),
     member && readRecord(zk, layout.failsafe, { watch, signal }),
-    eligibility && readMaintenance(zk, { layout, watch, signal }),
+    fitness && readMaintenance(zk, { layout, watch, signal }),
   ]);
   if (findMaintenance(maintenance, participant)) throw new MaintenanceError();
   return { pause, record: failsafe?.record };

@@ -7,7 +7,7 @@ import { reportToServiceManager } from "../os/systemd/service_manager.ts";
 import { isProgramUnlocked } from "../os/locked_program.ts";
 import { hidesProcesses } from "../os/processes.ts";
 import { ServiceWitness } from "./service_witness.ts";
-import { Standing } from "./standing.ts";
+import { OwnFitness } from "./policy/own_fitness.ts";
 import { takeoverRefusal } from "./takeover_refusal.ts";
 import { statusLine } from "./status_line.ts";
 import { programOf } from "../config/sections/leader_command.ts";
@@ -29,16 +29,16 @@ import type { MasterObserver } from "./master_observer.ts";
 import type { CommandMemory } from "./metrics/command_memory.ts";
 import { describeNode, StartTime } from "./node_status.ts";
 import { Notifications } from "./notify/notifications.ts";
-import { type Obstacle, watchProgram } from "./program_watch.ts";
+import { watchProgram } from "./program_watch.ts";
 import { MasterRole } from "./role.ts";
 import { WorkerRegistry } from "./worker_registry.ts";
 import type { MasterOptions } from "./options.ts";
 import type { Components } from "./components.ts";
 import { HostCheck, type HostCheckSettings } from "../supervisor/health/host_check.ts";
-import type { AutomaticMoves } from "./automatic_moves.ts";
+import type { AutomaticMoves } from "./policy/automatic_moves.ts";
 import { masterEnvironment } from "./command_environment.ts";
-import { defectsOf, isCommandReady, type Reports } from "./defects.ts";
-import { moveSettings, openMoves, type Placed } from "./open_moves.ts";
+import { defectsOf, type DefectText, isCommandReady, type Reports } from "./policy/defects.ts";
+import { moveSettings, openMoves, type Placed } from "./policy/open_moves.ts";
 
 interface MasterParts extends MasterOptions, Placed {
   member: FailsafeMember | undefined;
@@ -58,7 +58,7 @@ interface Reporters {
 export class BoundMaster {
   readonly address: LeaderAddress;
   readonly role: MasterRole;
-  readonly standing: Standing;
+  readonly fitness: OwnFitness;
   /** The leader that is published in ZooKeeper. */
   readonly leader = new LatestValue<LeaderInformation | undefined>(undefined);
   readonly witness: ServiceWitness = new ServiceWitness(() =>
@@ -72,7 +72,7 @@ export class BoundMaster {
   readonly #start = new StartTime();
   #components: Components | undefined;
   #reporters: Reporters | undefined;
-  #programProblem: Obstacle | undefined;
+  #programDefect: DefectText | undefined;
   /** A command may create its own files, so a check from before its start says nothing about a leader. */
   #wasCheckedAsLeader = false;
 
@@ -87,7 +87,7 @@ export class BoundMaster {
       environment: () => masterEnvironment(options.address, confDir),
       logger,
     });
-    this.standing = new Standing({
+    this.fitness = new OwnFitness({
       settings: () => moveSettings(options),
       defects: () => defectsOf(this.#reports),
       command: () => this.#components?.command,
@@ -97,7 +97,7 @@ export class BoundMaster {
     });
     this.#moves = openMoves(options, {
       role: this.role,
-      standing: this.standing,
+      fitness: this.fitness,
       isCommandReady: programOf(jobmanager.command) === undefined
         ? undefined
         : () => isCommandReady(this.#components?.command?.state.value),
@@ -121,7 +121,7 @@ export class BoundMaster {
   status({ maxWorkers }: { maxWorkers?: number } = {}): NodeStatus {
     const { configuration, workers } = this.#options;
     const { services, command, state } = this.#components ?? {};
-    const obstacle = this.#obstacle;
+    const standbyDefect = this.#standbyDefect;
     const hostCheck = this.#check.status.value;
     return describeNode({
       ...this.address,
@@ -150,18 +150,18 @@ export class BoundMaster {
       },
       refusesTakeover: takeoverRefusal(configuration, {
         host: this.address.host,
-        standing: this.standing,
+        fitness: this.fitness,
         isStopped: command?.switch.isStopped,
       }) !== undefined,
       possibleLeader: this.#options.member?.possibleLeader,
-      cannotLead: obstacle?.reason,
-      cannotLeadAdvice: obstacle?.advice,
+      cannotLead: standbyDefect?.reason,
+      cannotLeadAdvice: standbyDefect?.advice,
       hostProblems: this.#host.problems,
       droppedLogLines: this.#options.log?.dropped,
       validationProblem: this.#components?.validation?.failure?.problem,
       notifyProblem: this.#reporters?.notifications.problem,
       unconfirmedLeader: this.#options.member?.unconfirmedLeader,
-      standing: { ...this.standing.status, ...this.#moves.status, ...(hostCheck && { hostCheck }) },
+      policy: { ...this.fitness.status, ...this.#moves.status, ...(hostCheck && { hostCheck }) },
       hasHotStandby: configuration.jobmanager.command?.standby === "hot",
       startsAtBoot: this.#options.serviceManager?.startsAtBoot,
       unitMismatch: this.#options.serviceManager?.unitMismatch,
@@ -173,8 +173,8 @@ export class BoundMaster {
   /** Adds a file that this leader needs to start its command again. A standby reports that as `cannotLead`. */
   withMissingFile(report: ConfigurationReport | undefined): ConfigurationReport | undefined {
     const isLeader = this.#wasCheckedAsLeader && this.role.name === "leader";
-    if (!report || !isLeader || !this.#programProblem || awaitsNewCommand(report)) return report;
-    return { ...report, unusable: [...report.unusable ?? [], this.#programProblem.reason] };
+    if (!report || !isLeader || !this.#programDefect || awaitsNewCommand(report)) return report;
+    return { ...report, unusable: [...report.unusable ?? [], this.#programDefect.reason] };
   }
 
   /** The status, and the number of all workers. */
@@ -203,7 +203,7 @@ export class BoundMaster {
       role,
       workers,
       observer,
-      standing: this.standing,
+      fitness: this.fitness,
       moves: this.#moves,
       logger,
       ...election,
@@ -253,8 +253,8 @@ export class BoundMaster {
 
   #watchProgram(signal: AbortSignal): Promise<void> {
     const { settings, confinement: { user } } = this.#options;
-    const onResult = (problem: Obstacle | undefined) => {
-      this.#programProblem = problem;
+    const onResult = (problem: DefectText | undefined) => {
+      this.#programDefect = problem;
       this.#wasCheckedAsLeader = this.role.name === "leader";
     };
     return watchProgram(() => settings().configuration, { user, onResult }, signal);
@@ -276,17 +276,17 @@ export class BoundMaster {
       address: virtualIps?.defect,
       watchdog: watchdog?.problem,
       // Without a command, an address or a watchdog, a takeover needs no disk.
-      runDirectory: (command ?? virtualIps ?? watchdog) && this.#host.obstacle,
-      requiredFile: this.#programProblem,
-      storage: state?.obstacle,
+      runDirectory: (command ?? virtualIps ?? watchdog) && this.#host.defect,
+      requiredFile: this.#programDefect,
+      storage: state?.defect,
       lease: services?.leaseProblem,
     };
   }
 
   /** Why this standby is not ready, apart from its connection. Failsafe mode can hold back a master that is fit. */
-  get #obstacle(): Partial<Obstacle> | undefined {
+  get #standbyDefect(): Partial<DefectText> | undefined {
     if (this.role.name !== "standby") return undefined;
-    const { worst } = this.standing;
+    const { worst } = this.fitness;
     return worst && worst.level !== "recovering"
       ? worst
       : { reason: this.#options.member?.problem };

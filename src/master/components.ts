@@ -5,7 +5,7 @@ import { requestStatus } from "../diagnosis/collect/master_status.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import type { OpenServices } from "../coordination/open.ts";
 import type { HighAvailabilityServices, SessionSource } from "../coordination/services.ts";
-import type { Standing } from "./standing.ts";
+import type { OwnFitness } from "./policy/own_fitness.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import type { LeaderAddress, LeaderInformation } from "../election/leadership.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
@@ -59,7 +59,7 @@ interface ComponentParts {
   master: {
     address: LeaderAddress;
     startedAt: Date;
-    standing: Standing;
+    fitness: OwnFitness;
     leader: LatestValue<LeaderInformation | undefined>;
   };
   web: WebClient;
@@ -89,7 +89,7 @@ export async function openComponents(
       onSession: recorder?.sessionOpened,
       observer: metrics,
       master: member && { member, masterCount },
-      eligibility: master.standing,
+      fitness: master.fitness,
       findFormerLeader: async (signal) => await state?.formerLeader?.obstacle(signal),
       controlsProgram: true,
       bootId: bootId(),

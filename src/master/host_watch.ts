@@ -15,7 +15,7 @@ import { checkDirectory, type DirectoryCheck } from "../os/background_file.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { DISK_LIMIT_MS } from "../os/file_updates.ts";
 import { CONTENTS } from "../zookeeper_daemon/data_directory.ts";
-import type { Obstacle } from "./program_watch.ts";
+import type { DefectText } from "./policy/defects.ts";
 
 const INTERVAL_MS = 2000;
 const SEARCH_INTERVAL_MS = 60_000;
@@ -61,7 +61,7 @@ export class HostWatch {
   }
 
   /** A takeover writes the session file and the token of the command. Nothing else waits for a disk. */
-  get obstacle(): Obstacle | undefined {
+  get defect(): DefectText | undefined {
     const problems = this.#directories.map(({ problem }) => problem);
     const problem = problems.find((problem) => problem?.resource === "run-directory");
     if (problem === undefined) return undefined;

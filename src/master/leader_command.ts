@@ -23,7 +23,7 @@ import type { Lease } from "../supervisor/virtual_ip/guarded_addresses.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
 import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
 import { CommandSessions, type CommandSessionsOptions } from "./command_sessions.ts";
-import type { CommandReport } from "./defects.ts";
+import type { CommandReport } from "./policy/defects.ts";
 import type { PlannedMove } from "../election/switchover/planned_move.ts";
 import { PlannedStop } from "./planned_stop.ts";
 import { untilStopIsOverdue } from "./unreachable_stop.ts";

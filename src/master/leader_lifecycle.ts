@@ -15,8 +15,8 @@ import type { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import type { WorkerRegistry } from "./worker_registry.ts";
 import { GiveUpError } from "../election/fitness.ts";
-import type { AutomaticMoves } from "./automatic_moves.ts";
-import type { Standing } from "./standing.ts";
+import type { AutomaticMoves } from "./policy/automatic_moves.ts";
+import type { OwnFitness } from "./policy/own_fitness.ts";
 
 /** What a master needs to take part in elections. */
 export interface Candidate {
@@ -24,7 +24,7 @@ export interface Candidate {
   /** The address of this master; published while it leads. */
   address: LeaderAddress;
   role: Pick<MasterRole, "enter" | "phase">;
-  standing: Pick<Standing, "worst" | "onElected" | "onGaveUp" | "onError">;
+  fitness: Pick<OwnFitness, "worst" | "onElected" | "onGaveUp" | "onError">;
   moves: Pick<AutomaticMoves, "pause">;
   workers: Pick<WorkerRegistry, "open" | "close">;
   /** Absent where no state is kept. */
@@ -67,7 +67,7 @@ export async function takePartInElections(
       if (signal.aborted) throw signal.reason;
       const pauseMs = Math.round(pause.next().value);
       logger.warn("could not become leader", { error: error as Error, pauseMs });
-      candidate.standing.onError(describeError(error));
+      candidate.fitness.onError(describeError(error));
       await delay(pauseMs, { signal });
     }
   }
@@ -98,18 +98,18 @@ async function hold(
   candidate: Candidate,
   signal: AbortSignal,
 ): Promise<void> {
-  const { role, standing, workers, observer, logger } = candidate;
+  const { role, fitness, workers, observer, logger } = candidate;
   const { leaderSessionId, epoch, isForced } = leadership;
   logger.info("leadership acquired", { leaderSessionId, epoch, ...isForced && { isForced } });
   let gaveUp: { reason: string; coolDownMs: number } | undefined;
   try {
-    standing.onElected();
+    fitness.onElected();
     observer?.elected?.(leadership);
     workers.open(leadership);
     const end = await serveTerm(leadership, candidate, signal);
     observer?.leadershipEnded?.(leadership, end);
     if (end.kind === "gave-up") {
-      gaveUp = { reason: end.defect.reason, coolDownMs: standing.onGaveUp(end.defect) };
+      gaveUp = { reason: end.defect.reason, coolDownMs: fitness.onGaveUp(end.defect) };
     }
   } finally {
     workers.close();
@@ -144,7 +144,7 @@ async function serveTerm(
       own.abort(reason);
     },
   };
-  const { worst } = candidate.standing;
+  const { worst } = candidate.fitness;
   if (worst?.level === "barred") return { kind: "gave-up", defect: worst };
   candidate.role.enter({ kind: "elected", term });
   try {
@@ -171,14 +171,14 @@ async function standBy(
 }
 
 async function campaign(
-  { services, address, state, command, standing, role, observer }: Candidate,
+  { services, address, state, command, fitness, role, observer }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
-  const onQueued = () => standing.onError(undefined);
+  const onQueued = () => fitness.onError(undefined);
   // Only ZooKeeper has a queue, out of which the campaign keeps a barred master.
   if (services.connection.value.kind === "none") {
-    while (standing.worst?.level === "barred") await delay(BARRED_PAUSE_MS, { signal });
+    while (fitness.worst?.level === "barred") await delay(BARRED_PAUSE_MS, { signal });
     onQueued();
   }
   // These steps overlap with the write that confirms the leadership.

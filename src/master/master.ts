@@ -96,7 +96,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     confinement,
     settings: () => applied.value,
   });
-  outageMs = () => master.standing.outageMs;
+  outageMs = () => master.fitness.outageMs;
 
   // These report what the master does, and ask it for its status.
   const metrics = await openMetrics(() => master.measure({ maxWorkers: 0 }));

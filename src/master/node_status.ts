@@ -55,7 +55,7 @@ export interface NodeFacts extends LeaderAddress {
   notifyProblem?: string;
   validationProblem?: string;
   unconfirmedLeader?: NodeStatus["unconfirmedLeader"];
-  standing?: Pick<
+  policy?: Pick<
     NodeStatus,
     "priority" | "maintenance" | "fitness" | "failback" | "moves" | "hostCheck"
   >;
@@ -116,7 +116,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.role.kind === "elected" && isHeld(facts.role.term.leadership) && { isElected: true }),
     ...(facts.isUnlocked && { isUnlocked: true }),
     ...facts.unsavedChanges,
-    ...facts.standing,
+    ...facts.policy,
   };
 }
 

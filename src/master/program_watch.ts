@@ -4,29 +4,24 @@ import type { Configuration } from "../config/configuration.ts";
 import { type RequiredFile, requiredFiles } from "../config/required_files/required_files.ts";
 import type { CommandUser } from "../supervisor/launch/command_user.ts";
 import { findMissingFiles, type MissingFile } from "../supervisor/launch/program_check.ts";
-
-/** Why a master cannot lead, and what to do. */
-export interface Obstacle {
-  readonly reason: string;
-  readonly advice: string;
-}
+import type { DefectText } from "./policy/defects.ts";
 
 const INTERVAL_MS = 10_000;
 
 /** Checks regularly whether this master could start its command, so that a failover is not the first to find out. */
 export async function watchProgram(
   configuration: () => Configuration,
-  { user, onResult }: { user?: CommandUser; onResult: (problem: Obstacle | undefined) => void },
+  { user, onResult }: { user?: CommandUser; onResult: (problem: DefectText | undefined) => void },
   signal: AbortSignal,
 ): Promise<void> {
-  const findObstacle = async () => {
+  const findDefect = async () => {
     const directory = Deno.cwd();
     const files = requiredFiles(configuration(), directory);
     const [missing] = await findMissingFiles(files, { cwd: ".", user, signal });
     return missing && describe(missing, { directory, user });
   };
   while (true) {
-    await findObstacle().then(
+    await findDefect().then(
       onResult,
       // A check that fails on a busy host says nothing about the program.
       () => {},
@@ -38,7 +33,7 @@ export async function watchProgram(
 function describe(
   { kind, path, key, problem, isOfCommandUser }: MissingFile<RequiredFile>,
   { directory, user }: { directory: string; user?: CommandUser },
-): Obstacle {
+): DefectText {
   const place = kind === "program" && !path.includes("/") ? path : resolve(directory, path);
   const who = user && isOfCommandUser ? `the user ${user.name}` : "the master's user";
   const [verb, remedy] = kind === "program"

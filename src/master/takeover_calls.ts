@@ -20,7 +20,7 @@ import { takeoverRefusal } from "./takeover_refusal.ts";
 
 export interface TakeoverCalls {
   configuration: Configuration;
-  master: Pick<BoundMaster, "address" | "components" | "standing">;
+  master: Pick<BoundMaster, "address" | "components" | "fitness">;
   audit: Pick<AuditLog, "record">;
   /** Aborts when this master stops. */
   signal: AbortSignal;
@@ -77,9 +77,9 @@ async function useProof(
 async function takeOver(
   { configuration, master, signal }: TakeoverCalls,
 ): Promise<string | undefined> {
-  const { address: { host }, standing, components } = master;
+  const { address: { host }, fitness, components } = master;
   const isStopped = components?.command?.switch.isStopped;
-  const refusal = takeoverRefusal(configuration, { host, standing, isStopped });
+  const refusal = takeoverRefusal(configuration, { host, fitness, isStopped });
   if (refusal !== undefined) return refusal;
   const takeover = components?.services.takeover;
   return takeover === undefined ? "it is still starting" : await takeover.request(signal);

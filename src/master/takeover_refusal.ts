@@ -5,14 +5,14 @@
 import type { Configuration } from "../config/configuration.ts";
 import { isRemoval } from "../election/maintenance.ts";
 import { isLoopback } from "../net/locality.ts";
-import type { Standing } from "./standing.ts";
+import type { OwnFitness } from "./policy/own_fitness.ts";
 
 const FORGET = "without ZooKeeper, only a restart of this master ends that";
 
 /** Undefined if only the other masters or ZooKeeper could still prevent the takeover. */
 export function takeoverRefusal(
   { zookeeper, state, rest, http }: Configuration,
-  { host, standing, isStopped }: { host: string; standing: Standing; isStopped?: boolean },
+  { host, fitness, isStopped }: { host: string; fitness: OwnFitness; isStopped?: boolean },
 ): string | undefined {
   if (!zookeeper.isFailsafe) {
     return "without masterd.failsafe on all hosts, returning masters would not look for it";
@@ -24,11 +24,11 @@ export function takeoverRefusal(
   const isHidden = isLoopback(rest.bindAddress ?? "") && !isLoopback(host) &&
     !http.publicUrl?.includes("{");
   if (isHidden) return `returning masters could not reach it at ${rest.bindAddress}`;
-  const { maintenance } = standing.status;
+  const { maintenance } = fitness.status;
   if (maintenance && isRemoval(maintenance)) {
     return "its host was removed, so returning masters would not look for it";
   }
   if (maintenance) return `it is in maintenance; ${FORGET}`;
   if (isStopped) return `an operator has stopped the program; ${FORGET}`;
-  return standing.worst?.level === "barred" ? standing.worst.reason : undefined;
+  return fitness.worst?.level === "barred" ? fitness.worst.reason : undefined;
 }

@@ -1,9 +1,9 @@
 /** Connects the real rule for who leads to a simulated master, as `BoundMaster` does for a real one. */
 import { OPEN_ACL } from "zookeeper";
 import type { Logger } from "../../src/base/log/logger.ts";
-import { AutomaticMoves } from "../../src/master/automatic_moves.ts";
-import { defectsOf, isCommandReady, type Reports } from "../../src/master/defects.ts";
-import { Standing } from "../../src/master/standing.ts";
+import { AutomaticMoves } from "../../src/master/policy/automatic_moves.ts";
+import { defectsOf, isCommandReady, type Reports } from "../../src/master/policy/defects.ts";
+import { OwnFitness } from "../../src/master/policy/own_fitness.ts";
 import type { HostCheck } from "../../src/supervisor/health/host_check.ts";
 import { layout } from "./cluster.ts";
 import { type Master, PORT } from "./master.ts";
@@ -14,14 +14,14 @@ const MISSING = { reason: "its program is missing", advice: "" };
 export function openFitness(
   master: Master,
   logger: Logger,
-): { standing: Standing; moves: AutomaticMoves } {
+): { fitness: OwnFitness; moves: AutomaticMoves } {
   const { cluster, name, role, restarts, isOld } = master;
   const settings = () => ({
     priority: cluster.priorities[name] ?? 0,
     failbackDelayMs: isOld ? undefined : cluster.settings.failbackDelayMs,
     coolDownMs: cluster.settings.coolDownMs,
   });
-  const standing = new Standing({
+  const fitness = new OwnFitness({
     settings,
     defects: () => isOld ? [] : defectsOf(reportsOf(master)),
     command: () => undefined,
@@ -33,7 +33,7 @@ export function openFitness(
     layout,
     acl: OPEN_ACL,
     role,
-    standing,
+    fitness,
     settings,
     isCommandReady: () => isCommandReady(restarts.state),
     saveFiles: (signal) => master.state?.saveFiles(signal),
@@ -46,7 +46,7 @@ export function openFitness(
     },
     logger,
   });
-  return { standing, moves };
+  return { fitness, moves };
 }
 
 export async function reviewAfterFailures(
@@ -67,7 +67,7 @@ function reportsOf(master: Master): Reports {
     hostCheck: check?.status.value,
     address: virtualIps?.defect,
     requiredFile: cluster.isUnfit(name) ? MISSING : undefined,
-    storage: state?.obstacle,
+    storage: state?.defect,
     lease: services?.leaseProblem,
   };
 }

@@ -11,8 +11,8 @@ import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
 import { followProgram } from "../../src/master/program/service.ts";
 import type { ProgramFollower } from "../../src/election/program/follower.ts";
-import type { AutomaticMoves } from "../../src/master/automatic_moves.ts";
-import type { Standing } from "../../src/master/standing.ts";
+import type { AutomaticMoves } from "../../src/master/policy/automatic_moves.ts";
+import type { OwnFitness } from "../../src/master/policy/own_fitness.ts";
 import type { StateService } from "../../src/master/state/state_service.ts";
 import type { VirtualIps } from "../../src/supervisor/virtual_ip/virtual_ips.ts";
 import { MasterRole } from "../../src/master/role.ts";
@@ -87,7 +87,7 @@ export class Master {
   virtualIps: VirtualIps | undefined;
   program: ProgramFollower | undefined;
   check: HostCheck | undefined;
-  readonly standing: Standing;
+  readonly fitness: OwnFitness;
   readonly moves: AutomaticMoves;
   readonly restarts: Restarts;
   readonly role = new MasterRole(() => {});
@@ -110,7 +110,7 @@ export class Master {
     const write = (line: string) => this.actor.log(line.slice(line.indexOf(" - ") + 3, -1));
     this.#logger = createLogger(name, { write });
     this.restarts = new Restarts(this, this.#logger);
-    ({ standing: this.standing, moves: this.moves } = openFitness(this, this.#logger));
+    ({ fitness: this.fitness, moves: this.moves } = openFitness(this, this.#logger));
     this.actor.after(0, () => this.#run().catch((error) => this.#failed(error)));
   }
 
@@ -123,7 +123,7 @@ export class Master {
   }
 
   get isCoolingDown(): boolean {
-    return this.standing.defects.some(({ reason }) => reason.startsWith("it gave up"));
+    return this.fitness.defects.some(({ reason }) => reason.startsWith("it gave up"));
   }
 
   get stopGraceMs(): number {
@@ -171,7 +171,7 @@ export class Master {
     const { signal } = this.#stopping;
     this.actor.log(`started as ${this.name}${this.isOld ? ", with an older version" : ""}`);
     const services = this.services = this.#openServices();
-    const { cluster, standing, moves, isOld } = this;
+    const { cluster, fitness, moves, isOld } = this;
     const logger = this.#logger;
     const check = this.check = !isOld && cluster.settings.hasHostCheck
       ? openHostCheck(this, logger)
@@ -194,7 +194,7 @@ export class Master {
       program,
       state,
       virtualIps,
-      standing,
+      fitness,
       moves,
       address: { host: this.name, webuiPort: PORT, rpcPort: 1 },
       role: this.role,
@@ -254,7 +254,7 @@ export class Master {
       controlsProgram: !this.isOld,
       openSocket: ensemble.socketsFor(this.actor),
       onSession: ({ id }) => this.#sessionId = id,
-      eligibility: this.isOld ? undefined : this.standing,
+      fitness: this.isOld ? undefined : this.fitness,
       master: member && { member, masterCount: this.#masterCount },
     });
   }

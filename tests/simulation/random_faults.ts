@@ -1,4 +1,5 @@
-import { MAX_FAILBACKS, PROBATION_MS } from "../../src/election/who_leads.ts";
+import { MAX_FAILBACKS } from "../../src/election/move_record.ts";
+import { PROBATION_MS } from "../../src/master/policy/who_leads.ts";
 import { IPS, LINK_FAULTS } from "./addresses.ts";
 import { Cluster, HOSTS, type Settings } from "./cluster.ts";
 import { BAD_DAYS, type Fault, restarting } from "./bad_days.ts";

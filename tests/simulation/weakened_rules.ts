@@ -128,27 +128,27 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "a renamed host leads",
   },
   "a cool-down never ends early": {
-    file: "../master/standing.ts",
+    file: "../master/policy/own_fitness.ts",
     replace: ["usesModule ? coolDownMs : barredMs", "coolDownMs"],
     scenario: "the last master ends its cool-down",
   },
   "a leader gives up for a standby that cannot serve": {
-    file: "who_leads.ts",
+    file: "../master/policy/who_leads.ts",
     replace: ["rank === RANKS.suspect", "true"],
     scenario: "does not give up for unfit standbys",
   },
   "equal masters take no turns": {
-    file: "who_leads.ts",
+    file: "../master/policy/who_leads.ts",
     replace: ["rank === RANKS.suspect", "false"],
     scenario: "a standby gets its turn",
   },
   "a cool-down ends during an outage": {
-    file: "../master/standing.ts",
+    file: "../master/policy/own_fitness.ts",
     replace: [" && this.#triedAt === undefined", ""],
     scenario: "do not keep out a third",
   },
   "a standby can lead during a pause": {
-    file: "who_leads.ts",
+    file: "../master/policy/who_leads.ts",
     replace: ["(cluster.isPaused)", "(false)"],
     scenario: "restarting its command during a pause",
   },
@@ -161,7 +161,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "an address returns",
   },
   "moves are not damped": {
-    file: "who_leads.ts",
+    file: "../master/policy/who_leads.ts",
     replace: ["dampingMs - cluster.sinceMoveMs", "0"],
     scenario: "the host check fails under load",
   },
@@ -176,7 +176,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "a standby with a slow link",
   },
   "the only master repeats its takeover": {
-    file: "who_leads.ts",
+    file: "../master/policy/who_leads.ts",
     replace: [
       'if (cluster === "hidden")',
       "if (cluster.standbys?.length === 0 && /not ready/.test(defect?.reason))",
@@ -199,7 +199,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     scenario: "has not seen its maintenance",
   },
   "failbacks are not counted": {
-    file: "who_leads.ts",
+    file: "../master/policy/who_leads.ts",
     replace: ["[...attempts, move.to]", "attempts"],
     scenario: "fails whenever it leads",
   },

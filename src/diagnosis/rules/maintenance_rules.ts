@@ -1,7 +1,7 @@
 import { listed } from "../../base/text/phrases.ts";
 import { formatHost } from "../../config/values/host_port.ts";
 import { findMaintenance } from "../../election/maintenance.ts";
-import { MAX_FAILBACKS } from "../../election/who_leads.ts";
+import { MAX_FAILBACKS } from "../../election/move_record.ts";
 import {
   actingLeader,
   answering,

@@ -6,7 +6,7 @@ import type { Heartbeat } from "../heartbeat.ts";
 import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { MaintenanceError } from "../maintenance.ts";
-import { type Eligibility, type LeaveReason, watchPlace } from "../queue_place.ts";
+import { type FitnessSource, type LeaveReason, watchPlace } from "../queue_place.ts";
 import { PlannedMove } from "./planned_move.ts";
 import {
   decideAction,
@@ -34,7 +34,7 @@ export interface SwitchoverCandidateOptions {
   heartbeat: Pick<Heartbeat, "confirm">;
   /** Nor is it ready while it is bound: the leader would stop its command only to be elected again. */
   member?: Pick<FailsafeMember, "boundUntil">;
-  eligibility?: Eligibility;
+  fitness?: FitnessSource;
   /** Whether it still leads in failsafe mode, although it has a new latch node. */
   isContinued?: boolean;
   /** Returns true if the leader lets the move proceed or cancels it later. Otherwise `handover` aborts immediately. */
@@ -62,11 +62,11 @@ export class SwitchoverCandidate implements AsyncDisposable {
   constructor(zk: ZooKeeper, options: SwitchoverCandidateOptions) {
     this.#zk = zk;
     this.#options = options;
-    const { eligibility } = options;
+    const { fitness } = options;
     const onLeave = (reason: LeaveReason) => this.#leave(reason);
     this.#following = Promise.all([
       this.#follow(this.#stop.signal),
-      eligibility && watchPlace(zk, { ...options, eligibility, onLeave }, this.#stop.signal),
+      fitness && watchPlace(zk, { ...options, fitness, onLeave }, this.#stop.signal),
     ]);
   }
 

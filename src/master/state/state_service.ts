@@ -170,7 +170,7 @@ export class StateService implements AsyncDisposable {
   }
 
   /** Why a takeover would fail. Without required entries or files, a leader runs its command with a degraded state. */
-  get obstacle(): string | undefined {
+  get defect(): string | undefined {
     const { required, files: saved } = this.#options.configuration.state;
     const { files, isNeeded, problem } = this.access ?? {};
     if (files?.kind === "unrestorable") return files.problem;

@@ -3,7 +3,7 @@ import type { ZooKeeper } from "zookeeper";
 import { aborted } from "../../../src/base/async/abortable.ts";
 import type { Defect } from "../../../src/election/fitness.ts";
 import { MasterRole } from "../../../src/master/role.ts";
-import { Standing } from "../../../src/master/standing.ts";
+import { OwnFitness } from "../../../src/master/policy/own_fitness.ts";
 import type { StartedCommand, StartOptions } from "../../../src/master/leader_command.ts";
 import { type Candidate, takePartInElections } from "../../../src/master/leader_lifecycle.ts";
 import { FakeServices } from "../../support/fakes/services.ts";
@@ -29,7 +29,7 @@ function take(changes: Partial<Candidate> = {}) {
   const role: MasterRole = new MasterRole(() =>
     role.phase.kind === "leading" && events.push("leader")
   );
-  const standing = new Standing({
+  const fitness = new OwnFitness({
     settings: () => ({ priority: 0 }),
     defects: () => [],
     command: () => undefined,
@@ -40,7 +40,7 @@ function take(changes: Partial<Candidate> = {}) {
     services,
     address: ADDRESS,
     role,
-    standing,
+    fitness,
     moves: { pause: () => Promise.resolve() },
     workers: {
       open: () => void events.push("workers accepted"),
@@ -57,7 +57,7 @@ function take(changes: Partial<Candidate> = {}) {
   return {
     services,
     role,
-    standing,
+    fitness,
     log,
     events,
     stop,
@@ -261,10 +261,10 @@ for (const step of ["state", "address", "command", "publication"] as const) {
     candidate.role.term!.giveUp(FAILURE);
     await candidate.log.line(/gave up leadership.*it fails.*coolDownMs=60000/);
     assert.ok(services.leaderships[0]!.isReleased);
-    assert.equal(candidate.standing.worst?.level, "down");
+    assert.equal(candidate.fitness.worst?.level, "down");
     services.elect();
     await candidate.published(0);
-    assert.equal(candidate.standing.worst, undefined);
+    assert.equal(candidate.fitness.worst, undefined);
   });
 }
 

@@ -7,7 +7,7 @@ import {
 } from "../../../src/master/takeover_calls.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 
-const CASES: [settings: object, standing: object, answer: RegExp][] = [
+const CASES: [settings: object, fitness: object, answer: RegExp][] = [
   [{}, {}, /^200/],
   [{ zookeeper: {} }, {}, /^409.*without masterd.failsafe/s],
   [{ state: { files: {}, required: [] } }, {}, /^409.*saved files/s],
@@ -17,7 +17,7 @@ const CASES: [settings: object, standing: object, answer: RegExp][] = [
   [{}, { worst: { level: "barred", reason: "no watchdog" } }, /^409.*no watchdog/s],
 ];
 
-for (const [settings, standing, expected] of CASES) {
+for (const [settings, fitness, expected] of CASES) {
   Deno.test(`takeoverRoutes() accepts a proof once, and answers ${expected.source}`, async () => {
     await using stack = new AsyncDisposableStack();
     const directory = await Deno.makeTempDir();
@@ -34,7 +34,7 @@ for (const [settings, standing, expected] of CASES) {
       },
       master: {
         address: { host: "a" },
-        standing: { status: {}, ...standing },
+        fitness: { status: {}, ...fitness },
         components: { services: { takeover: { request: () => undefined } } },
       },
       audit: { record: (event: string) => events.push(event) },

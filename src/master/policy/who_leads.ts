@@ -3,8 +3,8 @@
  * replacement of a dead leader: standbys queue by rank, and the first takes over, however impaired it is.
  * @module
  */
-import { type Defect, type MoveCause, RANKS, rankWith, worstOf } from "./fitness.ts";
-import type { MoveRecord } from "./move_record.ts";
+import { type Defect, type MoveCause, RANKS, rankWith, worstOf } from "../../election/fitness.ts";
+import { MAX_FAILBACKS, type MoveRecord } from "../../election/move_record.ts";
 
 /** What the elected master knows. */
 export interface Facts {
@@ -63,7 +63,6 @@ const CHECK_DAMPING_MS = 30_000;
 const TURN_MS = [10_000, 10_000, 20_000] as const;
 /** After this time without a move, the moves are forgotten, and so are the failbacks to the leader. */
 export const PROBATION_MS = 3_600_000;
-export const MAX_FAILBACKS = 3;
 /** The pause before a switchover is repeated that was refused or has failed. */
 const RETRY_MS = 2000;
 /** Standbys sort themselves within this time, except for those of earlier releases. */
@@ -79,7 +78,7 @@ export const BARRED_MS = 5000;
 /** Decides whether the elected master keeps leadership. */
 export function decide(facts: Facts): Decision {
   const { cluster } = facts;
-  const defect = impairmentOf(facts.defects);
+  const defect = decisiveDefect(facts.defects);
   if (defect?.level === "barred") return { kind: "give-up", defect };
   const isDown = defect?.level === "down";
   if (cluster === "hidden") return isDown ? { kind: "give-up", defect } : { kind: "stay" };
@@ -162,7 +161,7 @@ export function afterCancelledFailback(
 }
 
 /** The worst defect for which a leader would move. */
-export function impairmentOf(defects: readonly Defect[]): Defect | undefined {
+export function decisiveDefect(defects: readonly Defect[]): Defect | undefined {
   return worstOf(defects.filter(({ isPending, level }) => !isPending && level !== "recovering"));
 }
 

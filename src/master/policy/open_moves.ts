@@ -1,13 +1,13 @@
-import type { Configuration } from "../config/configuration.ts";
-import { switchoverTimeoutMs } from "../config/sections/leader_command.ts";
-import { formatHostPort } from "../config/values/host_port.ts";
-import { nodeAcl } from "../coordination/zookeeper_access.ts";
-import type { ConfiguredMaster } from "../diagnosis/collect/configured_cluster.ts";
-import { isSameName } from "../diagnosis/text.ts";
-import { electionLayout } from "../election/layout.ts";
-import type { LeaderAddress } from "../election/leadership.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { switchoverTimeoutMs } from "../../config/sections/leader_command.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { nodeAcl } from "../../coordination/zookeeper_access.ts";
+import type { ConfiguredMaster } from "../../diagnosis/collect/configured_cluster.ts";
+import { isSameName } from "../../diagnosis/text.ts";
+import { electionLayout } from "../../election/layout.ts";
+import type { LeaderAddress } from "../../election/leadership.ts";
 import { AutomaticMoves, type AutomaticMovesOptions } from "./automatic_moves.ts";
-import type { StandingOptions } from "./standing.ts";
+import type { OwnFitnessOptions } from "./own_fitness.ts";
 
 export interface Placed {
   address: LeaderAddress;
@@ -17,7 +17,7 @@ export interface Placed {
 
 type Parts = Pick<
   AutomaticMovesOptions,
-  "role" | "standing" | "isCommandReady" | "saveFiles" | "retest" | "logger"
+  "role" | "fitness" | "isCommandReady" | "saveFiles" | "retest" | "logger"
 >;
 
 /** Applies the rule for who leads with the configuration of a master. */
@@ -33,9 +33,9 @@ export function openMoves(master: Placed, parts: Parts): AutomaticMoves {
     settings: () => moveSettings(master),
     async switchOver(to, options) {
       const { configuration } = settings();
-      const { planAndSwitchOver } = await import("../switchover/planned_switchover.ts");
-      const { switchoverText } = await import("../switchover/switchover_text.ts");
-      const { isUnanswered } = await import("../election/switchover/switch_over.ts");
+      const { planAndSwitchOver } = await import("../../switchover/planned_switchover.ts");
+      const { switchoverText } = await import("../../switchover/switchover_text.ts");
+      const { isUnanswered } = await import("../../election/switchover/switch_over.ts");
       const timeoutMs = switchoverTimeoutMs(configuration.jobmanager.command);
       const actor = { by: options.cause.replace("-", " "), from: host };
       const request = { ...options, to, timeoutMs, actor, logger: parts.logger };
@@ -53,7 +53,7 @@ export function openMoves(master: Placed, parts: Parts): AutomaticMoves {
 
 export function moveSettings(
   { address, settings }: Placed,
-): ReturnType<AutomaticMovesOptions["settings"]> & ReturnType<StandingOptions["settings"]> {
+): ReturnType<AutomaticMovesOptions["settings"]> & ReturnType<OwnFitnessOptions["settings"]> {
   const { configuration: { highAvailability, jobmanager: { command } }, masters } = settings();
   const lines = masters.filter(({ host }) => isSameName(host, address.host));
   // With a range of ports, no line has the port that is in use.

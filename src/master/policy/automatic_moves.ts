@@ -1,16 +1,16 @@
 import type { Acl, ZooKeeper } from "zookeeper";
-import type { NodeStatus } from "../api/status.ts";
-import { abandonAfter, abortable } from "../base/async/abortable.ts";
-import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
-import { LatestValue } from "../base/async/latest_value.ts";
-import { runTogether } from "../base/async/run_together.ts";
-import { monotonicNow } from "../base/clock.ts";
-import { describeError, type Logger } from "../base/log/logger.ts";
-import { readCandidates, STATE_COMMAND } from "../election/candidates.ts";
-import type { MoveCause } from "../election/fitness.ts";
-import { rankOf } from "../election/latch_order.ts";
-import type { ElectionLayout } from "../election/layout.ts";
-import { type MoveRecord, NO_MOVES, readMoves, writeMoves } from "../election/move_record.ts";
+import type { NodeStatus } from "../../api/status.ts";
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
+import { delay, sleep, untilTickMs } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
+import { readCandidates, STATE_COMMAND } from "../../election/candidates.ts";
+import type { MoveCause } from "../../election/fitness.ts";
+import { rankOf } from "../../election/latch_order.ts";
+import type { ElectionLayout } from "../../election/layout.ts";
+import { type MoveRecord, NO_MOVES, readMoves, writeMoves } from "../../election/move_record.ts";
 import {
   afterCancelledFailback,
   type ClusterFacts,
@@ -18,13 +18,13 @@ import {
   DAMPING_MS,
   decide,
   type Decision,
+  decisiveDefect,
   type Facts,
-  impairmentOf,
   PROBATION_MS,
-} from "../election/who_leads.ts";
-import type { MasterRole, Term } from "./role.ts";
-import type { Standing } from "./standing.ts";
-import { AnySignal } from "../base/async/any_signal.ts";
+} from "./who_leads.ts";
+import type { MasterRole, Term } from "../role.ts";
+import type { OwnFitness } from "./own_fitness.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
 
 export interface AutomaticMovesOptions {
   participant: string;
@@ -32,7 +32,7 @@ export interface AutomaticMovesOptions {
   acl: readonly Acl[];
   usesModule?: boolean;
   role: Pick<MasterRole, "phase" | "term">;
-  standing: Pick<Standing, "defects" | "review" | "onTried">;
+  fitness: Pick<OwnFitness, "defects" | "review" | "onTried">;
   /** As last loaded. */
   settings: () => { priority: number; failbackDelayMs?: number; coolDownMs?: number };
   /** Absent without a command. */
@@ -119,7 +119,7 @@ export class AutomaticMoves {
     const reviewAll = async (signal: AbortSignal): Promise<never> => {
       while (true) {
         await delay(untilTickMs(INTERVAL_MS), { signal });
-        this.#options.standing.review();
+        this.#options.fitness.review();
         await this.review();
       }
     };
@@ -155,20 +155,20 @@ export class AutomaticMoves {
   }
 
   #observe(term: Term): Observed {
-    const { role, standing, isCommandReady } = this.#options;
+    const { role, fitness, isCommandReady } = this.#options;
     const now = monotonicNow();
     if (this.#observed?.ended !== term.ended) {
       const seenAt = new Map<string, number>();
       this.#observed = { ...term, movedAt: now, servingSince: now, seenAt };
     }
     const observed = this.#observed;
-    const defect = impairmentOf(standing.defects);
+    const defect = decisiveDefect(fitness.defects);
     const isServing = role.phase.kind === "leading" && isCommandReady?.() !== false &&
       defect?.level !== "down";
     observed.isSwitchoverStuck &&= defect !== undefined || !isServing;
     observed.servingSince = isServing ? Math.min(observed.servingSince, now) : Infinity;
     if (this.#isStable(observed)) {
-      standing.onTried(false);
+      fitness.onTried(false);
       if (defect === undefined) this.#failedAt.clear();
     }
     return observed;
@@ -180,14 +180,14 @@ export class AutomaticMoves {
   }
 
   async #decide(observed: Observed): Promise<void> {
-    const { participant, role, standing, settings, isCommandReady, logger } = this.#options;
+    const { participant, role, fitness, settings, isCommandReady, logger } = this.#options;
     const cluster = await this.#clusterFacts(observed);
     if (observed.ended.aborted) return;
     const { priority, failbackDelayMs } = settings();
     const decision = observed.decision = decide({
       participant,
       priority,
-      defects: standing.defects,
+      defects: fitness.defects,
       hasCommand: isCommandReady !== undefined,
       isPublished: role.phase.kind === "leading",
       isSwitchoverStuck: observed.isSwitchoverStuck,
@@ -215,22 +215,22 @@ export class AutomaticMoves {
   }
 
   async #endTurn(observed: Observed, { record }: { record: MoveRecord }): Promise<void> {
-    const { saveFiles, standing, logger } = this.#options;
+    const { saveFiles, fitness, logger } = this.#options;
     const problem = await saveFiles(observed.ended);
     if (problem !== undefined) return this.#stays(observed, problem);
     await this.#write(observed, record)
       .catch((error) => logger.warn("cannot record the move", { error }));
     // An operator may have restarted the command meanwhile.
-    const defect = impairmentOf(standing.defects);
+    const defect = decisiveDefect(fitness.defects);
     if (defect?.level === "down" && !defect.keepsTurn) observed.giveUp(defect);
   }
 
   async #clusterFacts(observed: Observed): Promise<Facts["cluster"]> {
-    const { standing, settings, usesModule } = this.#options;
+    const { fitness, settings, usesModule } = this.#options;
     const { leadership: { fence }, ended: signal, record, seenAt } = observed;
     observed.seenAt = new Map();
     if (fence === undefined) return usesModule ? "hidden" : ALONE;
-    const defect = impairmentOf(standing.defects);
+    const defect = decisiveDefect(fitness.defects);
     // The standbys do not matter to a barred leader, nor to one without a reason to move or a move to forget.
     const isIdle = !defect && settings().failbackDelayMs === undefined && record?.moves === 0 &&
       record.tried.length === 0;
@@ -257,9 +257,9 @@ export class AutomaticMoves {
     const now = monotonicNow();
     const seen = new Map(queue.map(({ name }) => [name, seenAt.get(name) ?? now]));
     // The delay of a failback starts again after these.
-    const { role, standing } = this.#options;
+    const { role, fitness } = this.#options;
     const isHeld = isFailbackHeld || role.phase.kind !== "leading";
-    const isSuspended = pause || isHeld && !impairmentOf(standing.defects);
+    const isSuspended = pause || isHeld && !decisiveDefect(fitness.defects);
     if (!isSuspended) observed.seenAt = seen;
     observed.record = record;
     const standbys = observed.standbys = queue.filter(({ owner, participant }) =>
@@ -280,7 +280,7 @@ export class AutomaticMoves {
     { to, cause, record }: Switchover,
     signal: AbortSignal,
   ): Promise<void> {
-    const { standing, retest, switchOver, logger } = this.#options;
+    const { fitness, retest, switchOver, logger } = this.#options;
     const needless = new Error("Its cause has passed");
     const cancelled = new AbortController();
     using ended = new AnySignal([signal, cancelled.signal]);
@@ -288,7 +288,7 @@ export class AutomaticMoves {
     const onPlan = async (): Promise<void> => {
       this.#cancelFailback = undefined;
       await retest(signal);
-      if ((impairmentOf(standing.defects)?.cause ?? "failback") !== cause) throw needless;
+      if ((decisiveDefect(fitness.defects)?.cause ?? "failback") !== cause) throw needless;
       // After a wait for the target, the plan may be about another leader.
       if (observed.ended.aborted) throw needless;
       logger.info("switching over to a better master", { to, cause });
@@ -338,8 +338,8 @@ export class AutomaticMoves {
 
   /** Logs once why an impaired leader stays. */
   #stays(observed: Observed, why: string | undefined): void {
-    const { standing: { defects }, logger } = this.#options;
-    const reason = impairmentOf(defects)?.reason;
+    const { fitness: { defects }, logger } = this.#options;
+    const reason = decisiveDefect(defects)?.reason;
     if (defects.length === 0) observed.logged = undefined;
     if (!reason || !why || why === observed.logged || observed.ended.aborted) return;
     observed.logged = why;

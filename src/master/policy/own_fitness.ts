@@ -1,14 +1,14 @@
-import type { NodeStatus } from "../api/status.ts";
-import { monotonicNow } from "../base/clock.ts";
-import type { Logger } from "../base/log/logger.ts";
-import { describePause } from "../diagnosis/text.ts";
-import { type Defect, fitnessOf, rankWith, worstOf } from "../election/fitness.ts";
-import type { Maintenance } from "../election/maintenance.ts";
-import type { Eligibility } from "../election/queue_place.ts";
-import { BARRED_MS, COOL_DOWN_MS } from "../election/who_leads.ts";
-import type { LeaderCommand } from "./leader_command.ts";
+import type { NodeStatus } from "../../api/status.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import { describePause } from "../../diagnosis/text.ts";
+import { type Defect, fitnessOf, rankWith, worstOf } from "../../election/fitness.ts";
+import type { Maintenance } from "../../election/maintenance.ts";
+import type { FitnessSource } from "../../election/queue_place.ts";
+import { BARRED_MS, COOL_DOWN_MS } from "./who_leads.ts";
+import type { LeaderCommand } from "../leader_command.ts";
 
-export interface StandingOptions {
+export interface OwnFitnessOptions {
   /** As last loaded. */
   settings: () => { priority: number; coolDownMs?: number };
   /** What the parts of this master report at the moment. */
@@ -30,15 +30,15 @@ interface Failure {
 }
 
 /** The fitness of this master: the defects that its parts report, and those that it remembers. */
-export class Standing implements Eligibility {
-  readonly #options: StandingOptions;
+export class OwnFitness implements FitnessSource {
+  readonly #options: OwnFitnessOptions;
   /** When this master first gave up during the current outage. */
   #triedAt: number | undefined;
   #failure: Failure | undefined;
   #maintenance: Maintenance | undefined;
   #error: string | undefined;
 
-  constructor(options: StandingOptions) {
+  constructor(options: OwnFitnessOptions) {
     this.#options = options;
   }
 

@@ -1,8 +1,9 @@
-import { HOST_CHECK_ADVICE } from "../diagnosis/rules/host_check_rules.ts";
-import type { Defect } from "../election/fitness.ts";
-import type { CommandState } from "../supervisor/command_state.ts";
-import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
-import type { Obstacle } from "./program_watch.ts";
+import { HOST_CHECK_ADVICE } from "../../diagnosis/rules/host_check_rules.ts";
+import type { Defect } from "../../election/fitness.ts";
+import type { CommandState } from "../../supervisor/command_state.ts";
+import type { HostCheckStatus } from "../../supervisor/health/host_check.ts";
+
+export type DefectText = Required<Pick<Defect, "reason" | "advice">>;
 
 /** What the parts of a master report. A part that is not configured, or has no problem, is absent. */
 export interface Reports {
@@ -10,9 +11,9 @@ export interface Reports {
   command?: CommandReport;
   hostCheck?: HostCheckStatus;
   address?: Defect;
-  watchdog?: Obstacle;
-  runDirectory?: Obstacle;
-  requiredFile?: Obstacle;
+  watchdog?: DefectText;
+  runDirectory?: DefectText;
+  requiredFile?: DefectText;
   /** Why it could not read the state or restore the files that the command needs. */
   storage?: string;
   /** Why its heartbeats give it no lease. */
@@ -41,12 +42,12 @@ export function defectsOf(reports: Reports): Defect[] {
   const { isElected, command } = reports;
   const failure = command && commandDefect(command, isElected);
   // What would only hinder a takeover is no reason to stop a service that runs, but it can explain a failure.
-  const obstacles = isElected && !failure
+  const hindering = isElected && !failure
     ? []
     : takeoverDefects(reports).map((defect) => ({ ...defect, isPending: isElected }));
   const unfenced: Defect | undefined = reports.watchdog &&
     { level: "barred", cause: "host", ...reports.watchdog };
-  return [unfenced, ...obstacles, addressDefect(reports), failure, checkDefect(reports)].filter((
+  return [unfenced, ...hindering, addressDefect(reports), failure, checkDefect(reports)].filter((
     one,
   ) => one !== undefined);
 }

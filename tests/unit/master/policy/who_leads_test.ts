@@ -1,13 +1,13 @@
 import assert from "node:assert/strict";
-import { type Defect, RANKS } from "../../../src/election/fitness.ts";
-import { NO_MOVES } from "../../../src/election/move_record.ts";
+import { type Defect, RANKS } from "../../../../src/election/fitness.ts";
+import { NO_MOVES } from "../../../../src/election/move_record.ts";
 import {
   type ClusterFacts,
   decide,
   type Facts,
   type Standby,
-} from "../../../src/election/who_leads.ts";
-import { defectsOf, type Reports } from "../../../src/master/defects.ts";
+} from "../../../../src/master/policy/who_leads.ts";
+import { defectsOf, type Reports } from "../../../../src/master/policy/defects.ts";
 
 type Situation = Partial<Facts & ClusterFacts & Reports>;
 
