@@ -19,7 +19,7 @@ masterd() { on "$1" /opt/masterd/masterd "${@:2}"; }
 prints() { grep -E -- "$1" <<<"$("${@:2}" 2>&1 || true)"; } # PATTERN COMMAND...
 changed_hosts() { grep -c 'changed=[1-9]' "${work}/output" || true; }
 starts() { wc -l <"${observed}/starts"; }
-pids() { for n in 1 2 3; do on "${n}" "systemctl show --value -p MainPID 'masterd-*$1*'"; done; } # DAEMON
+runs() { for n in 1 2 3; do on "${n}" "systemctl show --value -p InvocationID 'masterd-*$1*'"; done; } # DAEMON
 serves() { curl --noproxy '*' -fs -m 1 --connect-timeout 0.3 -o /dev/null "http://10.77.0.$1:7000"; }
 
 play() {
@@ -64,17 +64,17 @@ set_up() {
 
 repeat() {
   local before
-  before="$(pids '')"
+  before="$(runs '')"
   play
-  [[ "$(changed_hosts)" == 0 && "$(pids '')" == "${before}" ]]
+  [[ "$(changed_hosts)" == 0 && "$(runs '')" == "${before}" ]]
 }
 
 add_address() {
   local before servers n
-  before="$(starts)" servers="$(pids zookeeper)"
+  before="$(starts)" servers="$(runs zookeeper)"
   echo 'masterd.jobmanager.virtual-ip: 10.77.0.100/24' >>"${settings}"
   play
-  [[ "$(starts)" == "$((before + 1))" && "$(pids zookeeper)" == "${servers}" ]]
+  [[ "$(starts)" == "$((before + 1))" && "$(runs zookeeper)" == "${servers}" ]]
   for n in 1 2 3; do
     masterd 1 switchover "host${n}:8081"
     wait_for 5 serves 100
@@ -84,13 +84,13 @@ add_address() {
 # The next version is the same binary with another number. The change of zoo.cfg restarts the servers, too.
 upgrade() {
   local version next servers
-  version="$(sed -n 's/^  "version": "\(.*\)",/\1/p' deno.json)" servers="$(pids zookeeper)"
+  version="$(sed -n 's/^  "version": "\(.*\)",/\1/p' deno.json)" servers="$(runs zookeeper)"
   next="${version%?}$(((${version: -1} + 1) % 10))"
   perl -pi -e "s/\"\\Q${version}\\E\"/\"${next}\"/g" "${work}/masterd"
   echo autopurge.snapRetainCount=4 >>"${work}/conf/zoo.cfg"
   play
   (($(masterd 1 status | grep -E '^host.*(leader|standby)' | grep -cF "${next}") == 3))
-  (($({ echo "${servers}" && pids zookeeper; } | sort | uniq -u | wc -l) > 0))
+  (($({ echo "${servers}" && runs zookeeper; } | sort -u | wc -l) == 6))
 }
 
 stop_at_bad_change() {
@@ -99,6 +99,9 @@ stop_at_bad_change() {
   if play -e masterd_wait=10; then false; fi
   [[ "$(changed_hosts)" == 1 ]]
   failed_host="$(awk '/failed=1/ { print $1 }' "${work}/output")"
+  sed -i '$s/.*/masterd.jobmanager.validate: test -e conf\/missing/' "${settings}"
+  if play --limit "${failed_host}"; then false; fi
+  grep -qF -e --no-validate "${work}/output"
   sed -i '$d' "${settings}"
   play --limit "${failed_host}"
   repeat

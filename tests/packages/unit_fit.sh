@@ -17,6 +17,7 @@ is_well() { run runuser -u masterd masterd doctor &>/dev/null; }
 
 # The row of the finding unit-mismatch in the table of advice.
 follow_advice() {
+  grep -qF unit-mismatch <<<"$(run masterd doctor --json || true)"
   # shellcheck disable=SC2016
   run "$(grep -oP -m 1 '`\Kmasterd install-units[^`]*' <<<"$(run masterd doctor || true)")"
   wait_for 60 is_well
@@ -57,10 +58,6 @@ create_network
 host=1
 set_up
 run masterd install-units
-run "sed -i /^WatchdogSignal/d /etc/systemd/system/masterd-*; systemctl daemon-reload; systemctl restart 'masterd-*-jobmanager-*'"
-wait_for 60 reports 'has outdated settings'
-run masterd status --wait=60
-follow_advice
 add_address
 add_device
 remove

@@ -3,8 +3,7 @@
  * @module
  */
 import type { Configuration } from "../../config/configuration.ts";
-import { openOperation } from "../../coordination/planned_operation.ts";
-import { monitorCluster } from "../cluster_monitor.ts";
+import { type ClusterMonitor, monitorCluster } from "../cluster_monitor.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon } from "../host.ts";
@@ -80,7 +79,11 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
       "The master was not restarted: the leader runs without ZooKeeper, and needs all masters for that.",
     );
   }
-  await using _ = await openOperation(operation.configuration, operation);
+  // The only master has no switchover that would test the program first.
+  if (daemon.kind === "master" && operation.masters.length === 1) {
+    await validate(cluster, operation);
+  }
+  await using _ = await cluster.markOperation();
   const scripts = scriptRestarter(operation);
   const restarter = {
     ...scripts,
@@ -92,6 +95,21 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
     throw new OperationError("Fix that, and repeat the command before you change the next host.");
   }
   if (daemon.kind === "server") await cluster.problems(RECONNECT_MS);
+  // A standby with invalid files of the program looks healthy, so they would reach all hosts.
+  if (daemon.kind === "master") await validate(cluster, operation);
+}
+
+async function validate(
+  cluster: ClusterMonitor,
+  { skipsValidation }: LocalOperation,
+): Promise<void> {
+  const failures = skipsValidation ? [] : await cluster.validate();
+  if (failures.length === 0) return;
+  throw new OperationError(
+    [...failures, "Fix the cause before you change the next host, or use --no-validate."].join(
+      "\n",
+    ),
+  );
 }
 
 /** The daemons of this host that have a unit, in the order of their start. */

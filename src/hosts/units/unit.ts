@@ -69,12 +69,12 @@ export async function findUnits(place: Place): Promise<Unit[]> {
   return [...generated, ...await findShippedUnits(place)];
 }
 
-/** Whether install-units has given the masters of this host system units, which get the capabilities that they need. */
+/** Whether masters on this host run in system units, which have capabilities of their own. It starts no program. */
 export function hasSystemUnits(place: Place): boolean {
-  const systemd = new Systemd("system", place.environment);
-  return unitsIn(systemd.directory, systemd).some(({ name }) =>
-    name.startsWith(`${unitPrefix("system", place)}-`)
-  );
+  const { environment } = place;
+  const prefixes = [`${unitPrefix("system", place)}-`, "masterd-jobmanager@"];
+  return unitsIn(enabledDirectory("system", environment), new Systemd("system", environment))
+    .some(({ name }) => prefixes.some((prefix) => name.startsWith(prefix)));
 }
 
 /** Those that an administrator has enabled. They use the default configuration of their working directory. */

@@ -56,6 +56,7 @@ Deno.test("masterd logs merges the logs of all hosts by time, and names hosts th
   assert.deepEqual(new Set(hosts.slice(0, 2)), new Set(["localhost", "host2"]), "sorted by time");
   assert.deepEqual(printed("stderr"), [
     "masterd: Cannot read the logs of dark: ssh: connect to host dark port 22: No route to host",
+    "If the hosts have no SSH between them, run `masterd logs localhost` on each host.",
   ]);
   const calls = await Deno.readTextFile(`${home.homeDir}/calls`);
   assert.match(

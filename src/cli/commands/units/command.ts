@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, HELP, HOST_NOTES } from "../../common_options.ts";
+import { COMMON, flag, HELP, HOST_NOTES, NO_VALIDATE } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 /** Units read their settings only from the files, so there is no -D or -z. */
@@ -25,6 +25,7 @@ export const INSTALL_UNITS: Declaration = {
       "Like --start, and restarts daemons whose unit, binary or configuration has changed; a leader hands over first",
     ),
     "json": flag("With --local: prints whether anything has changed, as JSON"),
+    ...NO_VALIDATE,
     ...DIRECTORY,
   },
   examples: [["install-units", "Start the cluster, and let it survive reboots"], [

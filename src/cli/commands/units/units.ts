@@ -96,7 +96,7 @@ export async function remove(context: CommandContext): Promise<number> {
 
 /** The options that each host gets. */
 export function unitOptions({ options, flink }: CommandContext): string[] {
-  const local = ["start", "restart", "json"].find((name) => options.flag(name));
+  const local = ["start", "restart", "json", "no-validate"].find((name) => options.flag(name));
   if (local && flink) throw new UsageError(`--${local} does not work with Flink`);
   if (local && !options.flag("local")) throw new UsageError(`--${local} requires --local`);
   const given = ["as-root", "user"].filter((name) => options.flag(name));
