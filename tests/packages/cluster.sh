@@ -20,7 +20,7 @@ main() {
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" single_binary "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(single_binary|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" logout "* ]] || tests/packages/image.sh postgresql-15
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"

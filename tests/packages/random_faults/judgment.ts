@@ -13,7 +13,7 @@
  * - The service returns within 60 s after a quorum, or six failover times if that is longer. faults.ts has shorter
  *   limits for repeated faults. ZooKeeper's leader must have neither a slow link nor a stalled disk.
  *   > ZooKeeper acknowledges writes within
- *   > If the leader's command runs and only its host check fails, [damping]
+ *   > a move because of its host check or of some of its addresses is subject to [damping]
  *   > no master leads until you run `masterd reset-failsafe`
  * - Exit code 0 means that the operation took effect. In a healthy cluster it succeeds, and a failure leaves the service up.
  *   > A fault during an operation can undo its effect
