@@ -44,7 +44,7 @@ Deno.test({
       `./masterd init host1 host2 host3 --no-workers --skip-checks --failover-time 20s --virtual-ip ${ADDRESS}/24
       sed 's/listen 8080/listen ${ADDRESS}:8080/' examples/nginx/nginx.conf >conf/nginx.conf
       cat examples/nginx/settings.yaml >>conf/flink-conf.yaml
-      ./masterd start-cluster --wait 100`,
+      ./masterd start-cluster --wait=100`,
     );
 
     await step("a standby passes the validation without the address", async () => {
@@ -126,11 +126,9 @@ Deno.test({
 
     // The remaining steps share this ensemble, because another one would cost three more starts of Java.
     await step("doctor's advice brings back a server whose host has a new address", async () => {
-      const states = await run("./masterd quorum-status");
-      const number = /host3.* follower/.test(states) ? 3 : 2;
-      const moved = network.host(number);
-      const [old, fresh] = [`10.77.0.${number}`, "10.77.0.50"];
-      await moved.root(
+      // Of two servers, the one with the higher number opens the connection, so nobody reaches server 1.
+      const [old, fresh] = ["10.77.0.1", "10.77.0.50"];
+      await operator.root(
         "sh",
         "-c",
         `ip address delete ${old}/24 dev eth0 && ip address add ${fresh}/24 dev eth0`,
@@ -146,7 +144,7 @@ Deno.test({
       const report = await until(() => run("./masterd doctor", 1), (text) => pattern.test(text), {
         intervalMs: 3000,
       });
-      await moved.run(`cd ${HOME}; ${pattern.exec(report)![1]!.replaceAll("N", `${number}`)}`);
+      await run(pattern.exec(report)![1]!.replaceAll("N", "1"));
       await until(() => run("./masterd quorum-status"), (text) => text.includes("2 follow"), {
         intervalMs: 3000,
       });

@@ -83,8 +83,9 @@ async function readLocalLogs(
   return reports.filter(({ output }) => output.length > 0);
 }
 
-/** Without a health check, a program that keeps exiting is ready between its failures. */
+/** The log of a program that has recovered ends with its normal output. */
 function isFailing({ status }: AnsweringMaster): boolean {
-  const { lastEnd, checkError } = commandOf(status) ?? {};
-  return checkError !== undefined || lastEnd !== undefined;
+  const { kind, isReady, lastEnd, reason, checkError } = commandOf(status) ?? {};
+  const hasRecovered = (isReady || kind === "standby") && reason === undefined;
+  return !hasRecovered && (checkError ?? lastEnd) !== undefined;
 }
