@@ -16,8 +16,10 @@ export const SYSTEM = { confDir: "/etc/masterd", homeDir: "/var/lib/masterd" };
 /** The binary, or the launcher of tools/build/launcher.sh. Undefined if masterd runs from its sources. */
 export function builtProgram(): string | undefined {
   if (Deno.build.standalone) return Deno.execPath();
-  const root = /^(.*)\/bin\/lib\/runtime\/modules\/[^/]+$/.exec(import.meta.url)?.[1];
-  return root && fileURLToPath(`${root}/masterd`);
+  // See BASE_URL in tools/build/package/loader.mjs.
+  const root = /^file:\/\/\/dev\/null(.*)\/bin\/lib\/runtime\/modules\/[^/]+$/.exec(import.meta.url)
+    ?.[1];
+  return root === undefined ? undefined : fileURLToPath(`file://${root}/masterd`);
 }
 
 /** The program and arguments that start masterd. */

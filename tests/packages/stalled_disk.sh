@@ -68,6 +68,8 @@ stall_leader() {
 stall_connected() {
   local old before end path
   stall_leader
+  # For a second, the kernel still answers from its cache of attributes.
+  sleep 2
   while ((SECONDS <= end)); do
     holds "${old}"
     get "http://${ADDRESS}:7000"

@@ -11,6 +11,7 @@ const CALL_TIMEOUT_MS = 60_000;
 
 interface CallOptions {
   input?: string;
+  cwd?: string;
   timeoutMs?: number;
 }
 
@@ -63,7 +64,7 @@ export class Systemd {
   /** Runs a command of systemctl that needs no rights. */
   query(args: readonly string[]): Promise<string> {
     // In a daemon, newer versions of systemctl would report their own exit as that of the unit.
-    return call(["env", "-u", "NOTIFY_SOCKET", ...this.#systemctl, ...args]);
+    return call(["env", "-u", "NOTIFY_SOCKET", ...this.#systemctl, ...args], { cwd: "/" });
   }
 
   /** The last lines of a unit's log; empty if this user may not read them. */
@@ -100,11 +101,12 @@ export class Systemd {
 /** Returns the output of a program, or throws its errors. */
 export async function call(
   argv: readonly string[],
-  { input = "", timeoutMs = CALL_TIMEOUT_MS }: CallOptions = {},
+  { input = "", cwd, timeoutMs = CALL_TIMEOUT_MS }: CallOptions = {},
 ): Promise<string> {
   const seconds = timeoutMs / 1000;
   const child = new Deno.Command("timeout", {
     args: ["--foreground", `${seconds}`, ...argv],
+    cwd,
     stdin: "piped",
     stdout: "piped",
     stderr: "piped",

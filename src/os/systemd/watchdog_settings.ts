@@ -24,7 +24,7 @@ export async function readWatchdogReach(
     ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec", "--", unit],
   ];
   return await abandonAfter(
-    (signal) => new Deno.Command("env", { args, stderr: "null", signal }).output(),
+    (signal) => new Deno.Command("env", { args, cwd: "/", stderr: "null", signal }).output(),
     { act: "systemctl", timeoutMs: QUERY_LIMIT_MS, signal },
   ).then(({ stdout }) => watchdogReachOf(new TextDecoder().decode(stdout)), () => undefined);
 }

@@ -3,6 +3,8 @@ import { registerHooks } from "node:module";
 
 const HIDDEN = "MASTERD_HIDDEN_";
 const MODULES = new URL("modules", import.meta.url);
+/** Deno looks for a file at each import, and waits for its disk. Below /dev/null, that fails immediately. */
+const BASE_URL = `file:///dev/null${MODULES.pathname}`;
 const MAX_INDEX_BYTES = 65536;
 const SIGUSR1 = 10;
 const [PROT_READ, MAP_PRIVATE] = [1, 2];
@@ -61,7 +63,7 @@ function registerModules() {
   const ranges = new Map();
   let start = index.length + 2;
   for (const [name, size] of index.split("\n").map((line) => line.split(" "))) {
-    ranges.set(`${MODULES}/${name}`, { start, size: Number(size) });
+    ranges.set(`${BASE_URL}/${name}`, { start, size: Number(size) });
     start += Number(size);
   }
   registerHooks({
@@ -100,4 +102,4 @@ function readText(file, { start, size }) {
 if (Deno.args[0] !== "run") disableDebugger();
 restoreEnvironment();
 registerModules();
-await import(`${MODULES}/main.js`);
+await import(`${BASE_URL}/main.js`);
