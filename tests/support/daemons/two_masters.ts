@@ -77,6 +77,8 @@ export async function twoMasters({ sessionTimeout = "8 s" } = {}) {
   for (const port of ports) {
     const link = stack.use(TcpProxy.start({ target: server.address }));
     const home = stack.use(await MasterdHome.create({}));
+    // `init` would take the empty list for an edit.
+    await Deno.remove(`${home.homeDir}/conf/workers`);
     const { code, text } = await home.run(
       ...["init", ...ports.map((port) => `localhost:${port}`), "--skip-checks", "-z", "test"],
       ...["--zookeeper", link.address, "--storage-dir", "zookeeper:"],
