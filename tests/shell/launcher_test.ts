@@ -189,7 +189,7 @@ Deno.test("the launcher", async ({ step }) => {
       factory,
       `console.log("waiting");
       await Deno.stdin.read(new Uint8Array(1));
-      await import(${JSON.stringify(`${modules}/${name}`)});
+      await import(${JSON.stringify(`/dev/null${modules}/${name}`)});
       console.log("imported");`,
     );
     await using master = TestProcess.start(program, {
