@@ -107,6 +107,18 @@ Deno.test("deploy-cluster.sh does not switch to a binary that does not run on th
   assert.ok(!await exists(deployment.on("n1")));
 });
 
+Deno.test("deploy-cluster.sh names both architectures, and leaves a host of another one unchanged", async () => {
+  await using deployment = await Deployment.create("n1");
+  await deployment.write("masterd", "\x7fELF");
+  const outcome = await deployment.run();
+  assert.equal(outcome.code, 1);
+  assert.match(
+    outcome.errors,
+    /runs on an unknown architecture, but the host has the architecture \w/,
+  );
+  assert.ok(!await exists(deployment.on("n1")));
+});
+
 Deno.test("deploy-cluster.sh does not replace a link to another place", async () => {
   await using deployment = await Deployment.create("n1");
   await mkdir(deployment.on("n1"), { recursive: true });
