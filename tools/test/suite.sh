@@ -114,7 +114,7 @@ quick_start_stage() {
 
 # The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
-  local files directories=(tests/recipes tests/browser tests/integration tests/differential tests/unit)
+  local files directories=(tests/recipes tests/shell/advice tests/browser tests/integration tests/differential tests/unit)
   ! tests/support/hosts/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
   mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults)\.ts' "${directories[@]}")
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
