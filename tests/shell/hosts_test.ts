@@ -114,6 +114,7 @@ Deno.test("start-cluster.sh reports unreachable hosts and starts the others, and
       "dark1      unreachable: ssh: connect to host dark1 port 22: No route to host",
       "localhost  ok",
       "node3      ok",
+      "If the hosts have no SSH between them, run `masterd install-units --local --start` on each host.",
     ),
   );
   assert.equal((await cluster.installation.instances("standalonesession")).length, 2);

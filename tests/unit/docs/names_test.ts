@@ -13,7 +13,7 @@ const CALL =
 const KEY =
   /(?<![\w./-])(?:masterd|high-availability|env|rest|jobmanager|taskmanager|heartbeat|cluster|security|s3)\.[a-z][\w.*-]*/g;
 /** Names that only look like keys of masterd: files, and Presto's keys. */
-const FOREIGN = /\.(sh|ts|new|credentials|keystore|p12|rules|rules\.yml|1)$|^s3\.sse\./;
+const FOREIGN = /\.(sh|ts|new|credentials|keystore|p12|rules|yml|conf|1)$|^s3\.sse\./;
 
 /** The lines of code blocks, and the code in the text. Blocks of the kind `text` are output. */
 function codeOf(page: string): string[] {

@@ -36,9 +36,8 @@ async function openUnitWatch(
   context: CommandContext,
   { serviceManager, logger, webPort }: DaemonContext & { webPort: number | undefined },
 ): Promise<Service | undefined> {
-  const { environment, environment: { MASTERD_UNIT: name, MASTERD_READY_FILE: isFromScript } } =
-    context;
-  if (!name || isFromScript) return undefined;
+  const { environment, environment: { MASTERD_UNIT: name, NOTIFY_SOCKET: socket } } = context;
+  if (!name || !socket) return undefined;
   const { watchUnit } = await import("../../../hosts/units/unit_watch.ts");
   return (signal) =>
     watchUnit({
