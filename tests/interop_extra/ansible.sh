@@ -55,7 +55,7 @@ set_up() {
     printf '%s\n' "Host host${n}" "HostName 10.77.0.${n}" >>"${work}/ssh_config"
   done
   boot 1 2 3
-  (cd "${work}" && bash -c "$(grep '^./masterd init' README.md) --failover-time ${FAILOVER_MS}ms")
+  (cd "${work}" && bash -c "$(grep -E '^(mkdir|./masterd) ' README.md) --failover-time ${FAILOVER_MS}ms")
   play
   masterd 1 doctor
   prints 'install-units --local --restart' masterd 1 rolling-restart
