@@ -88,7 +88,9 @@ export function planChanges(
 
 function valueOf({ known }: GivenSettings, name: string): string | readonly string[] | undefined {
   const { items, value } = known.get(name) ?? {};
+  const written = items ?? value?.trim();
+  if (written) return written;
   // Setting this key to its default has an effect: the stop timeout is no longer added.
   const key = ALL_KEYS.find((key) => key.name === name && key !== KEYS.shutdownTimeout);
-  return items ?? (value?.trim() || key?.default);
+  return key?.default;
 }

@@ -59,6 +59,8 @@ export class DriftCheck {
   readonly #files: NamedFiles;
   #disk: { stamp: string; loaded: DiskConfiguration } | undefined;
   #key: Uint8Array | undefined;
+  /** By their input. A master that notifies asks for the same ones every two seconds. */
+  #lastDigests = new Map<string, string>();
   #reading: Promise<ConfigurationReport> | undefined;
   #last: ConfigurationReport | undefined;
   /** The files of the running program, as they were at its start or last reload. */
@@ -103,6 +105,7 @@ export class DriftCheck {
   /** Reports contain digests only after this call. */
   useKey(key: Uint8Array): void {
     this.#key = key;
+    this.#lastDigests.clear();
   }
 
   /** Changes with each file that the settings in effect name. It must not leave this process. */
@@ -130,7 +133,7 @@ export class DriftCheck {
     return {
       ...needs,
       digests: null,
-      keyedDigests: this.#key && await this.#digests(shared, { key: this.#key, ignored }),
+      keyedDigests: this.#key && await this.#digests(shared, ignored),
       ignored,
       unapplied: [...this.#changedKeys(given), ...files.filter(isCompared)],
     };
@@ -173,12 +176,18 @@ export class DriftCheck {
   /** Masters of different releases compare these, so a change of the calculation looks like drift. */
   async #digests(
     settings: ServiceSettings,
-    { key, ignored }: { key: Uint8Array; ignored: readonly string[] },
+    ignored: readonly string[],
   ): Promise<ConfigurationReport["keyedDigests"]> {
     const { homeDir } = this.#directories;
-    const digestOf = (text: string) =>
-      createHmac("sha256", key).update(text).digest("hex").slice(0, DIGEST_DIGITS);
     const files = await this.#readFiles([...settings.values()]);
+    const known = this.#lastDigests;
+    this.#lastDigests = new Map();
+    const digestOf = (text: string): string => {
+      const digest = known.get(text) ??
+        createHmac("sha256", this.#key!).update(text).digest("hex").slice(0, DIGEST_DIGITS);
+      this.#lastDigests.set(text, digest);
+      return digest;
+    };
     const items = [
       ...[...settings].map(([{ name }, value]) => ({ name, text: comparedText(value, homeDir) })),
       ...[...files].flatMap(([name, file]) => file.isSecret ? [] : { name, text: file.checksum }),
