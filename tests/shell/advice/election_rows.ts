@@ -111,8 +111,9 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
     finding: "repeated-moves",
     cause: async (service) => {
       await recordMoves(service, { moves: 3 });
-      // A leader reads the record when it is elected.
-      await service.sh("masterd switchover");
+      // Only with failback does a healthy leader read the record again.
+      await service.set("high-availability.failback-delay", "1 s");
+      await service.sh("masterd reload");
     },
     follow: ["masterd program start"],
   },

@@ -32,7 +32,14 @@ async function start({ a, b }: Hosts): Promise<void> {
 export const FILES_ROWS: readonly Row<Hosts>[] = [
   {
     finding: "files-originals",
-    cause: ({ b }) => b.sh("mkdir -p data more; echo original | tee data/file more/file"),
+    cause: async ({ b }) => {
+      await b.stop();
+      // Originals are the files of a host that has not seen a save yet.
+      await b.sh(
+        "rm -rf state run log; mkdir -p data more; echo original | tee data/file more/file",
+      );
+      await b.start("standby");
+    },
     follow: [({ b }) => b.stop(), ({ a }) => a.stop(), "masterd state save", start],
   },
   {

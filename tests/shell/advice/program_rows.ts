@@ -125,9 +125,11 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "storage-failing",
-    cause: (service) => service.sh("cd storage/*/state-*; mv marker ..; mkdir marker"),
+    cause: (service) =>
+      service.sh("for file in storage/*/*/marker; do mv $file $file~; mkdir $file; done"),
     follow: [
-      (service) => service.sh("cd storage/*/state-*; rmdir marker; mv ../marker ."),
+      (service) =>
+        service.sh("for file in storage/*/*/marker; do rmdir $file; mv $file~ $file; done"),
       "masterd state fsck",
     ],
   },
