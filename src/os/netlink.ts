@@ -130,7 +130,7 @@ export function attributeOf({ attributes }: Message, type: number): Buffer | und
   return attributes.find(([candidate]) => candidate === type)?.[1];
 }
 
-export function uint32(...values: number[]): Buffer {
+export function uint32(...values: number[]): Buffer<ArrayBuffer> {
   return Buffer.from(Uint32Array.from(values).buffer);
 }
 
