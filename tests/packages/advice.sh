@@ -56,17 +56,21 @@ restart_server() {
   follow "bin/zookeeper.sh start" 1
 }
 
-read_only_data() {
-  enter "mount --bind -o ro state/zookeeper-1 state/zookeeper-1"
+full_volume() {
+  local data=state/zookeeper-1
+  enter "bin/zookeeper.sh stop && cp -a ${data} /root/data && mount -t tmpfs -o size=400m none ${data} &&
+    cp -a /root/data/. ${data} && bin/zookeeper.sh start 1"
+  enter "cp /dev/zero ${data}/filler || true"
   finds zookeeper-disk
-  enter umount --lazy state/zookeeper-1
+  enter "rm ${data}/filler"
   restart_server
 }
 
 connection_limit() {
-  enter "systemd-run --unit clients -p LimitNOFILE=4096 bash -c 'while :; do (for n in {1..1010}; do exec {fd}<>/dev/tcp/host1/2181; done; sleep 8); done'"
+  enter "sed -i.before '/^maxClientCnxns/s/=.*/=1/' conf/zoo.cfg && bin/zookeeper.sh stop && bin/zookeeper.sh start 1"
+  enter "systemd-run --unit client bash -c 'while sleep 0.1; do cat </dev/tcp/host1/2181; done'"
   finds connections-exhausted
-  enter systemctl stop clients
+  enter "systemctl stop client && mv conf/zoo.cfg.before conf/zoo.cfg"
   restart_server
 }
 
@@ -140,7 +144,7 @@ cat "${packages}"/masterd-*-linux-*.tar.gz | on 1 "mkdir /opt/masterd && tar -xz
 enter "masterd init host1 host2 host3 --no-workers --failover-time 20s --command 'sleep infinity' --virtual-ip 10.78.0.9/24"
 enter masterd install-units
 is_well
-for row in ${ROWS:-drift crashing_server read_only_data connection_limit no_link outdated_unit lone_survivor \
+for row in ${ROWS:-drift crashing_server full_volume connection_limit no_link outdated_unit lone_survivor \
   unlisted_standby unlisted_leader removed_master retirement}; do
   "${row}"
   is_well
