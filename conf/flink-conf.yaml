@@ -192,6 +192,10 @@ rest.bind-address: localhost
 # masterd.jobmanager.stop-timeout: 90 s
 # masterd.jobmanager.unreachable-stop-timeout: 10 s
 
+# Tests the files of the command before a reload, a restart or a planned move. It must also work on a standby.
+# masterd.jobmanager.validate: /opt/app/bin/master --check
+# masterd.jobmanager.validate-timeout: 30 s
+
 # The signal of `masterd program reload`.
 # masterd.jobmanager.reload-signal: SIGHUP
 

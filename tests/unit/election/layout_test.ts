@@ -18,6 +18,7 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
       masters: "/flink/cluster_one/masterd/program/masters",
     },
     maintenance: "/flink/cluster_one/masterd/maintenance",
+    digestKey: "/flink/cluster_one/masterd/digest-key",
     failback: "/flink/cluster_one/masterd/failback",
     failsafe: "/flink/cluster_one/masterd/failsafe",
     history: "/flink/cluster_one/masterd/history",
