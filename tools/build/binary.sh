@@ -64,7 +64,7 @@ compile() {
 check_binary() {
   local bytes added
   bytes="$(stat -c %s "${output}")"
-  added=$((bytes - $(stat -c %s "${DENORT_BIN}")))
+  added=$((bytes - $(stat -L -c %s "${DENORT_BIN}")))
   if ((added >= MAX_ADDED_BYTES)); then
     echo "${output} is too large: masterd adds ${added} bytes to its base, the limit is ${MAX_ADDED_BYTES}. Check what it embeds." >&2
     return 1

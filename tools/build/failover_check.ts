@@ -56,7 +56,7 @@ async function findObstacle(
       signal,
     );
   } catch (error) {
-    return (error as Error).message;
+    return `an ordinary user cannot run it in ${sandbox.path}: ${(error as Error).message}`;
   }
 }
 
