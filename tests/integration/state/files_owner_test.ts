@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { lchownSync } from "node:fs";
-import { Disk } from "../../../../src/state/files/disk.ts";
-import { realRoot } from "../../../../src/state/files/local_files.ts";
-import { Backup, restorePath } from "../../../../src/state/files/restore.ts";
-import { testTimeout } from "../../../support/test_timeout.ts";
-import { TestDirectory } from "../../../support/test_directory.ts";
+import { Disk } from "../../../src/state/files/disk.ts";
+import { realRoot } from "../../../src/state/files/local_files.ts";
+import { Backup, restorePath } from "../../../src/state/files/restore.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
 
 const ignore = Deno.uid() !== 0;
 const owner = { name: "app", uid: 65534, gid: 65534, groups: [], home: "/" };
