@@ -60,26 +60,51 @@ export async function readSavedFiles(
   { signal }: { signal: AbortSignal },
 ): Promise<Map<string, SavedFile[]>> {
   const budget = { bytes: MAX_ARCHIVE_BYTES };
-  const parts = new Map<string, Uint8Array>();
-  // Unlike many small buffers, this one gives its memory back to the system.
-  const all = new ArrayBuffer(0, { maxByteLength: MAX_ARCHIVE_BYTES });
+  const buffers = [...paths].map(([path, archives]) =>
+    [path, archives.map((names) => new ArchiveBuffer(names))] as const
+  );
   // Includes repeated parts, which use memory each time.
-  await inParallel([...paths.values()].flat(2), PARALLEL_PARTS, async (name) => {
-    const part = await collect((await reader.get(name, { signal })).content, budget);
-    const start = all.byteLength;
-    all.resize(start + part.length);
-    const place = new Uint8Array(all, start, part.length);
-    place.set(part);
-    parts.set(name, place);
-    discard(part);
+  const parts = buffers.flatMap(([, archives]) => archives)
+    .flatMap((archive) => archive.names.map((name, index) => ({ archive, name, index })));
+  await inParallel(parts, PARALLEL_PARTS, async ({ archive, name, index }) => {
+    archive.add(index, await collect((await reader.get(name, { signal })).content, budget));
   });
-  const joined = (names: readonly string[]) => Buffer.concat(names.map((name) => parts.get(name)!));
-  const files = new Map([...paths].map(([path, archives]) => [
+  return new Map(buffers.map(([path, archives]) => [
     path,
-    decodeArchives(archives.map(joined)).filter(({ name }) => !isOfHost(name)),
+    decodeArchives(archives.map(({ bytes }) => bytes)).filter(({ name }) => !isOfHost(name)),
   ]));
-  all.resize(0);
-  return files;
+}
+
+/** Joins the parts of an archive as they arrive, so that a large one is not in memory twice. */
+class ArchiveBuffer {
+  readonly #early = new Map<number, Uint8Array>();
+  #buffer = new Uint8Array();
+  #length = 0;
+  #next = 0;
+
+  constructor(readonly names: readonly string[]) {}
+
+  get bytes(): Uint8Array {
+    return this.#buffer.subarray(0, this.#length);
+  }
+
+  add(index: number, arrived: Uint8Array): void {
+    this.#early.set(index, arrived);
+    for (let part; (part = this.#early.get(this.#next)); this.#early.delete(this.#next++)) {
+      const end = this.#length + part.length;
+      if (end > this.#buffer.length) {
+        // Later parts are rarely longer than the first.
+        const rest = Math.min(
+          part.length * (this.names.length - this.#next - 1),
+          MAX_ARCHIVE_BYTES,
+        );
+        this.#buffer = new Uint8Array(this.#buffer.buffer.transfer(end + rest));
+      }
+      this.#buffer.set(part, this.#length);
+      this.#length = end;
+      discard(part);
+    }
+  }
 }
 
 /** For `catch`: rethrows all errors but those of damaged and missing entries. */

@@ -77,8 +77,15 @@ export class DiskProgram {
     return stat?.isDirectory ? { ...stat, names: this.list(path) } : stat;
   }
 
+  /** `Deno.readFileSync()` needs twice the memory, so it reads only a file that has become shorter meanwhile. */
   read(path: string): Uint8Array {
-    return Deno.readFileSync(path);
+    const file = Deno.openSync(path);
+    try {
+      const content = new Uint8Array(file.statSync().size);
+      return this.#fill(file, content) ? content : Deno.readFileSync(path);
+    } finally {
+      file.close();
+    }
   }
 
   /** Omits the content if the file has another owner, is too large, or is being overwritten. */
@@ -104,8 +111,14 @@ export class DiskProgram {
 
   /** Creates a file, or a directory if there is no content. Fails if the name exists, also as a symbolic link. */
   create(path: string, { content, mode }: { content?: Uint8Array; mode?: number }): void {
-    if (content === undefined) Deno.mkdirSync(path, { mode });
-    else Deno.writeFileSync(path, content, { createNew: true, mode });
+    if (content === undefined) return Deno.mkdirSync(path, { mode });
+    // `Deno.writeFileSync()` would copy the content.
+    const file = Deno.openSync(path, { write: true, createNew: true, mode });
+    try {
+      for (let at = 0; at < content.length;) at += file.writeSync(content.subarray(at));
+    } finally {
+      file.close();
+    }
   }
 
   createPrivateDirectories(path: string): void {

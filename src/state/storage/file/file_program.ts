@@ -102,7 +102,11 @@ export class FileProgram implements FileCalls {
         const count = await this.#file(file).read(buffer.subarray(length));
         if (count === null) {
           await this.close(file);
-          return { bytes: buffer.slice(0, length), file: undefined };
+          // Frees the rest now, because this thread rarely collects garbage.
+          return {
+            bytes: new Uint8Array((buffer.buffer as ArrayBuffer).transfer(length)),
+            file: undefined,
+          };
         }
         length += count;
       }
