@@ -102,7 +102,11 @@ function renderOutages(leadership, nowMs) {
       "li",
       { key: `outage ${index} of ${keyOf(leadership)}`, class: "gap long" },
       mark("warning"),
-      element("b", {}, countText(count, "outage")),
+      element(
+        "b",
+        {},
+        countText(count, cause === "host check failed" ? "possible outage" : "outage"),
+      ),
       `${downMs === null ? "" : ` for ${durationText(downMs)}`} in this leadership, ` +
         `from ${timeText(from, nowMs)}, ${REASONS[cause] ?? REASONS.unknown}`,
     )

@@ -62,9 +62,11 @@ function rowsOf(leadership: PastLeadership): string[][] {
   const rows = [
     [formatHostPort(leadership), epoch, publishedAt, endedAt ?? "-", msText(gapMs), cause, remarks],
     ...outages.map(({ from, until, downMs, count, cause }) => {
+      // A host check may test something other than the service.
+      const state = cause === "host check failed" ? "possibly down" : "down";
       const length = downMs === null
         ? ""
-        : `down for ${msText(downMs)}${count > 1 ? " in total" : ""}`;
+        : `${state} for ${msText(downMs)}${count > 1 ? " in total" : ""}`;
       return [
         count > 1 ? `  ${count} outages` : "  outage",
         "",
