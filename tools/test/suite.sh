@@ -116,7 +116,7 @@ quick_start_stage() {
 campaign_stages() {
   local files directories=(tests/recipes tests/shell/advice tests/browser tests/integration tests/differential tests/unit)
   ! tests/support/hosts/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
-  mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults)\.ts' "${directories[@]}")
+  mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults|row)\.ts' "${directories[@]}")
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
 }
 

@@ -46,6 +46,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "paused-without-leader",
+    isSlow: true,
     cause: async (service) => {
       await service.sh("masterd pause");
       await stop(service, "leader");
@@ -55,6 +56,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: ["masters-missing", "remarks"],
+    isSlow: true,
     cause: async (service) => {
       await service.sh("echo localhost >conf/workers");
       await stop(service, "standby");
@@ -64,6 +66,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "no-masters",
+    isSlow: true,
     cause: (service) => service.sh("bin/jobmanager.sh stop-all"),
     follow: [START],
   },
@@ -74,6 +77,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "zombie-latch",
+    isSlow: true,
     cause: async (service) => {
       await service.crash(await electSlowly(service));
       await service.sh("rm slow");
@@ -82,11 +86,13 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "no-leader",
+    isSlow: true,
     cause: electSlowly,
     follow: ["masterd reload", (service) => service.sh("rm slow")],
   },
   {
     finding: "rivals",
+    isSlow: true,
     cause: async (service) => {
       await service.stop(service.ports[1]);
       await service.sh(
@@ -98,6 +104,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "maintenance-without-reserve",
+    isSlow: true,
     cause: async (service) =>
       service.sh(`masterd maintenance on localhost:${await stop(service, "standby")}`),
     follow: ["masterd maintenance off", START],
@@ -130,6 +137,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "different-versions",
+    isSlow: true,
     cause: async (service) => {
       const port = await stop(service, "standby");
       const { home } = service;
@@ -165,6 +173,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "failsafe-unconfirmed",
+    isSlow: true,
     cause: async (service) => {
       await Promise.all(service.ports.map((port) => service.crash(port)));
       await service.sh(`rm state/masterd-host-*; ${START}`);
@@ -193,6 +202,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "connection-limit",
+    isSlow: true,
     cause: async (service) => {
       await service.sh(
         "sed -i '/^maxClientCnxns/s/=.*/=1/' conf/zoo.cfg; bin/zookeeper.sh stop; bin/zookeeper.sh start 0",
@@ -216,6 +226,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "zookeeper-lost-data",
+    isSlow: true,
     cause: (service) =>
       service.sh("bin/zookeeper.sh stop; rm -r state/zookeeper-0; bin/zookeeper.sh start 0"),
     follow: ["masterd stop-cluster", (service) => service.sh(START)],

@@ -60,9 +60,10 @@ async function restartStandby(site: Site, options = ""): Promise<void> {
 const repairReplies = sh("rm replies.json");
 
 export const FLINK_ROWS: readonly Row<Site>[] = [
-  { finding: "flink-stopped", cause: sh("masterd stop-cluster"), follow: [START] },
+  { finding: "flink-stopped", isSlow: true, cause: sh("masterd stop-cluster"), follow: [START] },
   {
     finding: "jobmanagers-unreachable",
+    isSlow: true,
     cause: async (site) => {
       const { port } = await jobManager(site, "standby");
       await sh(
@@ -73,6 +74,7 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   },
   {
     finding: "jobmanagers-outside-election",
+    isSlow: true,
     cause: async (site) => {
       await sh("touch outside")(site);
       await restartStandby(site);
@@ -97,6 +99,7 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   },
   {
     finding: "recovery-failed",
+    isSlow: true,
     cause: async (site) => {
       await site.type(
         `touch unrecoverable-${(await jobManager(site, "standby")).port}; masterd switchover`,
@@ -106,6 +109,7 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   },
   {
     finding: "status-port-closed",
+    isSlow: true,
     cause: (site) =>
       restartStandby(
         site,
@@ -113,20 +117,28 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
       ),
     follow: ["masterd rolling-restart"],
   },
-  { finding: "taskmanagers-missing", cause: sh("echo localhost >conf/workers"), follow: [START] },
+  {
+    finding: "taskmanagers-missing",
+    isSlow: true,
+    cause: sh("echo localhost >conf/workers"),
+    follow: [START],
+  },
   {
     finding: "taskmanagers-unregistered",
+    isSlow: true,
     cause: replies("/taskmanagers", { taskmanagers: [] }),
     follow: [repairReplies],
   },
   {
     finding: ["jobmanagers-crashing", "taskmanagers-crashing", "no-leader"],
+    isSlow: true,
     cause: (site) =>
       site.type(`masterd stop-cluster; sed -i '1a exit 1' bin/*manager.sh; ${START}`),
     follow: [sh("cp bin.original/*manager.sh bin"), "masterd stop-cluster", START],
   },
   {
     finding: "notify-failing",
+    isSlow: true,
     cause: sh(
       `masterd stop-cluster; : >conf/workers; printf '#!/bin/sh\\nfalse' >bin/notify; chmod +x bin/notify
       echo 'masterd.notify: notify' >>conf/config.yaml; ${START}; masterd switchover`,
@@ -139,6 +151,7 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   },
   {
     finding: "application-without-job",
+    isSlow: true,
     cause: async (site) => {
       await sh(`masterd stop-cluster; ${START} --application`)(site);
       await replies("/jobs/overview", { jobs: [] })(site);
@@ -147,6 +160,7 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   },
   {
     finding: "application-ended",
+    isSlow: true,
     cause: sh(`masterd stop-cluster; ${START} --application; echo 163 >new; mv new exit`),
     fill: () => ({ ARGUMENTS: "--job-classname Example" }),
     follow: [START],

@@ -17,6 +17,7 @@ async function killProgram(service: Service): Promise<void> {
 function slowStart(finding: string, timeout: string): Row<Service> {
   return {
     finding,
+    isSlow: true,
     cause: async (service) => {
       await service.set(READY_TIMEOUT, timeout);
       await service.sh("masterd reload; touch slow");
@@ -69,6 +70,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   slowStart("command-failing", "1 s"),
   {
     finding: "notify-failing",
+    isSlow: true,
     cause: async (service) => {
       await service.set("masterd.notify", `test -e ${service.home}/delivers`);
       await service.sh("masterd reload; masterd switchover");
@@ -92,6 +94,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   {
     finding: "configuration-not-applied",
     when: "a restart during a pause",
+    isSlow: true,
     cause: async (service) => {
       await service.sh("masterd pause");
       await service.set("masterd.jobmanager.command", `${service.home}/program`);
@@ -101,6 +104,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   {
     finding: "configuration-not-applied",
     when: "a restart without a standby",
+    isSlow: true,
     cause: async (service) => {
       const standby = await service.portOf("standby");
       await service.stop(standby);

@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { runCommandLine } from "../../../src/cli/command_line.ts";
 import type { Finding } from "../../../src/diagnosis/rules/finding.ts";
 import { noStreams } from "../../support/command_line.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 /** A healthy cluster, which its rows share. */
@@ -20,10 +21,12 @@ export interface Row<S> {
   finding: string | readonly string[];
   /** Tells apart several rows of one finding. */
   when?: string;
+  /** It restarts daemons or waits long, so `make faults` runs it, but not `make test`. */
+  isSlow?: true;
   cause: (site: S) => unknown;
   /**
    * A text is the start of a command in the advice, which is run as printed. A function does what the advice says in
-   * words. Commands that only inspect need no entry: all of them are run first.
+   * words. Commands that only inspect need no entry: without one, they are run first.
    */
   follow: readonly (string | ((site: S) => unknown))[];
   /** Values for the words in capitals, such as HOST. */
@@ -48,7 +51,10 @@ export async function runRows<S extends Site>(
   { rows, open }: { rows: readonly Row<S>[]; open: () => Promise<S> },
 ): Promise<void> {
   const titleOf = ({ finding, when }: Row<S>): string => [finding, when ?? []].flat().join(", ");
-  const left = rows.filter((row) => titleOf(row).match(Deno.env.get("ADVICE") ?? ""));
+  const pattern = Deno.env.get("ADVICE");
+  const left = rows.filter((row) =>
+    pattern ? titleOf(row).match(pattern) : shortOrFull(!row.isSlow, true)
+  );
   while (left.length > 0) {
     await using site = await open();
     await untilWell(site);
@@ -81,7 +87,9 @@ async function runRow<S extends Site>(row: Row<S>, site: S): Promise<void> {
     assert.ok(codes.includes(code), `${line}: exit code ${code}\n${text}`);
   };
   for (const command of new Set(commands)) {
-    if (INSPECTS.test(command)) await run(command, INSPECTION_CODES);
+    if (INSPECTS.test(command) && !row.follow.includes(command)) {
+      await run(command, INSPECTION_CODES);
+    }
   }
   for (const step of row.follow) {
     await (typeof step === "string"
