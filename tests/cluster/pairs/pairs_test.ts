@@ -1,0 +1,104 @@
+/**
+ * Combines each lasting trouble with each event, and judges the result by what a client gets and what the hosts hold.
+ * @module
+ */
+import assert from "node:assert/strict";
+import { delay } from "../../../src/base/async/delay.ts";
+import { shortOrFull } from "../../support/full_run.ts";
+import { rights, whyNot } from "../../support/hosts/namespaces.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { until } from "../../support/until.ts";
+import { Site } from "./site.ts";
+
+type Step = (site: Site) => unknown;
+
+const OUTAGE_LIMIT_MS = 30_000;
+const REPAIR_LIMIT_MS = 40_000;
+/** Longer than the session, and than a host check needs to fail. */
+const SETTLE_MS = 14_000;
+const SHORT_RUN = ["a busy mount and a switchover", "a dead link and a restart of the master"];
+
+/** With each of these, one host can still serve. */
+const TROUBLES: Record<string, Step> = {
+  "no trouble": () => {},
+  "a busy mount": (site) => site.flag(site.first, "busy"),
+  "a failing host check": (site) => site.flag(site.first, "sick"),
+  "a broken standby": (site) => site.flag(site.second, "broken"),
+  "a crash loop"(site) {
+    site.flag(site.first, "broken");
+    site.crashCommand(site.first);
+  },
+  async "a dead link"(site) {
+    site.flag(site.first, "draining");
+    await site.setLink(site.first, "down");
+  },
+  async "the fifth pulled cable"(site) {
+    for (const host of [...site.masters, ...site.masters]) {
+      await site.setLink(host, "down");
+      await until(() => site.server(), (name) => name !== undefined && name !== host.name);
+      await site.setLink(host, "up");
+      await until(() => site.server(3000), Boolean);
+    }
+    await site.setLink(site.first, "down");
+  },
+};
+
+/** An operator's command may fail, but must do no harm. */
+const EVENTS: Record<string, Step> = {
+  "no event": () => {},
+  "a switchover": (site) => site.run("switchover"),
+  "a restart of the program": (site) => site.run("program restart"),
+  "a stop of the program": (site) => site.run("program stop").then(() => site.run("program start")),
+  "a crash of the command": (site) => site.crashCommand(site.first),
+};
+
+/** The leader cannot refuse these, so a busy mount stays. See "When two copies can run" in docs/guarantees.md. */
+const FORCING_EVENTS: Record<string, Step> = {
+  "a restart of the master": (site) => site.restartMaster(site.first, "SIGTERM"),
+  "a crash of the master": (site) => site.restartMaster(site.first, "SIGKILL"),
+  async "a partition"(site) {
+    await site.first.isolate();
+    await delay(SETTLE_MS, { signal: testTimeout() });
+    await site.first.plug();
+    site.restartOutage();
+  },
+};
+
+async function judge(site: Site, { mayMountTwice }: { mayMountTwice: boolean }): Promise<void> {
+  site.forgetServer();
+  await until(
+    () => site.server(shortOrFull(2000, SETTLE_MS)) ?? site.longestOutageMs > OUTAGE_LIMIT_MS,
+    Boolean,
+  );
+  assert.ok(site.longestOutageMs <= OUTAGE_LIMIT_MS, `no service for ${site.longestOutageMs} ms`);
+  if (site.mounts.length > 1) assert.equal((await site.run("status")).code, 1);
+
+  await site.repair();
+  await until(
+    async () => {
+      assert.deepEqual(site.mounts, [site.server()]);
+      return (await site.run("status")).lines.join("\n");
+    },
+    (text) => text.includes(`service is up on ${site.server()}`),
+    { limitMs: REPAIR_LIMIT_MS, intervalMs: 1000 },
+  );
+  assert.deepEqual([...site.overlaps].filter((what) => what !== "mount" || !mayMountTwice), []);
+}
+
+for (const [trouble, begin] of Object.entries(TROUBLES)) {
+  for (const [event, act] of Object.entries({ ...EVENTS, ...FORCING_EVENTS })) {
+    const pair = `${trouble} and ${event}`;
+    if (!shortOrFull(SHORT_RUN.includes(pair), true)) continue;
+    Deno.test(`one host serves after ${pair}${whyNot}`, { ignore: !rights }, async () => {
+      await using site = await Site.start();
+      try {
+        await begin(site);
+        await act(site);
+        await judge(site, { mayMountTwice: trouble === "a busy mount" && event in FORCING_EVENTS });
+      } catch (error) {
+        console.log(site.logs);
+        throw error;
+      }
+    });
+  }
+}
