@@ -77,7 +77,7 @@ connection_limit() {
 no_link() {
   ip -n host2 link set service down
   finds virtual-ip-unusable
-  grep 10.78.0.9 <<<"$(here=2 follow "masterd check-config" 2>&1 >/dev/null || true)"
+  grep "link of service is down" <<<"$(here=2 follow "masterd check-config" 2>&1 || true)"
   ip -n host2 link set service up
 }
 
@@ -97,7 +97,7 @@ lone_survivor() {
 }
 
 unlist() { enter "cp conf/masters /tmp && sed -i /host3/d conf/masters"; }
-list_again() { enter "cp /tmp/masters conf && rm -f conf/witnesses && masterd deploy-cluster && masterd reload"; }
+list_again() { enter "cp /tmp/masters conf && rm -f conf/witnesses && masterd deploy-cluster"; }
 is_well() { wait_for 240 has_finding well ''; }
 
 remove_unlisted() { # LEADER FINDING
@@ -107,7 +107,7 @@ remove_unlisted() { # LEADER FINDING
   follow "masterd remove-host" host3
   is_well
   list_again
-  enter masterd start-cluster
+  enter "masterd start-cluster && masterd reload"
 }
 unlisted_standby() { remove_unlisted host1 unlisted-masters; }
 unlisted_leader() { remove_unlisted host3 merged-clusters; }
