@@ -20,6 +20,14 @@ export interface Directories {
 
 /** A directory is used only if it contains one of these files, because other programs also have a `conf`. */
 const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo.cfg"];
+/** The commands that call `completeInstallation()`. */
+const INSTALLING_COMMANDS = [
+  "init",
+  "install-units",
+  "deploy-cluster",
+  "start-cluster",
+  "start-zookeeper-quorum",
+];
 
 /**
  * Finds the directories: those in the options or the environment variables of masterd and Flink, or else the first
@@ -45,11 +53,7 @@ function searchDirectories(context: CommandContext): Directories {
     (hasSystemConf ? SYSTEM.confDir : home && join(home, "conf"));
   if (named) {
     const confDir = resolve(workingDirectory, named);
-    // Without a package, 0.2.0 used /etc as the installation directory. Its data must not be left behind.
-    const isSystem = confDir === SYSTEM.confDir &&
-      (isPackaged ||
-        !existsSync("/etc/state") &&
-          (context.isSingleBinary || existsSync(join(SYSTEM.homeDir, "masterd"))));
+    const isSystem = confDir === SYSTEM.confDir && (isPackaged || usesSystemHome(context));
     return { confDir, homeDir: home || (isSystem ? SYSTEM.homeDir : dirname(confDir)) };
   }
   const candidates = [
@@ -61,6 +65,13 @@ function searchDirectories(context: CommandContext): Directories {
     (context.package?.kind === "system" ? SYSTEM : undefined) ??
     candidates.find(({ confDir }) => isConfDir(`${confDir}.example`)) ??
     (context.isSingleBinary ? newDirectories(context) : candidates[0]!);
+}
+
+/** Without an installation, the relative paths of /etc/masterd start at /etc. Data there must not be left behind. */
+function usesSystemHome({ isSingleBinary, command = "" }: CommandContext): boolean {
+  if (existsSync("/etc/state")) return false;
+  return isSingleBinary && INSTALLING_COMMANDS.includes(command) ||
+    existsSync(join(SYSTEM.homeDir, "masterd"));
 }
 
 /** Where the single binary creates an installation: beside itself if it is alone, or else in the working directory. */

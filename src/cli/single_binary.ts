@@ -28,8 +28,10 @@ export async function completeInstallation(
   // A command in the wrong working directory must not start the example cluster there.
   if (isSourceTree || !isNew && !isConfDir(confDir) && !isInside(homeDir, context)) return;
   const hasScripts = existsSync(join(homeDir, "bin/config.sh"));
-  const wasComplete = hasScripts && existsSync(join(homeDir, "masterd"));
-  if (!wasComplete && !isOwnDirectory(context, { hasScripts })) {
+  const wasComplete = hasScripts &&
+    (Boolean(context.environment.MASTERD_BIN) || existsSync(join(homeDir, "masterd")));
+  if (!isOwnDirectory(context, { hasScripts })) {
+    if (wasComplete) return;
     const message = `masterd needs a directory of its own for its scripts, and ${homeDir} has ` +
       `other purposes. Set MASTERD_HOME to a new directory, or use --config-dir ${SYSTEM.confDir}.`;
     // Daemons in the foreground need only the configuration.
@@ -40,7 +42,8 @@ export async function completeInstallation(
     if (await provideBinary(homeDir, context)) await provideFiles(homeDir, context);
   } catch (cause) {
     const message = `Cannot write the files of masterd in ${homeDir}: ${(cause as Error).message}.`;
-    if (!wasComplete) throw new OperationError(message, { cause });
+    const mayOwnOnlyConf = isNew && cause instanceof Deno.errors.PermissionDenied;
+    if (!wasComplete && !mayOwnOnlyConf) throw new OperationError(message, { cause });
     // A full disk must not prevent a start.
     context.printError(`[WARN] ${message}`);
   }
@@ -74,7 +77,9 @@ async function provideBinary(homeDir: string, context: CommandContext): Promise<
     installFile(installed, { program });
     return true;
   }
-  if (Deno.statSync(installed).isDirectory) throw new Error(`${installed} is a directory`);
+  if (Deno.statSync(installed).isDirectory) {
+    throw new Error(`${installed} is a directory; run the command there, or in an empty one`);
+  }
   if (await sha256Of(installed) === await sha256Of(program)) return true;
   context.printError(
     `[WARN] The daemons run ${installed}, which differs from this binary. ` +

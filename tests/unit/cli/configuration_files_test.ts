@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import type { CommandContext } from "../../../src/cli/command_context.ts";
 import { findDirectories } from "../../../src/cli/configuration_files.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
@@ -72,3 +73,20 @@ Deno.test("findDirectories() pairs /etc/masterd with /var/lib/masterd in a packa
     );
   }
 });
+
+Deno.test(
+  "findDirectories() keeps the paths of a single binary with /etc/masterd until it installs itself",
+  {
+    ignore: ["/var/lib/masterd/masterd", "/etc/state"].some(existsSync),
+  },
+  () => {
+    const homeOf = (command: string) =>
+      findIn({ isSingleBinary: true, command, workingDirectory: "/" }, ["-c", "/etc/masterd"])
+        .homeDir;
+    assert.deepEqual(["jobmanager", "zookeeper", "init"].map(homeOf), [
+      "/etc",
+      "/etc",
+      "/var/lib/masterd",
+    ]);
+  },
+);

@@ -8,14 +8,14 @@ import { TestDirectory } from "../../support/test_directory.ts";
 const FILES = { "usr/bin/masterd": "1", "web/conf/masters": "" };
 
 /** Runs as usr/bin/masterd, and returns the messages. */
-async function complete(root: TestDirectory, confDir: string): Promise<string> {
+async function complete(root: TestDirectory, confDir: string, variables = {}): Promise<string> {
   const lines: string[] = [];
   await completeInstallation({
     isSingleBinary: true,
     programFile: root.path("usr/bin/masterd"),
     workingDirectory: root.path(),
     options: parseOptions(["-c", confDir], COMMON),
-    environment: { HOME: root.path("home") },
+    environment: { HOME: root.path("home"), ...variables },
     printError: (line: string): void => void lines.push(line),
   } as unknown as CommandContext);
   return lines.join("\n");
@@ -39,4 +39,24 @@ Deno.test("completeInstallation() writes nothing into directories with other pur
   }
   await complete(root, "conf");
   assert.deepEqual(await root.names(), ["etc", "home", "usr", "web"]);
+});
+
+Deno.test("completeInstallation() lets scripts with MASTERD_BIN start although it cannot write", async () => {
+  await using root = await TestDirectory.create({
+    ...FILES,
+    "web/bin/config.sh": "",
+    "web/docs": "",
+  });
+  const variables = { MASTERD_BIN: root.path("usr/bin/masterd") };
+  assert.match(await complete(root, "web/conf", variables), /^\[WARN\] Cannot write/);
+});
+
+Deno.test("completeInstallation() adds nothing to scripts that were copied into a shared directory", async () => {
+  await using root = await TestDirectory.create({
+    ...FILES,
+    "usr/bin/config.sh": "",
+    "usr/conf/masters": "",
+  });
+  assert.equal(await complete(root, "usr/conf", { MASTERD_BIN: root.path("usr/bin/masterd") }), "");
+  assert.deepEqual(await root.names("usr"), ["bin", "conf"]);
 });
