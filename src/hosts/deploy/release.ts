@@ -2,6 +2,7 @@
  * The source of an upgrade: a tarball of `make dist`, or a binary of `make build`.
  * @module
  */
+import { existsSync } from "node:fs";
 import { OperationError } from "../errors.ts";
 import { localHost } from "../host.ts";
 import type { Operation } from "../installation.ts";
@@ -86,10 +87,20 @@ async function unpackBinary(
   );
 }
 
-/** The files of a release that replace those of an installation, except for the program. */
-export async function replacingFiles({ sourceDir }: Manifest): Promise<string[]> {
-  const paths = parseSums(await Deno.readTextFile(`${sourceDir}/SHA256SUMS`)).keys();
-  return [...paths].filter((path) => /^(bin\/(?!lib\/runtime\/)|conf\.example\/)/.test(path));
+/** The checksums of the files of a release that may replace the operator's. The program and the manual are not theirs. */
+export async function replacingFiles(
+  { sourceDir }: Manifest,
+  homeDir: string,
+): Promise<Map<string, string>> {
+  const sums = parseSums(await Deno.readTextFile(`${sourceDir}/SHA256SUMS`));
+  // Otherwise, a file such as README.md is the operator's.
+  const hadTarball = existsSync(`${homeDir}/third_party/NOTICES`);
+  return new Map(
+    [...sums].filter(([path]) =>
+      /^(bin\/(?!lib\/runtime\/)|conf\.example\/)/.test(path) ||
+      !hadTarball && DOCUMENTATION.includes(path)
+    ),
+  );
 }
 
 /** Copies the manual and the examples of an unpacked release into the local installation. */

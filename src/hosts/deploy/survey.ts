@@ -100,15 +100,17 @@ export async function readRecordedSums(
   return parseSums(await session.run(ifPresent(`cat ${quoted(directory)}/sha256sums`)));
 }
 
-/** The files that differ from what masterd has put there. Those without a recorded checksum do not count. */
+/** The files that differ from their replacements, and of which no record says that masterd has put them there. */
 export async function readChangedFiles(
   session: ShellSession,
-  paths: readonly string[],
+  replacements: ReadonlyMap<string, string>,
 ): Promise<string[]> {
   const records = await session.run(ifPresent(`cat ${SUM_FILES.join(" ")}`));
-  const recorded = parseSums(records);
+  const paths = [...replacements.keys()];
   const sums = parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
-  return [...sums].filter((sum) => recorded.has(sum[0]) && !records.includes(formatSums([sum])))
+  return [...sums].filter((sum) =>
+    replacements.get(sum[0]) !== sum[1] && !records.includes(formatSums([sum]))
+  )
     .map(([path]) => path);
 }
 

@@ -63,8 +63,8 @@ export class Upgrade {
         checkTargetVersion(target, { ...operation, isForced, stagedDir: deployment.stagedDir })
       );
       if (deployment.exitCode === 0) {
-        const paths = await replacingFiles(manifest);
-        await deployment.forEach((target, print) => saveChangedFiles(target, { paths, print }));
+        const sums = await replacingFiles(manifest, installation.homeDir);
+        await deployment.forEach((target, print) => saveChangedFiles(target, { sums, print }));
       }
       await deployment.switch({
         isProgramStopped: await isProgramStopped(configuration, operation.signal),
@@ -168,11 +168,15 @@ function anyVersionRestarter(operation: Operation): Restarter {
 /** Copies the files that the operator has changed, because the next upgrade deletes the previous version. */
 async function saveChangedFiles(
   { host, session, layout, progress }: Target,
-  { paths, print }: { paths: readonly string[]; print: (line: string) => void },
+  { sums, print }: { sums: ReadonlyMap<string, string>; print: (line: string) => void },
 ): Promise<void> {
   const changed = await readChangedFiles(
     session,
-    paths.filter((path) => path.startsWith("bin/") ? progress.kind === "ready" : host.isLocal),
+    new Map(
+      [...sums].filter(([path]) =>
+        path.startsWith("bin/") ? progress.kind === "ready" : host.isLocal
+      ),
+    ),
   );
   if (changed.length === 0) return;
   const copy = forPaths("cp -p --parents --backup=numbered -t replaced", changed);
