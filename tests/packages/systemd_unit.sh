@@ -39,6 +39,22 @@ set_up() {
   run "$(recipe 2)"
 }
 
+is_unmounted() { on 1 "! mountpoint -q /var/www"; }
+
+stop_with_busy_mount() {
+  local output code=0
+  run "./masterd status --wait=120; ./masterd switchover --to host1:8081"
+  on 1 "systemd-run --unit busy sh -c 'cd /var/www && exec sleep infinity'"
+  output="$(run ./masterd stop-cluster 2>&1 || exit)" || code=$?
+  [[ ${code} == 71 && ${output} == *"on host1 has stopped, but its after-stop hook"* ]]
+  # In maintenance, the master cannot lead and mount it again.
+  run "./masterd start-zookeeper-quorum; ./masterd maintenance on host1 --force"
+  on 1 "mountpoint -q /var/www && systemctl stop busy && systemctl start --all 'masterd-*-jobmanager-*'"
+  wait_for 60 is_unmounted
+  run "./masterd maintenance off host1; ./masterd start-cluster"
+  echo "ok: a stop reports a busy mount, and the next start unmounts it"
+}
+
 main() {
   local host
   set_up
@@ -49,6 +65,7 @@ main() {
   on 3 "systemctl kill --kill-who main --signal KILL 'masterd-*-jobmanager-*'"
   wait_for 60 has_left_host3
   echo "ok: unit and mount follow the leader after switchovers and a crash"
+  stop_with_busy_mount
   run "./masterd status --wait=120; ./masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units"
   [[ -z "$(active_units)" ]]
 }
