@@ -355,9 +355,9 @@ function printNextStep(
   const isDefault = place.package
     ? usesPackageUser(place) || confDir === join(workingDirectory, "conf")
     : confDir === join(homeDir, "conf") || confDir === SYSTEM.confDir && homeDir === SYSTEM.homeDir;
-  const variable = isDefault ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
   const isHere = workingDirectory === homeDir;
   const lacksScripts = isSingleBinary && !existsSync(join(homeDir, "bin/config.sh"));
+  const variable = isDefault && !lacksScripts ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
   const program = place.package
     ? "masterd"
     : lacksScripts
