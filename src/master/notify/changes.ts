@@ -78,7 +78,7 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
   const problems = findings
     .filter((one, index) =>
       index === 0 ? one.severity !== "ok" : isDrift(one) || one.name === FILES_LEFT_BEHIND.name ||
-        one.name === CERTIFICATE_EXPIRING.name ||
+        one.name === CERTIFICATE_EXPIRING.name || one.name === "validation-failing" ||
         obstacles.includes(one) && one.name !== "remarks"
     )
     .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])

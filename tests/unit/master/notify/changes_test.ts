@@ -247,3 +247,11 @@ Deno.test("a leader without a standby does not count as a missing master", () =>
   const { problems } = judge(cluster({ election: election({ queue: [] }), masters }));
   assert.deepEqual(problems, ["masters-missing", "masters-missing b:8081"]);
 });
+
+Deno.test("a failing validation is an event, also behind another warning", () => {
+  const see = observer();
+  const withMissing = (status: Parameters<typeof withStandby>[0]) =>
+    judge(cluster({ masters: [...withStandby(status).masters!, master("c:8081", silent())] }));
+  assert.equal(see(withMissing({}), 600).length, 1);
+  assert.equal(see(withMissing({ validationProblem: "its exit code is 1" }), 600).length, 1);
+});
