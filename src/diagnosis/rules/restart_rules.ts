@@ -15,9 +15,9 @@ export const RESTART_WOULD_FAIL: Rule = rule({
   when: (snapshot) => some(reported(snapshot, "unusable")),
   sentence: (facts) => `The next start or connection would fail: ${facts.join("; ")}`,
   advice: () =>
-    "Correct or renew that file, and let the user of the master read it; the master notices that " +
-    "by itself. Do not restart it before, unless the file needs a group or a setting of its unit " +
-    "that was added after its start",
+    "Correct or renew that file, and let the master read it (or masterd.jobmanager.user, if the " +
+    "program needs it); the master notices that by itself. Do not restart it before, unless the " +
+    "file needs a group or a setting of its unit that was added after its start",
 });
 
 export const CERTIFICATE_EXPIRING: Rule = rule({
