@@ -18,7 +18,7 @@ import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
 import type { Operation } from "./installation.ts";
 import { poll } from "../base/async/delay.ts";
-import { endStandbyCoolDowns, validateSuccessors } from "./program_changes.ts";
+import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts";
 
 /** The running cluster, as operations on its hosts see it. */
 export interface ClusterMonitor {
@@ -88,7 +88,7 @@ export async function monitorCluster(
         });
       return obstacles.map(({ sentence }) => sentence);
     },
-    validate: () => validateSuccessors(configuration, signal),
+    validate: () => validateBeforeRestart(configuration, signal),
     async endCoolDowns() {
       const hasAny = async () => {
         const snapshot = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });

@@ -7,6 +7,7 @@ import type { ZooKeeper } from "zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { describeError } from "../base/log/logger.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { KEYS } from "../config/keys.ts";
 import { localHostTest } from "../config/local_host.ts";
 import { openZooKeeper } from "../coordination/command_session.ts";
 import { parsePlace } from "../diagnosis/collect/master_snapshot.ts";
@@ -16,6 +17,7 @@ import { forgetMoves } from "../election/move_record.ts";
 import { endCoolDowns, type InquiryOptions, validateOn } from "../election/program/inquiries.ts";
 import { readProgramStop, replyText } from "../election/program/records.ts";
 import { type Masters, readMasters } from "../election/program/requests.ts";
+import { hostKey } from "../net/locality.ts";
 import { mayServe } from "../switchover/program_check.ts";
 import { askStatus } from "../switchover/target_check.ts";
 import type { Operation } from "./installation.ts";
@@ -26,22 +28,66 @@ type Cluster = Masters & InquiryOptions & { isUp: boolean };
 /** For everything except the validation. */
 const LIMIT_MS = 30_000;
 
-/** Why the masters that could lead next would not start the program. Empty while the service is down. */
-export async function validateSuccessors(
+/** Why the masters that could lead next would not start the program. */
+export function validateSuccessors(
   configuration: Configuration,
+  signal: AbortSignal,
+): Promise<string[]> {
+  return validateSome(configuration, successorsOf, signal);
+}
+
+/**
+ * Leaves out the standbys that get another validate command with their restart: the present one may name a file that
+ * no longer exists. The switchover runs the new one before the leader stops its program.
+ */
+export function validateBeforeRestart(
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<string[]> {
+  return validateSome(configuration, async (cluster) => {
+    const current = await Promise.all(
+      successorsOf(cluster).map(async (master) => {
+        const options = { withConfiguration: true, signal: cluster.signal };
+        const status = await askStatus(configuration, master.participant, options);
+        const isOutdated = status?.configuration?.unapplied
+          .some(({ name }) => name === KEYS.jobmanagerValidate.name);
+        return isOutdated && master !== cluster.elected ? [] : [master];
+      }),
+    );
+    return current.flat();
+  }, signal);
+}
+
+/** For a change that reaches one host at a time. The other hosts may still have the files that it repairs. */
+export function validateMaster(
+  configuration: Configuration,
+  master: { host: string; port?: number },
+  signal: AbortSignal,
+): Promise<string[]> {
+  return validateSome(configuration, ({ all }) =>
+    all.filter(({ participant }) => {
+      const { host, port } = parsePlace(participant);
+      return hostKey(host) === hostKey(master.host) && port === (master.port ?? port);
+    }), signal);
+}
+
+function successorsOf({ all, elected }: Cluster): Masters["all"] {
+  const standbys = all.filter((one) => one !== elected);
+  return standbys.length > 0 ? standbys : [elected!];
+}
+
+/** Returns the failures, or nothing while the service is down. `select` gets no masters that are in maintenance. */
+async function validateSome(
+  configuration: Configuration,
+  select: (cluster: Cluster) => Masters["all"] | Promise<Masters["all"]>,
   signal: AbortSignal,
 ): Promise<string[]> {
   if (configuration.jobmanager.command?.validate === undefined) return [];
   return await withMasters(configuration, async (zk, cluster) => {
-    const { all, elected, isUp } = cluster;
-    if (!isUp) return [];
+    if (!cluster.isUp) return [];
     const maintenance = await readMaintenance(zk, cluster);
-    const standbys = all.filter((one) =>
-      one !== elected && !findMaintenance(maintenance, one.participant)
-    );
-    return (await validateOn(zk, standbys.length > 0 ? standbys : [elected!], cluster)).map(
-      replyText,
-    );
+    const all = cluster.all.filter(({ participant }) => !findMaintenance(maintenance, participant));
+    return (await validateOn(zk, await select({ ...cluster, all }), cluster)).map(replyText);
   }, signal).catch((error) => {
     signal.throwIfAborted();
     return [`Cannot run masterd.jobmanager.validate: ${describeError(error)}`];

@@ -3,11 +3,12 @@
  * @module
  */
 import type { Configuration } from "../../config/configuration.ts";
-import { type ClusterMonitor, monitorCluster } from "../cluster_monitor.ts";
+import { monitorCluster } from "../cluster_monitor.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
-import type { ConfiguredDaemon } from "../host.ts";
+import type { ConfiguredDaemon, MasterDaemon } from "../host.ts";
 import type { Operation } from "../installation.ts";
+import { validateMaster } from "../program_changes.ts";
 import { type RestartPlan, RollingRestart, scriptRestarter } from "../rolling_restart.ts";
 import { readStartRecord, startRecordOf, startVersion } from "./changes.ts";
 import { isOwnHost } from "./needs.ts";
@@ -80,9 +81,7 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
     );
   }
   // The only master has no switchover that would test the program first.
-  if (daemon.kind === "master" && operation.masters.length === 1) {
-    await validate(cluster, operation);
-  }
+  if (daemon.kind === "master" && operation.masters.length === 1) await validate(daemon, operation);
   await using _ = await cluster.markOperation();
   const scripts = scriptRestarter(operation);
   const restarter = {
@@ -96,14 +95,16 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
   }
   if (daemon.kind === "server") await cluster.problems(RECONNECT_MS);
   // A standby with invalid files of the program looks healthy, so they would reach all hosts.
-  if (daemon.kind === "master") await validate(cluster, operation);
+  if (daemon.kind === "master") await validate(daemon, operation);
 }
 
 async function validate(
-  cluster: ClusterMonitor,
-  { skipsValidation }: LocalOperation,
+  { host, port }: MasterDaemon,
+  { configuration, skipsValidation, signal }: LocalOperation,
 ): Promise<void> {
-  const failures = skipsValidation ? [] : await cluster.validate();
+  const failures = skipsValidation
+    ? []
+    : await validateMaster(configuration, { host: host.name, port }, signal);
   if (failures.length === 0) return;
   throw new OperationError(
     [...failures, "Fix the cause before you change the next host, or use --no-validate."].join(

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { validateBeforeRestart, validateMaster } from "../../../src/hosts/program_changes.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 
 const REJECTION = "echo bad password hunter2; exit 3";
@@ -44,7 +47,37 @@ masterd.jobmanager.validate: sh conf/test`);
     },
   );
 
+  await step(
+    "no restart is refused for a failure that it cures, or that of another host",
+    async () => {
+      const { homeDir } = a.home;
+      const source = {
+        homeDir,
+        confDir: `${homeDir}/conf`,
+        environment: {},
+        dynamicProperties: [],
+      };
+      const { configuration } = await loadConfiguration(source);
+      const of = ({ port }: TestMaster) =>
+        validateMaster(configuration, { host: "localhost", port }, testTimeout());
+      assert.deepEqual([(await of(a)).length, (await of(b)).length], [0, 1]);
+      const ofAll = () => validateBeforeRestart(configuration, testTimeout());
+      assert.equal((await ofAll()).length, 1);
+      const settings = await Deno.readTextFile(`${b.home.homeDir}/conf/flink-conf.yaml`);
+      await write(b, "conf/flink-conf.yaml", settings.replace("conf/test", "conf/renamed"));
+      await until(ofAll, (failures) => failures.length === 0);
+      await write(b, "conf/flink-conf.yaml", settings);
+      await until(ofAll, (failures) => failures.length === 1);
+    },
+  );
+
   await step("--force does not skip it, and a switchover warns of the other file", async () => {
+    // A busy master answers with its previous digests, or with none.
+    for (const { port } of [a, b]) {
+      const url = `http://127.0.0.1:${port}/api/v1/status?configuration`;
+      const read = async () => await (await fetch(url, { signal: testTimeout() })).text();
+      await until(read, (text) => text.includes('"conf/test"'));
+    }
     const text = await run(a, "switchover --force", 1);
     assert.match(text, /warning: \S+ has another configuration than the leader: conf\/test/);
     assert.match(text, /its output: bad password hunter2/);
