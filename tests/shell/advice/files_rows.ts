@@ -13,7 +13,7 @@ export async function openHosts(): Promise<Hosts> {
     `masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.files: data/, more/
 high-availability.cluster-id: /advice
-high-availability.zookeeper.client.session-timeout: 20 s`
+high-availability.zookeeper.client.session-timeout: 60 s`
   );
   const { a, b } = cluster;
   const type = (line: string) => b.home.run(...line.split(" ").slice(1));

@@ -53,8 +53,8 @@ export class Service implements Site {
         --command '${home}/program ${home}/conf/program.conf' --ready 'exec:test ! -e ${home}/slow' \
         -D masterd.zookeeper.server=embedded
       touch conf/program.conf
-      cp -r conf conf.original
-      masterd start-cluster`);
+      cp -r conf conf.original`);
+    await service.sh("masterd start-cluster");
     stack.move();
     return service;
   }

@@ -62,7 +62,10 @@ export async function filesCluster(conf: (directory: string) => string) {
   const directory = await Deno.makeTempDir({ prefix: "masterd_files_" });
   stack.defer(() => Deno.remove(directory, { recursive: true }));
   const [port, ...ports] = freePorts(3) as [number, number, number];
-  const options = { directory, settings: { listen: { hostname: "127.0.0.1", port } } };
+  const options = {
+    directory,
+    settings: { listen: { hostname: "127.0.0.1", port }, maxSessionTimeoutMs: 60_000 },
+  };
   let server = await EmbeddedServer.start(options);
   stack.defer(() => server.stop());
   const lines = `high-availability: zookeeper
