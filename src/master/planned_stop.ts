@@ -36,8 +36,7 @@ export class PlannedStop {
       if (problem === undefined) move.proceed();
       if (problem === undefined || signal.aborted) return end;
       this.#logger.error("cancelling the switchover and restarting the command", { problem });
-      // Otherwise a hook that is merely slow would turn the cancelled move into a failover.
-      await this.#supervisor.keepResources({ acceptsTimeout: true, signal });
+      await this.#supervisor.keepResources({ isMoveCancelled: true, signal });
       // A leadership with a new latch node can have got another request meanwhile.
       if (this.#move === move) [this.#move, this.#requested] = [undefined, new AbortController()];
       move.hold({ problem, isCancelled: true });

@@ -115,15 +115,17 @@ export class Supervisor implements AsyncDisposable {
   /**
    * Lets the next command start with what the after-stop hook could not release, if the last cleanup has found no
    * other problem. That hook stays due until a command is active, whose own hook replaces it. Returns whether a
-   * command can start now.
+   * command can start now. A cancelled move accepts any failure of the hook, because a refusal would lead to the
+   * failover that the cancellation prevents.
    */
   async keepResources(
-    { acceptsTimeout = false, signal }: { acceptsTimeout?: boolean; signal: AbortSignal },
+    { isMoveCancelled = false, signal }: { isMoveCancelled?: boolean; signal: AbortSignal },
   ): Promise<boolean> {
     const last = this.#unfinished;
     if (last === undefined) return true;
-    if (last.kind !== "hook-failed" || !(last.hasHookExited || acceptsTimeout)) return false;
-    if (!await this.#options.mayKeep?.(signal) || signal.aborted) return false;
+    if (last.kind !== "hook-failed") return false;
+    const mayKeep = isMoveCancelled || last.hasHookExited && await this.#options.mayKeep?.(signal);
+    if (!mayKeep || signal.aborted) return false;
     await this.#cleanups.run("", () => Promise.resolve(this.#keep(last)));
     return this.#unfinished === undefined;
   }

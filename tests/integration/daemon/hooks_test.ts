@@ -232,6 +232,26 @@ for (
   });
 }
 
+Deno.test("a cancelled move keeps leadership although the health check finds the busy mount", async () => {
+  await using cluster = await clusterWithHooks({
+    hasCommand: false,
+    settings: 'masterd.jobmanager.ready: "exec: true"',
+    sessionTimeout: "60 s",
+  });
+  const { masters: [a, b], expect } = cluster;
+  a.start();
+  await expect("before0");
+  b.start();
+  await b.becomes("standby");
+  const { leader } = await a.becomes("leader");
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  assert.match((await a.home.run("switchover")).text, /after-stop hook failed/);
+  await expect("before0");
+  const status = await until(() => a.status(), ({ command }) => command?.kept !== undefined);
+  assert.equal(status.leader!.epoch, leader!.epoch);
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+});
+
 Deno.test("a forced leader keeps what after-stop could not release when it is elected", async () => {
   await using cluster = await clusterWithHooks();
   const { masters: [a], expect } = cluster;
