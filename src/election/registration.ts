@@ -28,6 +28,8 @@ export interface RegisteredMaster extends Pick<Registration, "participant" | "me
   owner: bigint;
   /** Absent if its version ignores `masterd program`. */
   controlsProgram?: boolean;
+  /** Set for releases before 0.3.0, which never give up leadership for a master in a cool-down. */
+  givesNoTurns?: boolean;
   path: string;
 }
 
@@ -42,11 +44,12 @@ export async function readRegistrations(
   const nodes = await Promise.all(paths.map((path) => orGone(zk.getData(path, { signal }))));
   return nodes.flatMap((node, index) => {
     if (node === undefined) return [];
-    const { participant, memberId, controlsProgram } = parseObject(node.data);
+    const { participant, memberId, controlsProgram, version } = parseObject(node.data);
     if (typeof participant !== "string") return [];
     const member = {
       ...(typeof memberId === "string" && { memberId }),
       ...(controlsProgram === true && { controlsProgram }),
+      ...(typeof version === "string" && /^0\.[12]\./.test(version) && { givesNoTurns: true }),
     };
     return [{ participant, ...member, owner: node.stat.ephemeralOwner, path: paths[index]! }];
   });
