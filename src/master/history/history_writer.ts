@@ -17,7 +17,12 @@ import {
   withInserted,
   withOwnFacts,
 } from "../../election/history_changes.ts";
-import { changeHistory, type HistoryKeeper, writeHistory } from "../../election/history_node.ts";
+import {
+  changeHistory,
+  HistoryFormatError,
+  type HistoryKeeper,
+  writeHistory,
+} from "../../election/history_node.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { NodeStatus } from "../../api/status.ts";
 import type { Logger } from "../../base/log/logger.ts";
@@ -188,6 +193,8 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
         if (this.#late.length > 0) await this.#writeLate(signal);
       }, { act: "Writing the history", timeoutMs, signal }).then(() => true, (error) => {
         this.#isStale = true;
+        // Otherwise the end of this leadership would overwrite what another version has written.
+        if (own && error instanceof HistoryFormatError) own.history = undefined;
         if (!signal.aborted) this.#logFailure(own, error);
         return false;
       });
