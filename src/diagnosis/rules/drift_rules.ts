@@ -1,6 +1,6 @@
 import { covers, type UnappliedChange } from "../../api/configuration_report.ts";
 import { listed } from "../../base/text/phrases.ts";
-import { actingLeader, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
+import { actingLeader, answering, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
 import { restartCommands } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { UNIT_MISMATCH } from "./unit_rules.ts";
@@ -40,8 +40,14 @@ export const DRIFT_RULES: readonly Rule[] = [
     advice: (changes, snapshot) => {
       const needed = new Set(changes.map(({ needs }) => needs));
       if (needed.has("correction")) return REMEDIES.correction;
-      if (!needed.has("restart")) return [...needed].map((needs) => REMEDIES[needs]).join(". ");
-      return `Run ${restartCommands(snapshot)}`;
+      if (needed.has("restart")) return `Run ${restartCommands(snapshot)}`;
+      const isRefused = needed.has("program-reload") &&
+        answering(snapshot).some(({ status }) => status.validationProblem);
+      const remedies = [...needed].map((needs) => REMEDIES[needs]);
+      return [
+        ...isRefused ? ["First correct the files that fail their validation"] : [],
+        ...remedies,
+      ].join(". ");
     },
   }),
 ];
