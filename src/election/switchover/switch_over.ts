@@ -211,9 +211,11 @@ async function leaderAfterFailure(
     const next = await undefinedAfter(
       failureTimeouts.handoverMs,
       signal,
-      (limited) => observer.until(({ leader }) => isSettled(leader) ? leader : undefined, limited),
+      (limited) =>
+        observer.until(({ leader }) => isSettled(leader) ? { leader } : undefined, limited),
     );
-    if (next !== undefined) return next;
+    // After a timeout, the cancellation arrives only now.
+    if (next !== undefined && (next.leader || !plan.leader)) return next.leader;
   }
   return await undefinedAfter(
     failureTimeouts.leaderMs,

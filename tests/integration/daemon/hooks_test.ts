@@ -252,6 +252,25 @@ Deno.test("a cancelled move keeps leadership although the health check finds the
   await Deno.remove(`${a.home.homeDir}/after-fails`);
 });
 
+Deno.test("a move that an unpublished master cancels at the timeout does not wait for a leader", async () => {
+  await using cluster = await clusterWithHooks({
+    settings: 'masterd.jobmanager.ready: "exec: false"\nmasterd.jobmanager.ready-timeout: 10 min',
+    sessionTimeout: "60 s",
+  });
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  await bothQueued();
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  const { code } = await until(
+    () => a.home.run("switchover", "--timeout", "5"),
+    ({ text }) => text.includes("has cancelled the switchover"),
+  );
+  assert.equal(code, 75);
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+});
+
 Deno.test("a forced leader keeps what after-stop could not release when it is elected", async () => {
   await using cluster = await clusterWithHooks();
   const { masters: [a], expect } = cluster;
