@@ -6,13 +6,13 @@
     mode: "0755"
     validate: "%s --version"
 
-# It contains tokens, and may contain scripts.
+# The files keep their modes: masters do not compare a file that others may not read, because it counts as secret.
 - name: Copy the configuration
   ansible.builtin.copy:
     src: conf
     dest: "{{ home }}/"
     group: masterd
-    mode: "0750"
+    mode: preserve
     directory_mode: "0750"
   diff: false
 

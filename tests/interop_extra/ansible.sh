@@ -55,9 +55,10 @@ set_up() {
     printf '%s\n' "Host host${n}" "HostName 10.77.0.${n}" >>"${work}/ssh_config"
   done
   boot 1 2 3
-  (cd "${work}" && bash -c "$(grep -E '^(mkdir|./masterd) ' README.md) --failover-time ${FAILOVER_MS}ms")
+  (cd "${work}" && bash -c "$(grep -E '^(mkdir|chmod|./masterd) ' README.md | sed "/ init /s/$/ --failover-time ${FAILOVER_MS}ms/")")
   play
   masterd 1 doctor
+  [[ "$(on 1 stat -c %a /opt/masterd/conf/{masters,tokens} | xargs)" == "644 640" ]]
   prints 'install-units --local --restart' masterd 1 rolling-restart
   prints 'masterd logs localhost' masterd 1 logs
 }
