@@ -28,8 +28,10 @@ scenario(
   "a standby that becomes fit replaces a leader that was never ready",
   async (cluster, world, { a, b, c }) => {
     c.host.kernel.cutLink(IPS[0], 2 * LONG_MS);
-    for (const master of [a, b]) breakCommand(master, { kind: "cannot-start" });
-    await world.run(2 * LONG_MS);
+    breakCommand(b, { kind: "cannot-start" });
+    await world.run(LONG_MS);
+    a.kill();
+    await world.run(LONG_MS);
     await expectBestService(cluster, [c], 0);
   },
   { addressCount: 1 },
