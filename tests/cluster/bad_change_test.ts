@@ -106,7 +106,8 @@ Deno.test({
       await until(
         () => ofAllMasters("api/v1/status"),
         (text) =>
-          performance.now() - failedAt > FAILURES_MS && text.match(/"crash-loop"/g)!.length >= 2,
+          performance.now() - failedAt > FAILURES_MS &&
+          (text.match(/"crash-loop"/g) ?? []).length >= 2,
         { ...POLL, limitMs: FAILURES_MS + TEST_TIMEOUT_MS },
       );
       assert.match(await run("./masterd doctor", 1), NGINX_SAYS);

@@ -8,6 +8,6 @@ Deno.test("groff shows the man page without a warning", async () => {
   const { code, lines, errors } = await run("groff", ["-ww", "-man", "-Tascii", "-P-cbou", page]);
   assert.deepEqual([code, errors], [0, ""]);
   const text = lines.join("\n");
-  assert.match(text, /masterd switchover \[HOST:PORT\] \[options\]/);
+  assert.match(text, /masterd switchover \[HOST\[:PORT\]\] \[options\]/);
   assert.match(text, /EXIT STATUS/);
 });

@@ -119,15 +119,6 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
     follow: [(service) => service.revert()],
   },
   {
-    finding: "state-degraded",
-    cause: (service) =>
-      service.sh(
-        "masterd state put jobs program; find storage -name 'jobs.*' -delete; masterd switchover",
-      ),
-    fill: () => ({ NAME: "jobs", FILE: "program" }),
-    follow: ["masterd state put"],
-  },
-  {
     finding: "storage-failing",
     cause: (service) =>
       service.sh("for file in storage/*/*/marker; do mv $file $file~; mkdir $file; done"),
@@ -136,5 +127,15 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
         service.sh("for file in storage/*/*/marker; do rmdir $file; mv $file~ $file; done"),
       "masterd state fsck",
     ],
+  },
+  // Last, because fsck keeps reporting the version that this row breaks.
+  {
+    finding: "state-degraded",
+    cause: (service) =>
+      service.sh(
+        "masterd state put jobs program; find storage -name 'jobs.*' -delete; masterd switchover",
+      ),
+    fill: () => ({ NAME: "jobs", FILE: "program" }),
+    follow: ["masterd state put"],
   },
 ];
