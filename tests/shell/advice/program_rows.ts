@@ -121,7 +121,9 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   {
     finding: "storage-failing",
     cause: (service) =>
-      service.sh("for file in storage/*/*/marker; do mv $file $file~; mkdir $file; done"),
+      service.sh(
+        "masterd state put other program; for file in storage/*/*/marker; do mv $file $file~; mkdir $file; done",
+      ),
     follow: [
       (service) =>
         service.sh("for file in storage/*/*/marker; do rmdir $file; mv $file~ $file; done"),
