@@ -212,6 +212,7 @@ export class LeaderCommand implements AsyncDisposable {
     const isKept = this.#isBetweenTerms || this.#isLeading && !this.#supervisor.isRefusing;
     return {
       state: this.state.value,
+      isLeading: this.#isLeading,
       isReloading: this.#excuses > 0,
       ...isKept ? { kept: unfinished } : { unfinished },
     };

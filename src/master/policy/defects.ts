@@ -22,6 +22,8 @@ export interface Reports {
 
 export interface CommandReport {
   state: CommandState;
+  /** Whether it was started for the current leadership. Before that, `state` can be that of a hot standby. */
+  isLeading?: boolean;
   /** An operator's reload causes no failover. */
   isReloading?: boolean;
   /** Why the last run may still be active. */
@@ -72,7 +74,7 @@ function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports
 
 /** An address that no master can add must not move leadership in a tight loop, so the masters take turns. */
 function addressDefect({ address, command }: Reports): Defect | undefined {
-  const hasStarted = command !== undefined && !["idle", "standby"].includes(command.state.kind);
+  const hasStarted = command?.isLeading && !["idle", "standby"].includes(command.state.kind);
   return address?.needsCoolDown && !hasStarted ? { ...address, isSuspect: true } : address;
 }
 

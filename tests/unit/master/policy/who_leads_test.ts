@@ -124,6 +124,16 @@ const DETAILS: Record<string, [Situation, string]> = {
     command: undefined,
     address: { ...NO_LINK, needsCoolDown: true },
   }, "wait 10000"],
+  "no master can add the address, and hot standbys crash": [{
+    ...EQUALS,
+    command: { state: { kind: "waiting", pauseMs: 1, restarts: 1, lastEnd: EXIT } },
+    address: { ...NO_LINK, needsCoolDown: true },
+  }, "wait 10000"],
+  "the address cannot be renewed after the start": [{
+    ...EQUALS,
+    command: { ...STARTS, isLeading: true },
+    address: { ...NO_LINK, needsCoolDown: true },
+  }, "give-up"],
   "one link fails during a slow start": [
     { address: ONE_LINK, command: STARTS, isPublished: false },
     "switch-over b",
