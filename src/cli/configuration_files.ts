@@ -1,10 +1,10 @@
-import { existsSync, readdirSync } from "node:fs";
+// Nearly every command loads this file, so it avoids node:fs, which is slow to load.
 import { basename, dirname, join, resolve } from "node:path";
 import { ConfigError, ProblemList } from "../base/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { loadConfiguration, type LoadedConfiguration } from "../config/read_configuration.ts";
 import type { ConfigurationSource } from "../config/sources.ts";
-import { resolvePath } from "../config/values/path_value.ts";
+import { exists, resolvePath } from "../config/values/path_value.ts";
 import { type InstalledPackage, isSystemDirectory, SYSTEM } from "../os/own_program.ts";
 import { featuresOf } from "./permissions.ts";
 import type { CommandContext } from "./command_context.ts";
@@ -69,9 +69,9 @@ function searchDirectories(context: CommandContext): Directories {
 
 /** Without an installation, the relative paths of /etc/masterd start at /etc. Data there must not be left behind. */
 function usesSystemHome({ isSingleBinary, command = "" }: CommandContext): boolean {
-  if (existsSync("/etc/state")) return false;
+  if (exists("/etc/state")) return false;
   return isSingleBinary && INSTALLING_COMMANDS.includes(command) ||
-    existsSync(join(SYSTEM.homeDir, "masterd"));
+    exists(join(SYSTEM.homeDir, "masterd"));
 }
 
 /** Where the single binary creates an installation: beside itself if it is alone, or else in the working directory. */
@@ -83,7 +83,7 @@ function newDirectories({ programFile, workingDirectory }: CommandContext): Dire
 
 function hasOneFile(directory: string): boolean {
   try {
-    return readdirSync(directory).length === 1;
+    return [...Deno.readDirSync(directory)].length === 1;
   } catch {
     // A directory that this user cannot list is no place for an installation.
     return false;

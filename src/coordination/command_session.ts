@@ -4,6 +4,7 @@ import { AnySignal } from "../base/async/any_signal.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../config/configuration.ts";
 import { electionLayout } from "../election/layout.ts";
 import { holdFailback } from "../election/move_record.ts";
+import type { InquiryOptions } from "../election/program/inquiries.ts";
 import { clientOptions, nodeAcl } from "./zookeeper_access.ts";
 import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
@@ -60,4 +61,8 @@ export async function suspendFailback(
   const limit = { act: "Suspending failback", timeoutMs: CONNECT_TIMEOUT_MS, signal };
   await abandonAfter((signal) => holdFailback(zk, { ...place, signal }), limit);
   return stack.move();
+}
+
+export function inquiryOptions({ zookeeper }: Configuration, signal: AbortSignal): InquiryOptions {
+  return { layout: electionLayout(zookeeper.namespace), acl: nodeAcl(zookeeper), signal };
 }

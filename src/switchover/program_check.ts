@@ -4,7 +4,7 @@
  */
 import type { ZooKeeper } from "zookeeper";
 import type { Configuration } from "../config/configuration.ts";
-import { inquiryOptions } from "../diagnosis/collect/program_output.ts";
+import { inquiryOptions } from "../coordination/command_session.ts";
 import { commandOf } from "../diagnosis/rules/command.ts";
 import { differingNames } from "../diagnosis/rules/drift_rules.ts";
 import { listed } from "../base/text/phrases.ts";

@@ -6,14 +6,8 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { localHostTest } from "../../config/local_host.ts";
-import { openZooKeeper } from "../../coordination/command_session.ts";
-import { nodeAcl } from "../../coordination/zookeeper_access.ts";
-import { electionLayout } from "../../election/layout.ts";
-import {
-  askForOutput,
-  type InquiryOptions,
-  type MasterReport,
-} from "../../election/program/inquiries.ts";
+import { inquiryOptions, openZooKeeper } from "../../coordination/command_session.ts";
+import { askForOutput, type MasterReport } from "../../election/program/inquiries.ts";
 import { readMasters } from "../../election/program/requests.ts";
 import { commandLogFile, readLastLines } from "../../supervisor/command_log.ts";
 import { commandOf } from "../rules/command.ts";
@@ -40,10 +34,6 @@ export async function collectOutputs(
     .catch(() => []);
   signal.throwIfAborted();
   return reports;
-}
-
-export function inquiryOptions({ zookeeper }: Configuration, signal: AbortSignal): InquiryOptions {
-  return { layout: electionLayout(zookeeper.namespace), acl: nodeAcl(zookeeper), signal };
 }
 
 async function askMasters(
