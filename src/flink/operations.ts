@@ -158,7 +158,8 @@ export class FlinkOperations {
   /** Refuses unless all daemons can be restarted, or with `isForced` some. */
   async restartable({ jobManagers }: FlinkSnapshot): Promise<FlinkDaemon[]> {
     const { daemons, isForced } = this.#options;
-    // It may be that of an application, and another one would be started on its port.
+    // A JobManager that start-cluster did not start, such as that of an application, would not be stopped.
+    // The restart would then start a second JobManager on its port, so it is refused.
     for (const jobManager of jobManagers.filter(takesPart)) this.#supervised(jobManager);
     const checks = new HostCalls(this.#options);
     await this.#call("check", daemons, checks);

@@ -18,8 +18,9 @@ export type StorageCheck = v.InferOutput<typeof StorageCheck>;
 const StorageCheck = v.object({
   key: Printable,
   path: Printable,
-  /** Its own mark, and all that are in the directory. */
+  /** The name of the mark that this supervisor writes into the directory. */
   mark: Printable,
+  /** All marks that it finds there. If the directory is shared, they include those of the other hosts. */
   seen: v.array(Printable),
   /** Why it cannot write there. */
   problem: orAbsent(Printable),
