@@ -114,7 +114,8 @@ quick_start_stage() {
 
 # The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
-  local files directories=(tests/recipes tests/shell/advice tests/browser tests/integration tests/differential tests/unit)
+  local files
+  local directories=(tests/flink tests/recipes tests/shell/advice tests/browser tests/integration tests/differential tests/unit)
   ! tests/support/hosts/can_make_hosts.sh || directories=(tests/cluster "${directories[@]}")
   mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults|row)\.ts' "${directories[@]}")
   MASTERD_TEST_FULL=1 deno_tests "campaigns" tests/faults/zookeeper_recovery.ts "${files[@]}"
@@ -122,7 +123,7 @@ campaign_stages() {
 
 operation_stages() {
   local tutorial=tests/cluster/tutorial_test.ts cluster=()
-  local directories=(tests/recipes tests/integration/cli tests/browser tests/shell)
+  local directories=(tests/flink tests/recipes tests/integration/cli tests/browser tests/shell)
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
@@ -134,7 +135,7 @@ operation_stages() {
   else
     printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
   fi
-  deno_tests "cluster, recipe, command line, browser and script tests" "${cluster[@]}" "${directories[@]}"
+  deno_tests "cluster, Flink, recipe, command line, browser and script tests" "${cluster[@]}" "${directories[@]}"
 }
 
 daemon_stages() {
