@@ -41,8 +41,11 @@ export async function watchUnit(options: UnitWatchOptions, signal: AbortSignal):
     isUserUnit ? `/run/user/${Deno.uid()}/systemd` : "/run/systemd",
   ];
   for (let seen = "", attemptsLeft = 0;; await delay(untilTickMs(INTERVAL_MS), { signal })) {
-    const versions = paths.map((path) => Deno.stat(path).then(fileVersion, () => ""));
-    const current = (await abortable(Promise.all(versions), signal)).join();
+    let current = "";
+    // One after the other, because each concurrent call keeps a thread of its own alive.
+    for (const path of paths) {
+      current += await abortable(Deno.stat(path).then(fileVersion, () => "-"), signal);
+    }
     if (current !== seen) [seen, attemptsLeft] = [current, MAX_ATTEMPTS];
     if (attemptsLeft === 0) continue;
     try {
