@@ -78,7 +78,9 @@ async function readCommands(name: string): Promise<string[]> {
     .replace("host1 host2 host3", HOSTS.join(" "))
     // These hosts share the devices of the machine that runs the tests.
     .replace(" --watchdog", "")
-    .split(/(?<=^bin\/start-cluster.sh .*\n)/m);
+    // They have no systemd either. tests/packages/recipes.sh installs the units.
+    .replace("./masterd install-units", "./masterd start-cluster --wait")
+    .split(/(?<=^\.\/masterd start-cluster .*\n)/m);
 }
 
 for (const [name, { prepare, adapt = String, write = "", verify }] of Object.entries(RECIPES)) {
