@@ -42,6 +42,7 @@ import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
 import DOCS_GLOSSARY_MD from "../../docs/glossary.md" with { type: "text" };
 import DOCS_GUARANTEES_MD from "../../docs/guarantees.md" with { type: "text" };
 import DOCS_HOST_CHECK_MD from "../../docs/host-check.md" with { type: "text" };
+import DOCS_HOW_IT_WORKS_MD from "../../docs/how-it-works.md" with { type: "text" };
 import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
 import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
 import DOCS_KAFKA_MD from "../../docs/kafka.md" with { type: "text" };
@@ -142,6 +143,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/glossary.md": DOCS_GLOSSARY_MD,
   "docs/guarantees.md": DOCS_GUARANTEES_MD,
   "docs/host-check.md": DOCS_HOST_CHECK_MD,
+  "docs/how-it-works.md": DOCS_HOW_IT_WORKS_MD,
   "docs/https.md": DOCS_HTTPS_MD,
   "docs/installation.md": DOCS_INSTALLATION_MD,
   "docs/kafka.md": DOCS_KAFKA_MD,

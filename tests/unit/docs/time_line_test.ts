@@ -1,0 +1,58 @@
+/** Keeps the figures of "How it works" equal to the timing that `init` chooses. */
+import assert from "node:assert/strict";
+import { KEYS } from "../../../src/config/keys.ts";
+import { leaseBudget } from "../../../src/election/lease.ts";
+import { type PlannedTiming, planTiming } from "../../../src/hosts/init/timing.ts";
+import { defaultTimeoutMs, resetWithinMs } from "../../../src/supervisor/watchdog/timing.ts";
+import { ROOT } from "./pages.ts";
+
+const PAGE = await Deno.readTextFile(new URL("docs/how-it-works.md", ROOT));
+/** The times above each picture, in milliseconds. */
+const [DEFAULT_AXIS, WATCHDOG_AXIS] = [...PAGE.matchAll(/^ +0 +([\d. ]+)\nsession /gm)]
+  .map(([, times]) => times!.split(/ +/).map((time) => Math.round(Number(time) * 1000)));
+
+/** The times of SIGTERM and SIGKILL. */
+function signalTimes({ toleratedMs, stopGraceMs }: PlannedTiming): [number, number] {
+  return [toleratedMs, toleratedMs + stopGraceMs!];
+}
+
+function assertFigures(msAfterPhrase: Record<string, number>): void {
+  const text = PAGE.replace(/\s+/g, " ");
+  const expected = Object.entries(msAfterPhrase).map(([phrase, ms]) => `${phrase} ${ms / 1000} s`);
+  assert.deepEqual(expected.filter((phrase) => !text.includes(phrase)), []);
+}
+
+Deno.test("the first time line has the defaults of init", () => {
+  const timing = planTiming(new Map());
+  const { heldMs, marginMs, beatIntervalMs } = leaseBudget(timing);
+  assert.deepEqual(DEFAULT_AXIS, [...signalTimes(timing), timing.sessionTimeoutMs]);
+  assertFigures({
+    "the session timeout is": timing.sessionTimeoutMs,
+    "margin of": marginMs,
+    "intervals of": beatIntervalMs,
+    "That leaves": heldMs,
+    "The last": timing.stopGraceMs!,
+    "a stall of about": Math.floor(timing.toleratedMs / 100) * 100,
+  });
+});
+
+Deno.test("the second time line has the timing of init with a hook and a watchdog", () => {
+  const timing = planTiming(
+    new Map([[KEYS.jobmanagerAfterStop.name, "true"], [KEYS.watchdog.name, "/dev/watchdog"]]),
+  );
+  const hookTimeout = KEYS.jobmanagerAfterStopTimeout;
+  const hookMs = hookTimeout.parse(hookTimeout.default!, { homeDir: "/" });
+  const watchdogMs = defaultTimeoutMs(hookMs);
+  const { heldMs } = leaseBudget(timing);
+  assert.deepEqual(WATCHDOG_AXIS, [
+    ...signalTimes(timing),
+    heldMs - resetWithinMs(watchdogMs),
+    heldMs,
+    timing.sessionTimeoutMs,
+  ]);
+  assertFigures({
+    "a session timeout of": timing.sessionTimeoutMs,
+    "The hook gets": hookMs,
+    "Its timeout is": watchdogMs,
+  });
+});
